@@ -20,7 +20,7 @@ from emulators.grading.mutants import load_mutants
 from emulators.window.app import destroy_windows, get_application
 from emulators.window.start.start_window import StartWindow
 from emulators.window.start.student_work import list_case_names
-from emulators.window.widgets.theme import VARIABLE
+from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
 
 WRONG = {1: "stops_one_short", 12: "reply_is_not_passed_on", 18: "vote_counted_twice"}
 TURNS = 3
@@ -115,7 +115,7 @@ def main() -> None:
     os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
     get_application()
     with temporary_folder() as folder:
-        os.environ[VARIABLE] = str(folder / "settings.ini")
+        os.environ[SETTINGS_VARIABLE] = str(folder / "settings.ini")
         window = StartWindow()
         window.show()
         found = [row for number in WRONG for row in rows(window, number, folder / str(number))]

@@ -29,7 +29,7 @@ from PyQt6.QtWidgets import QWidget
 from docs.tools.scene_page import KeyMoment, Scene, read_scenes
 from docs.tools.scene_player import SceneError, ScenePlayer, use_window
 from emulators.window.main_window import MainWindow
-from emulators.window.widgets.theme import VARIABLE as SETTINGS_VARIABLE
+from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
 
 WIDTH, HEIGHT = 1280, 720
 _ANIMATION_MS = 1200

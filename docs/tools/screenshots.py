@@ -28,9 +28,9 @@ from emulators.window.app import destroy_windows, get_application
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from emulators.window.start.start_window import StartWindow
-from emulators.window.widgets import theme as themes
-from emulators.window.widgets.indexed_image import in_few_colors
-from emulators.window.widgets.theme import VARIABLE
+from emulators.window.widgets.indexed_image import reduce_colors
+from emulators.window.widgets.theme import apply_theme, get_theme
+from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
 
 FOLDER = ROOT / "docs" / "pictures"
 FAMILY = "DejaVu Sans"
@@ -80,7 +80,7 @@ def write(window: QWidget, name: str) -> None:
     """Write what a window shows, in the colours that it has most of."""
     QCoreApplication.processEvents()
     path = FOLDER / f"{name}.png"
-    in_few_colors(window.grab().toImage()).save(str(path), "PNG", 0)  # 0: as small as it gets
+    reduce_colors(window.grab().toImage()).save(str(path), "PNG", 0)  # 0: as small as it gets
     size = path.stat().st_size
     print(f"{path.relative_to(ROOT)}: {size // 1000} kB")
     if size > LARGEST:
@@ -198,8 +198,8 @@ def main() -> None:
     made.setFont(QFont(FAMILY, 9))
     FOLDER.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory() as folder:
-        os.environ[VARIABLE] = str(Path(folder) / "settings.ini")
-        themes.apply_theme(made, themes.theme("light"))
+        os.environ[SETTINGS_VARIABLE] = str(Path(folder) / "settings.ini")
+        apply_theme(made, get_theme("light"))
         start(Path(folder))
         lecture_view()
         stepping()

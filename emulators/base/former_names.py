@@ -629,6 +629,9 @@ FORMER = {
     "window.text_block": "window.widgets.text_block",
     "window.theme": "window.widgets.theme",
     "window.walk": "window.model.run_controller",
+    "window.widgets.basic": "window.widgets.qt_helpers window.widgets.banner "
+    "window.widgets.buttons window.widgets.containers window.widgets.keyboard "
+    "window.widgets.text_fields window.widgets.item_views",
     "workers.fork": "workers.process",
 }
 """For each module or package that no longer exists, the modules that have its contents now."""
@@ -785,7 +788,9 @@ MOVED = {
     "visualization.sentences": "base.device_names events.event_text",
     "visualization.shapes": "visualization.abbreviation visualization.named_colors",
     "website.messages": "checklists.results",
-    "window.actions": "window.widgets.basic window.views.device_menu window.views.message_menu "
+    "window.actions": "window.widgets.qt_helpers window.widgets.banner window.widgets.buttons "
+    "window.widgets.containers window.widgets.keyboard window.widgets.text_fields "
+    "window.widgets.item_views window.views.device_menu window.views.message_menu "
     "window.views.dialogs",
     "window.main_window": "window.run_files window.file_dialog",
     "window.model.navigation": "window.model.goals",
@@ -803,8 +808,12 @@ MOVED = {
     "window.views.state_view": "window.views.code_view window.views.paragraph_view "
     "window.views.rich_text",
     "window.views.tables": "window.views.event_list",
-    "window.widgets": "window.widgets.basic window.widgets.item_views",
-    "window.widgets.basic": "window.widgets.item_views",
+    "window.widgets": "window.widgets.qt_helpers window.widgets.banner window.widgets.buttons "
+    "window.widgets.containers window.widgets.keyboard window.widgets.text_fields "
+    "window.widgets.item_views",
+    "window.widgets.qt_helpers": "window.widgets.item_views",
+    "window.widgets.theme": "window.widgets.fonts window.widgets.user_settings "
+    "window.widgets.labels window.widgets.paint_tools window.widgets.keyboard",
     "workers.cluster": "workers.pool",
 }
 """For each module that still exists but has lost names, the modules that have them now."""
@@ -3975,6 +3984,53 @@ RENAMED = {
     "window.views.timeline": {
         "Timeline.marks": "get_tick_colors",
         "Timeline.x_of": "step_to_x",
+    },
+    "window.widgets.banner": {
+        "Banner.dress": "set_theme",
+        "Banner.say": "show_message",
+    },
+    "window.widgets.containers": {
+        "table_of": "build_grid_window",
+    },
+    "window.widgets.fonts": {
+        "LEAST_TYPE": "MIN_LEGIBLE_SIZE",
+        "sized": "resize_font",
+    },
+    "window.widgets.item_views": {
+        "TableView.fit": "resize_sections",
+    },
+    "window.widgets.keyboard": {
+        "next_in_circle": "cycle_selection",
+    },
+    "window.widgets.labels": {
+        "as_tooltip": "format_tooltip",
+        "short": "shorten_label",
+    },
+    "window.widgets.paint_tools": {
+        "color": "make_color",
+        "pen": "make_pen",
+        "qpoint": "to_qpoint",
+    },
+    "window.widgets.qt_helpers": {
+        "changes_room": "affects_text_layout",
+    },
+    "window.widgets.text_block": {
+        "fitted": "fit_text_block",
+        "spans_of": "build_spans",
+    },
+    "window.widgets.theme": {
+        "NAMES": "THEME_NAMES",
+        "PRESENTATION": "PRESENTATION_FONT_SCALE",
+        "Theme.device": "get_device_color",
+        "Theme.of_tone": "get_tone_color",
+        "Theme.scaled": "with_font_scale",
+        "palette": "build_palette",
+        "palette_with_edges": "build_bordered_palette",
+        "theme": "get_theme",
+    },
+    "window.widgets.user_settings": {
+        "VARIABLE": "SETTINGS_VARIABLE",
+        "settings": "open_settings",
     },
     "workers.cluster": {
         "PATIENCE": "NO_WORKER_TIMEOUT",

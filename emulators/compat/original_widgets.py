@@ -13,9 +13,9 @@ class Table:
 
     def __new__(cls, content: Iterable[Iterable[Any]], title: str = "table") -> Any:
         """Return the widget; Qt is needed from now on only."""
-        from emulators.window.widgets.basic import table_of
+        from emulators.window.widgets.containers import build_grid_window
 
-        return table_of(content, title)
+        return build_grid_window(content, title)
 
 
 class Window:

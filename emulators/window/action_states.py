@@ -16,7 +16,7 @@ from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import NO_STEP, Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.open_questions import has_pending_question
-from emulators.window.widgets.theme import short
+from emulators.window.widgets.labels import shorten_label
 
 SELECT_A_DEVICE = "Select a device first: click it, or press ← or →"
 _BACKWARD_ACTIONS = ("back", "single-back", "change-back", "start")
@@ -69,7 +69,7 @@ class ActionStates(QObject):
         effects = {"undo": self._session.undo_text, "redo": self._session.redo_text}
         for name, effect in effects.items():
             if effect and not may_reveal_answer:
-                label = short(effect).replace("&", "&&")  # a single & would mark a mnemonic
+                label = shorten_label(effect).replace("&", "&&")  # a single & would mark a mnemonic
             else:
                 label = name.capitalize()
             self._actions[name].setText(label)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from emulators.window.widgets import theme as themes
+from emulators.window.widgets.theme import THEME_NAMES, get_theme
 
 # A window shows either the run of a program, or a story: a captioned run without its program.
 PROGRAM = "program"
@@ -47,7 +47,7 @@ class ActionEntry:
 
 def _create_theme_entry(name: str, number: int) -> ActionEntry:
     """Return the action that switches to a theme. Its key is Ctrl and the number."""
-    title = themes.theme(name).title
+    title = get_theme(name).title
     return ActionEntry(
         id=f"theme-{name}",
         text=title,
@@ -255,7 +255,7 @@ _VIEW = (
     ActionEntry("motion", "Animate messages", ("A",),
         "Animate messages in transit during single steps and slow playback",
         "network.animate", is_switch=True, begins_on=True),
-    *(_create_theme_entry(name, number) for number, name in enumerate(themes.NAMES, start=1)),
+    *(_create_theme_entry(name, number) for number, name in enumerate(THEME_NAMES, start=1)),
     ActionEntry("theme", "Next theme", ("T",),
         "Cycle through the light, dark and high-contrast themes", "cycle_theme"),
     ActionEntry("panel", "Focus the next pane", ("F6",),

@@ -32,9 +32,9 @@ from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.slides import join_warnings, write_slides
-from emulators.window.widgets import theme as themes
-from emulators.window.widgets.font_coverage import font_warning, text_in_svg
-from emulators.window.widgets.theme import settings
+from emulators.window.widgets.font_coverage import extract_svg_text, format_font_warning
+from emulators.window.widgets.theme import PRODUCT_NAME, THEME_NAMES, apply_theme, get_theme
+from emulators.window.widgets.user_settings import open_settings
 
 _SHUTDOWN_TIMEOUT_SECONDS = 15.0
 _SIGNAL_POLL_MS = 200
@@ -55,7 +55,7 @@ def get_application() -> QApplication:
     if not isinstance(application, QApplication):
         application = QApplication(sys.argv[:1])  # our options are not meant for Qt
         application.setApplicationName("Distributed systems")
-        application.setApplicationDisplayName(themes.PRODUCT)
+        application.setApplicationDisplayName(PRODUCT_NAME)
     return application
 
 
@@ -101,7 +101,7 @@ def _run_main_window(
     session.failed.connect(errors.append)
     window = MainWindow(session)
     animation_switch = window.actions_table["motion"]
-    animation_switch.setChecked(str(settings().value("motion", 1)) == "1")
+    animation_switch.setChecked(str(open_settings().value("motion", 1)) == "1")
     if is_outdated:
         _add_outdated_notice(window)
 
@@ -111,8 +111,8 @@ def _run_main_window(
         status = _run_event_loop(application)
     window.hide()
     session.close(_SHUTDOWN_TIMEOUT_SECONDS)
-    settings().setValue("theme", session.theme.name)
-    settings().setValue("motion", int(animation_switch.isChecked()))
+    open_settings().setValue("theme", session.theme.name)
+    open_settings().setValue("motion", int(animation_switch.isChecked()))
 
     if session.snapshot is None:
         raise UsageError(errors[-1] if errors else "the run could not be loaded")
@@ -124,7 +124,7 @@ def _run_main_window(
 
 def _read_theme_name() -> str:
     """Return the name of the color theme that the user chose last."""
-    return str(settings().value("theme", themes.NAMES[0]))
+    return str(open_settings().value("theme", THEME_NAMES[0]))
 
 
 def _print_results(snapshot: Snapshot) -> None:
@@ -164,7 +164,7 @@ def run_start_window() -> int:
 
     install_psutil()  # it is needed to stop a run together with its child processes
     application = get_application()
-    themes.apply_theme(application, themes.theme(_read_theme_name()))
+    apply_theme(application, get_theme(_read_theme_name()))
     window = StartWindow()
     window.show()
     signal_handlers = dict.fromkeys(TERMINATION_SIGNALS, lambda number, frame: application.quit())
@@ -194,7 +194,7 @@ def write_png(svg: str, path: Path) -> str:
     image.save(buffer, "PNG")
     write_atomically(path, buffer.data().data())
 
-    warnings = [font_warning(path.name, text_in_svg(svg))]
+    warnings = [format_font_warning(path.name, extract_svg_text(svg))]
     if scale < 1:
         warnings.append(f"{path} is drawn at {scale:.0%} of its size; .svg keeps all detail")
     return join_warnings(warnings)
@@ -216,7 +216,7 @@ def _choose_png_scale(size: QSize) -> float:
 
 def write_story(story: Story, path: Path) -> str:
     """Write the slides of a story as PDF or GIF. Return a warning, or an empty string."""
-    themes.apply_theme(get_application(), themes.theme("light"))
+    apply_theme(get_application(), get_theme("light"))
     try:
         return write_slides(story, path)
     finally:

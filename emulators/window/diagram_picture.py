@@ -13,7 +13,7 @@ from PyQt6.QtWidgets import QWidget
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 from emulators.export.formats import FORMATS, SLIDE_FORMATS
-from emulators.window.widgets.font_coverage import font_warning, text_painted_by
+from emulators.window.widgets.font_coverage import capture_painted_text, format_font_warning
 
 _PNG_PIXEL_RATIO = 2
 
@@ -47,8 +47,8 @@ class DiagramPicture:
 
         if suffix == ".svg":  # it stores text as text, which the viewer shows in its own fonts
             return ""
-        text = text_painted_by(self._network) + text_painted_by(self._spacetime)
-        return font_warning(Path(path).name, text)
+        text = capture_painted_text(self._network) + capture_painted_text(self._spacetime)
+        return format_font_warning(Path(path).name, text)
 
     @property
     def _size(self) -> QSize:

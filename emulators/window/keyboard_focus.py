@@ -9,7 +9,9 @@ from PyQt6.QtCore import QEvent, QObject, QPoint, QRect, Qt
 from PyQt6.QtGui import QPainter, QPaintEvent, QRegion
 from PyQt6.QtWidgets import QApplication, QLayout, QLineEdit, QTabBar, QWidget
 
-from emulators.window.widgets.basic import FOCUS_MARK_WIDTH, FlatButton, paint_focus_mark, signal
+from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.keyboard import FOCUS_MARK_WIDTH, paint_focus_mark
+from emulators.window.widgets.qt_helpers import signal
 
 _GEOMETRY_EVENTS = (QEvent.Type.Move, QEvent.Type.Resize)
 

@@ -43,9 +43,11 @@ from emulators.window.views.panels import Panels
 from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView
 from emulators.window.views.strips import FailureStrip
 from emulators.window.views.why_pane import WhyPane
-from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import FlatButton, fit_to_screen
-from emulators.window.widgets.theme import LEAST_TYPE, Theme, short
+from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, resize_font
+from emulators.window.widgets.labels import shorten_label
+from emulators.window.widgets.qt_helpers import fit_to_screen
+from emulators.window.widgets.theme import THEME_NAMES, Theme, apply_theme
 
 _CLOSING_TIMEOUT_SECONDS = 0.4
 _DEFAULT_WIDTH = 1280
@@ -205,7 +207,7 @@ class MainWindow(QMainWindow):
         session.request("act", kind, message.serial)
         if kind == "pick":
             receiver = name_device(message.destination, session.names).text
-            session.noted.emit(f"Next to be received: {short(message.text)}, by {receiver}")
+            session.noted.emit(f"Next to be received: {shorten_label(message.text)}, by {receiver}")
 
     def act_on_device(self, kind: str) -> None:
         """Crash, restart or isolate the selected device."""
@@ -355,7 +357,7 @@ class MainWindow(QMainWindow):
 
     def cycle_theme(self) -> None:
         """Change to the next color theme."""
-        self.session.set_theme(_get_next_choice(themes.NAMES, self.session.theme.name))
+        self.session.set_theme(_get_next_choice(THEME_NAMES, self.session.theme.name))
 
     def focus_next_pane(self) -> None:
         """Move the keyboard focus to the next pane."""
@@ -434,13 +436,13 @@ class MainWindow(QMainWindow):
         """
         window_scale = min(self.width() / _DEFAULT_WIDTH, self.height() / _DEFAULT_HEIGHT)
         growth = min(max(window_scale, 1), _MAX_FONT_GROWTH)
-        min_pixels = round(LEAST_TYPE * growth * self.session.theme.font_scale)
+        min_pixels = round(MIN_LEGIBLE_SIZE * growth * self.session.theme.font_scale)
         min_points = min_pixels * _POINTS_PER_INCH / self.logicalDpiY()
         font = QApplication.font()
         font.setPointSizeF(max(font.pointSizeF(), min_points))
 
         # The legend ignores the theme's scale, to leave more space for the annotations.
-        self.legend.setFont(themes.sized(font, LEAST_TYPE * growth))
+        self.legend.setFont(resize_font(font, MIN_LEGIBLE_SIZE * growth))
         center = self.centralWidget()
         if center is not None and center.font() != font:
             center.setFont(font)
@@ -512,7 +514,7 @@ class MainWindow(QMainWindow):
 def _apply_theme(theme: Theme) -> None:
     application = QApplication.instance()
     if isinstance(application, QApplication):
-        themes.apply_theme(application, theme)
+        apply_theme(application, theme)
 
 
 def _get_next_choice(choices: Sequence[str], current: str) -> str:

@@ -16,7 +16,7 @@ from emulators.window.actions import Actions
 from emulators.window.model.session import Session
 from emulators.window.views.bookmark_menu import BookmarkMenu
 from emulators.window.views.step_menus import FilterMenu, SpeedMenu
-from emulators.window.widgets import theme as themes
+from emulators.window.widgets.theme import THEME_NAMES
 
 _LINE = "-"
 """The menu item that stands for a separator line."""
@@ -75,7 +75,7 @@ _MENUS = (
             "bottom", _LINE, "queue", "messages", "history", "output", "breakpoints",
         )), _LINE,
         _MenuSpec("Diagrams", ("whole", "follow", "clocks", _LINE, "layout", "motion")),
-        _MenuSpec("Theme", (*(f"theme-{name}" for name in themes.NAMES), _LINE, "theme")),
+        _MenuSpec("Theme", (*(f"theme-{name}" for name in THEME_NAMES), _LINE, "theme")),
         _MenuSpec("Keyboard focus", ("panel", "panel-back")),
     )),
     _MenuSpec("&Help", ("controls",)),

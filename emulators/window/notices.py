@@ -8,7 +8,8 @@ from emulators.base.device_names import capitalize_first, device_name
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
-from emulators.window.widgets.basic import Banner, signal
+from emulators.window.widgets.banner import Banner
+from emulators.window.widgets.qt_helpers import signal
 
 _BUSY_DELAY_MS = 700
 """How long the run may work without progress before the window says what it is busy with."""
@@ -38,12 +39,12 @@ class Notices(QObject):
         session.noted.connect(self._show_note)
         session.move_requested.connect(self._hide_note)
         session.playback.switched.connect(self._append_note)
-        session.theme_changed.connect(banner.dress)
+        session.theme_changed.connect(banner.set_theme)
         session.opened.connect(self._on_opened)
         session.moved.connect(self._on_moved)
         session.busy.connect(self._on_busy_changed)
         session.progressed.connect(self._postpone_busy_text)
-        banner.dress(session.theme)
+        banner.set_theme(session.theme)
 
     def stop(self) -> None:
         """Stop watching for slow steps. Call this when the window closes."""
@@ -54,11 +55,11 @@ class Notices(QObject):
         return self._banner.text in self._program_errors
 
     def _show_error(self, text: str) -> None:
-        self._banner.say(text, self._session.theme)
+        self._banner.show_message(text, self._session.theme)
         self.notice_shown.emit(text)
 
     def _show_note(self, text: str) -> None:
-        self._banner.say(text, self._session.theme, bad=False)
+        self._banner.show_message(text, self._session.theme, bad=False)
         self.notice_shown.emit(text)
 
     def _append_note(self, text: str) -> None:

@@ -20,7 +20,7 @@ from emulators.window.file_dialog import ask_for_file
 from emulators.window.model.session import Session
 from emulators.window.slides import install_gif_support, write_slides
 from emulators.window.views.caption import CaptionEditor
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 _EXPORT_FILTERS = {
     ".pdf": "Slides of the bookmarks (*.pdf)",

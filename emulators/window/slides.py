@@ -30,9 +30,10 @@ from emulators.window.views.network_view import NetworkView
 from emulators.window.views.pictures import EQUAL_WIDTHS, WIDE_NETWORK_WIDTHS, Pictures
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.strips import FailureStrip
-from emulators.window.widgets.font_coverage import font_warning, text_painted_by
-from emulators.window.widgets.indexed_image import bytes_of, in_few_colors
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, PRESENTATION, palette, sized
+from emulators.window.widgets.font_coverage import capture_painted_text, format_font_warning
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, resize_font
+from emulators.window.widgets.indexed_image import get_pixel_bytes, reduce_colors
+from emulators.window.widgets.theme import MARGIN, PRESENTATION_FONT_SCALE, build_palette
 
 SLIDE_SIZE = QSize(1280, 720)
 _DOTS_PER_INCH = 96
@@ -66,13 +67,13 @@ class Slide(QWidget):
         self._story = story
         self.setAttribute(Qt.WidgetAttribute.WA_DontShowOnScreen)
         self.setAttribute(Qt.WidgetAttribute.WA_QuitOnClose, False)
-        self.setPalette(palette(session.theme))
-        self.setFont(sized(self.font(), LEAST_TYPE * PRESENTATION))
+        self.setPalette(build_palette(session.theme))
+        self.setFont(resize_font(self.font(), MIN_LEGIBLE_SIZE * PRESENTATION_FONT_SCALE))
         self.resize(SLIDE_SIZE)
 
         self.headline = Headline(session)
         self.legend = LegendLabel()
-        self.legend.setFont(sized(self.font(), LEAST_TYPE))
+        self.legend.setFont(resize_font(self.font(), MIN_LEGIBLE_SIZE))
         self.network = NetworkView(session)
         self.spacetime = SpaceTimeView(session)
         self.pictures = Pictures(session, self.network, self.spacetime)
@@ -195,13 +196,13 @@ def write_slides(story: Story, path: Path, theme: str = "light") -> str:
         slide.deleteLater()  # this takes effect only when control returns to the event loop
         is_gif = path.suffix.lower() == ".gif"
         content = _render_gif(slide) if is_gif else _render_pdf(slide, story)
-        painted_text = "".join(text_painted_by(slide) for _ in slide.show_each())
+        painted_text = "".join(capture_painted_text(slide) for _ in slide.show_each())
     try:
         write_atomically(path, content)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
 
-    warnings = [font_warning(path.name, painted_text)]
+    warnings = [format_font_warning(path.name, painted_text)]
     if not story.captions:
         slide_count = len(_list_slide_steps(story))
         warnings.append(
@@ -252,8 +253,10 @@ def _render_gif(slide: Slide) -> bytes:
     for text in slide.show_each():
         image = QImage(SLIDE_SIZE, QImage.Format.Format_RGB32)
         slide.render(image)
-        indexed_image = in_few_colors(image)
-        frame = Image.frombytes("P", (image.width(), image.height()), bytes_of(indexed_image))
+        indexed_image = reduce_colors(image)
+        frame = Image.frombytes(
+            "P", (image.width(), image.height()), get_pixel_bytes(indexed_image)
+        )
         frame.putpalette(_encode_palette(indexed_image))
         frames.append(frame)
         durations.append(_FRAME_BASE_MS + _FRAME_MS_PER_CHARACTER * len(text))

@@ -15,7 +15,7 @@ from PyQt6.QtWidgets import QApplication
 
 from emulators.base.time_units import NEVER, TICKS_PER_SECOND, seconds
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 
 class PlaySpeed(NamedTuple):

@@ -34,7 +34,7 @@ from emulators.window.model.goals import RunGoal
 from emulators.window.model.navigation import SLICE_SECONDS
 from emulators.window.model.run_controller import RunController
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver")
 """The requests with which the user acts on the run."""

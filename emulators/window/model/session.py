@@ -34,9 +34,8 @@ from emulators.window.model.run_thread import ACTION_REQUESTS, MAX_ANIMATED_SPEE
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
 from emulators.window.presenter_remote import DuplicateKeys, PresenterRemote
-from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import signal
-from emulators.window.widgets.theme import Theme
+from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.theme import PRESENTATION_FONT_SCALE, Theme, get_theme
 
 NO_SELECTION = NOBODY
 """The selected row or device while there is none."""
@@ -134,7 +133,7 @@ class Session(QObject):
         self.selected_device = NO_SELECTION
         self.selected_message = NO_MESSAGE
         self.step_filter = StepFilter()
-        self.theme: Theme = themes.theme(theme)
+        self.theme: Theme = get_theme(theme)
         self.shows_code = not self.is_reference
 
         self.playback = Playback(self._worker.allow, self)
@@ -407,17 +406,17 @@ class Session(QObject):
 
     def set_theme(self, name: str) -> None:
         """Change the color theme, and keep the size of the text."""
-        self._use_theme(themes.theme(name).scaled(self.theme.font_scale))
+        self._use_theme(get_theme(name).with_font_scale(self.theme.font_scale))
 
     @property
     def is_presented(self) -> bool:
         """Whether the run is shown to a class, in a lecture hall or on slides."""
-        return self.theme.font_scale == themes.PRESENTATION
+        return self.theme.font_scale == PRESENTATION_FONT_SCALE
 
     def set_presentation(self, on: bool) -> None:
         """Switch the large text for a lecture hall on or off."""
-        font_scale = themes.PRESENTATION if on else 1.0
-        self._use_theme(self.theme.scaled(font_scale))
+        font_scale = PRESENTATION_FONT_SCALE if on else 1.0
+        self._use_theme(self.theme.with_font_scale(font_scale))
 
     def _use_theme(self, theme: Theme) -> None:
         if theme != self.theme:

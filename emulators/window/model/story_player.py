@@ -27,7 +27,7 @@ from emulators.window.model.snapshot import (
     Snapshot,
 )
 from emulators.window.model.stop_search import describe_failed_search
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 _ONLY_BRANCH = 1
 

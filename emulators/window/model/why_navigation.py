@@ -12,7 +12,7 @@ from emulators.visualization.why_questions.inquiry import find_next_subject
 from emulators.window.model.answers import Question, WhyAnswer
 from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
 from emulators.window.model.snapshot import NO_STEP, Snapshot
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 
 class WhyNavigator(QObject):

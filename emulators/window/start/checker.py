@@ -25,7 +25,7 @@ from emulators.window.start.job_process import (
     describe_sudden_exit,
 )
 from emulators.window.start.student_work import ResultOrigin, StudentWork
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 _SPARE_DELAY_MS = 400
 """Starting the next spare process at once would slow down the first verdict of a check."""

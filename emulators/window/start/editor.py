@@ -9,8 +9,8 @@ from pathlib import Path
 
 from PyQt6.QtCore import QObject, QTimer
 
-from emulators.window.widgets.basic import signal
-from emulators.window.widgets.theme import settings
+from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.user_settings import open_settings
 
 _SETTINGS_KEY = "editor"
 _POLL_INTERVAL_MS = 100
@@ -18,7 +18,7 @@ _POLL_INTERVAL_MS = 100
 
 def set_preferred_editor(program: str) -> None:
     """Use a program as the editor from now on. An empty string selects the system's editor."""
-    settings().setValue(_SETTINGS_KEY, program)
+    open_settings().setValue(_SETTINGS_KEY, program)
 
 
 class EditorLauncher(QObject):
@@ -39,7 +39,7 @@ class EditorLauncher(QObject):
         On Windows and macOS, this asks explicitly for an editor. The default action for a Python
         file could be to run it.
         """
-        preferred_editor = str(settings().value(_SETTINGS_KEY, ""))
+        preferred_editor = str(open_settings().value(_SETTINGS_KEY, ""))
         if not preferred_editor and _open_with_windows_editor(file):
             return
         process = _start_detached(*_build_editor_command(preferred_editor), str(file))

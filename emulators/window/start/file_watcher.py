@@ -9,7 +9,7 @@ from __future__ import annotations
 from PyQt6.QtCore import QFileSystemWatcher, QObject, QTimer
 
 from emulators.checklists.program_version import ProgramVersion
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 _SETTLE_MS = 20
 """A file counts as completely written once it has not changed for this long."""

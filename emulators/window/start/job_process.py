@@ -21,7 +21,7 @@ from emulators.checklists.job import Job
 from emulators.course.catalog import current_course
 from emulators.processes.process_tree import ProcessTree
 from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 EXIT_SUCCESS = 0
 EXIT_FAILURE = 1

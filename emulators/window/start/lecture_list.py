@@ -16,8 +16,10 @@ from PyQt6.QtWidgets import (
 
 from emulators.course.declaration import Lecture
 from emulators.window.start.student_work import LectureScore
-from emulators.window.widgets.basic import describe_widget
-from emulators.window.widgets.theme import Theme, as_tooltip, pen
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.paint_tools import make_pen
+from emulators.window.widgets.qt_helpers import describe_widget
+from emulators.window.widgets.theme import Theme
 
 _SCORE_ROLE = Qt.ItemDataRole.UserRole
 _SIDE_PADDING = 6
@@ -57,7 +59,7 @@ class LectureList(QListWidget):
             if score.is_stale:
                 tooltip += f"\n{_STALE_NOTE}"
         item.setData(Qt.ItemDataRole.AccessibleDescriptionRole, description)
-        item.setToolTip(as_tooltip(tooltip))
+        item.setToolTip(format_tooltip(tooltip))
         item.setData(_SCORE_ROLE, score)
         self.scheduleDelayedItemsLayout()  # the points take width from the title
 
@@ -110,9 +112,9 @@ class _LectureRowDelegate(QStyledItemDelegate):
         theme = self._view.theme
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if self._view.hasFocus():
-            painter.setPen(pen(QColor(theme.inside), width=2))
+            painter.setPen(make_pen(QColor(theme.inside), width=2))
         else:
-            painter.setPen(pen(QColor(theme.text), width=1))
+            painter.setPen(make_pen(QColor(theme.text), width=1))
         painter.setBrush(QColor(theme.surface))
         frame = QRectF(row).adjusted(1, 1, -1, -1)
         painter.drawRoundedRect(frame, _SELECTION_RADIUS, _SELECTION_RADIUS)

@@ -12,7 +12,7 @@ from emulators.window.start.locator import Locator
 from emulators.window.start.student_work import StudentWork
 from emulators.window.start.style import ProgressBar, create_button, create_label
 from emulators.window.views.rich_text import make_monospace_font
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 _DESCRIPTION = "Tries small changes to your lines, for about 25 seconds."
 

@@ -11,7 +11,7 @@ from emulators.checklists.results import Located, ProgressNews
 from emulators.explanation.reporting import list_shown_lines
 from emulators.window.start.job_process import JobProcess, describe_sudden_exit
 from emulators.window.start.student_work import StudentWork
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 _INITIAL_PROGRESS = ProgressNews("Looking for the line …", 0)
 

@@ -15,7 +15,7 @@ from typing import NamedTuple
 from PyQt6.QtCore import QTimer
 from PyQt6.QtGui import QColor, QFontDatabase, QResizeEvent, QTextCharFormat, QTextCursor
 
-from emulators.window.widgets.basic import OutputText
+from emulators.window.widgets.text_fields import OutputText
 
 _MAX_LINES = 20_000
 _MAX_BUFFERED_CHARACTERS = 400_000

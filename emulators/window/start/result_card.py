@@ -23,8 +23,9 @@ from emulators.window.start.style import create_button, create_label
 from emulators.window.start.text_view import TextView
 from emulators.window.views.rich_text import format_paragraph
 from emulators.window.views.why_html import WhyHtml
-from emulators.window.widgets.basic import signal
-from emulators.window.widgets.theme import Theme, pen
+from emulators.window.widgets.paint_tools import make_pen
+from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.theme import Theme
 
 _SIDE_MARGIN = 14
 _FOLDED_MARGINS = QMargins(_SIDE_MARGIN, 4, _SIDE_MARGIN, 4)
@@ -147,7 +148,7 @@ class ResultCard(QWidget):
         tooltip_lines = [f"<nobr>{escape(line)}</nobr>" for line in content.tooltip.splitlines()]
         self.title.setToolTip("<br>".join(tooltip_lines))
         font_weight = _BOLD_WEIGHT if self.is_unfolded else _NORMAL_WEIGHT
-        style = f"color: {self._theme.of_tone(content.tone)}; font-weight: {font_weight}"
+        style = f"color: {self._theme.get_tone_color(content.tone)}; font-weight: {font_weight}"
         if style != self.title.styleSheet():  # setting a style sheet is slow
             self.title.setStyleSheet(style)
         self.aside.setText(content.aside)
@@ -227,8 +228,8 @@ class ResultCard(QWidget):
     def _paint_background(self, painter: QPainter) -> None:
         theme = self._theme
         tone = self.content.tone
-        border_color = theme.lane if tone == NEUTRAL else theme.of_tone(tone)
-        painter.setPen(pen(QColor(border_color), width=1))
+        border_color = theme.lane if tone == NEUTRAL else theme.get_tone_color(tone)
+        painter.setPen(make_pen(QColor(border_color), width=1))
         painter.setBrush(QColor(theme.surface))
         inset = _BORDER_INSET
         area = QRectF(self.rect()).adjusted(inset, inset, -inset, -inset)
@@ -236,7 +237,7 @@ class ResultCard(QWidget):
 
     def _paint_focus_ring(self, painter: QPainter) -> None:
         padded_title = QRectF(self.title.geometry()).adjusted(-6, -1, 0, 1)
-        painter.setPen(pen(QColor(self._theme.inside), width=2))
+        painter.setPen(make_pen(QColor(self._theme.inside), width=2))
         painter.drawRoundedRect(padded_title, _FOCUS_RING_RADIUS, _FOCUS_RING_RADIUS)
 
 

@@ -20,7 +20,7 @@ from emulators.runs.program import default_network_type
 from emulators.runs.run import RunConfig, validate_config
 from emulators.window.start.student_work import StudentWork
 from emulators.window.start.style import create_button, set_name_and_tooltip
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 
 NETWORK_TYPES = (
     ("sync", "Synchronous: in rounds"),

@@ -31,7 +31,7 @@ from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import CardContent, ResultCard
 from emulators.window.start.student_work import ResultOrigin
 from emulators.window.start.style import ProgressBar, create_button, create_label
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 from emulators.window.widgets.theme import Theme
 
 STATUS_TITLES = {

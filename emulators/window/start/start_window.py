@@ -31,9 +31,9 @@ from emulators.window.start.student_work import ResultOrigin, StudentWork, list_
 from emulators.window.start.style import connect_click
 from emulators.window.start.window_layout import WindowLayout
 from emulators.window.start.workspace import Workspace
-from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import fit_to_screen
-from emulators.window.widgets.theme import settings
+from emulators.window.widgets.qt_helpers import fit_to_screen
+from emulators.window.widgets.theme import THEME_NAMES, apply_theme, get_theme
+from emulators.window.widgets.user_settings import open_settings
 
 _DEFAULT_WIDTH = 1180
 _DEFAULT_HEIGHT = 760
@@ -126,8 +126,8 @@ class StartWindow(WindowLayout):
         )
         menu.addAction("Use the &system's editor", lambda: set_preferred_editor(""))
         theme_menu = QMenu("Co&lors", menu)
-        for name in themes.NAMES:
-            theme_menu.addAction(themes.theme(name).title, partial(self.set_theme, name))
+        for name in THEME_NAMES:
+            theme_menu.addAction(get_theme(name).title, partial(self.set_theme, name))
         menu.addMenu(theme_menu)
         return menu
 
@@ -192,11 +192,11 @@ class StartWindow(WindowLayout):
 
     def set_theme(self, name: str) -> None:
         """Choose the color theme of this window and of those that it opens."""
-        settings().setValue("theme", name)
-        theme = themes.theme(name)
+        open_settings().setValue("theme", name)
+        theme = get_theme(name)
         application = QApplication.instance()
         if isinstance(application, QApplication):
-            themes.apply_theme(application, theme)
+            apply_theme(application, theme)
         self.apply_theme(theme)
         self._update_display()
 
@@ -515,7 +515,7 @@ class StartWindow(WindowLayout):
     # -- stored settings
 
     def _save_settings(self) -> None:
-        stored = settings()
+        stored = open_settings()
         self.form.save_settings(stored)
         stored.setValue("lecture", self.lecture.number)
         self._workspace.save_settings(stored, self.lecture.number)
@@ -525,7 +525,7 @@ class StartWindow(WindowLayout):
 
     def _restore_settings(self) -> None:
         """Bring back the lecture, the program, the options and the geometry of the last start."""
-        stored = settings()
+        stored = open_settings()
         lecture_number = parse_int(stored.value("lecture"), default=NO_LECTURE)
         is_same_course = stored.value("course", PROJECT_ROOT) == self.course.folder
         if is_same_course:

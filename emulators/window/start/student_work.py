@@ -27,7 +27,7 @@ from emulators.course.declaration import Lecture
 from emulators.course.importing import forget_modules_in
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.job_process import JobFolder
-from emulators.window.widgets.theme import settings
+from emulators.window.widgets.user_settings import open_settings
 
 _KEY_HASH_LENGTH = 16
 
@@ -274,7 +274,7 @@ class StudentWork:
         self._save()
 
     def _save(self) -> None:
-        settings().setValue(self._settings_key, msgspec.json.encode(self._stored).decode())
+        open_settings().setValue(self._settings_key, msgspec.json.encode(self._stored).decode())
 
 
 def _build_settings_key(lecture: Lecture, program: Path) -> str:
@@ -287,7 +287,7 @@ def _build_settings_key(lecture: Lecture, program: Path) -> str:
 def _load_stored_work(key: str) -> _StoredWork:
     """Read stored results from the settings. Start afresh if they are missing or damaged."""
     try:
-        return msgspec.json.decode(str(settings().value(key, "{}")), type=_StoredWork)
+        return msgspec.json.decode(str(open_settings().value(key, "{}")), type=_StoredWork)
     except msgspec.MsgspecError:
         return _StoredWork()
 

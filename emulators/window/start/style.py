@@ -8,8 +8,11 @@ from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QPainter, QPaintEvent
 from PyQt6.QtWidgets import QApplication, QLabel, QProgressBar, QSizePolicy, QWidget
 
-from emulators.window.widgets.basic import Button, describe_widget
-from emulators.window.widgets.theme import Theme, as_tooltip, blend
+from emulators.window.widgets.buttons import Button
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.paint_tools import blend
+from emulators.window.widgets.qt_helpers import describe_widget
+from emulators.window.widgets.theme import Theme
 
 _MIN_FONT_POINTS = 10.5
 _PROGRESS_STEPS = 1_000
@@ -98,7 +101,7 @@ class ElidedLabel(QLabel):
     def show_text(self, text: str) -> None:
         """Show a text, and make all of it available as the tooltip."""
         self.setText(text)
-        self.setToolTip(as_tooltip(text))
+        self.setToolTip(format_tooltip(text))
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint as much of the text as fits."""

@@ -13,8 +13,10 @@ from emulators.base.outcomes import BAD, GOOD, NEUTRAL, SIGNS
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.markdown_html import strip_markdown
 from emulators.window.start.student_work import StudentWork, list_case_names
-from emulators.window.widgets.basic import describe_widget
-from emulators.window.widgets.theme import Theme, as_tooltip, pen
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.paint_tools import make_pen
+from emulators.window.widgets.qt_helpers import describe_widget
+from emulators.window.widgets.theme import Theme
 
 _TAB_GAP = 18
 _VERTICAL_PADDING = 7
@@ -64,7 +66,7 @@ class TaskBar(QTabBar):
             while self.count() < len(tasks):
                 self.addTab("")
             for index, tab in enumerate(self._tabs):
-                self.setTabToolTip(index, as_tooltip(tab.description))
+                self.setTabToolTip(index, format_tooltip(tab.description))
                 self.setAccessibleTabName(index, tab.description)
             self.setCurrentIndex(tasks.index(work.task))
         self._fit_texts()
@@ -149,7 +151,7 @@ class TaskBar(QTabBar):
         tone = self._tabs[index].tone
         area = self.tabRect(index)
         is_current = index == self.currentIndex()
-        text_color = theme.of_tone(tone) if is_current or tone != NEUTRAL else theme.muted
+        text_color = theme.get_tone_color(tone) if is_current or tone != NEUTRAL else theme.muted
         painter.setPen(QColor(text_color))
         text_area = area.adjusted(_TEXT_INDENT, _TEXT_TOP, 0, 0)
         painter.drawText(text_area, Qt.AlignmentFlag.AlignTop, self.tabText(index))
@@ -161,7 +163,7 @@ class TaskBar(QTabBar):
 
     def _paint_focus_ring(self, painter: QPainter, index: int) -> None:
         ring = self.tabRect(index).adjusted(1, 1, _FOCUS_RING_OVERHANG - _TAB_GAP, -1)
-        painter.setPen(pen(QColor(self._theme.inside), width=2))
+        painter.setPen(make_pen(QColor(self._theme.inside), width=2))
         painter.drawRoundedRect(ring, _FOCUS_RING_RADIUS, _FOCUS_RING_RADIUS)
 
 

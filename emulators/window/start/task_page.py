@@ -21,7 +21,7 @@ from emulators.window.start.result_card import CardContent, ResultCard
 from emulators.window.start.student_work import ResultOrigin, StudentWork, list_case_names
 from emulators.window.start.style import create_button, create_label
 from emulators.window.start.text_view import CourseText
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.qt_helpers import signal
 from emulators.window.widgets.theme import Theme
 
 _MIN_TWO_COLUMN_WIDTH = 1250

@@ -25,8 +25,9 @@ from emulators.window.start.markdown_html import (
     parse_command,
     render_markdown,
 )
-from emulators.window.widgets.basic import signal
-from emulators.window.widgets.theme import Theme, blend
+from emulators.window.widgets.paint_tools import blend
+from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.theme import Theme
 
 _IMAGE_TAG = re.compile(r"""<img [^>]*?src=["'](?P<source>[^"']*)["'][^>]*>""")
 _IMAGE_MARGIN = 48

@@ -34,9 +34,10 @@ from emulators.window.start.style import (
 from emulators.window.start.task_bar import TaskBar
 from emulators.window.start.task_page import TaskPage
 from emulators.window.start.text_view import CourseText
-from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import Banner
-from emulators.window.widgets.theme import Theme, as_tooltip, settings
+from emulators.window.widgets.banner import Banner
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.theme import PRODUCT_NAME, THEME_NAMES, Theme, get_theme
+from emulators.window.widgets.user_settings import open_settings
 
 _MIN_WINDOW_SIZE = QSize(600, 440)
 _SIDEBAR_WIDTH = 270
@@ -55,13 +56,13 @@ class WindowLayout(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self.theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
+        self.theme = get_theme(str(open_settings().value("theme", THEME_NAMES[0])))
         self.course = current_course()
         self.checker = Checker(self)
         self._score: LectureScore | None = None
         self._busy_cursor_timer = QTimer(self)
         self._busy_cursor_timer.setSingleShot(True)
-        self.setWindowTitle(themes.PRODUCT)
+        self.setWindowTitle(PRODUCT_NAME)
 
         self._create_views()
         self._lay_out()
@@ -234,18 +235,18 @@ class WindowLayout(QWidget):
 
     def show_error(self, text: str) -> None:
         """Show an error in the banner."""
-        self.banner.say(text, self.theme)
+        self.banner.show_message(text, self.theme)
 
     def show_note(self, text: str) -> None:
         """Show a note in the banner, which disappears after a while."""
-        self.banner.say(text, self.theme, bad=False)
+        self.banner.show_message(text, self.theme, bad=False)
 
     def apply_theme(self, theme: Theme) -> None:
         """Use the colors of a theme. The task takes them with the next `show_work`."""
         self.theme = theme
         self.lectures.theme = theme
         self.setStyleSheet(build_style_sheet(theme))
-        self.banner.dress(theme)
+        self.banner.set_theme(theme)
         self.tabs.apply_theme(theme)
         self.text.apply_theme(theme)
 
@@ -365,7 +366,7 @@ class WindowLayout(QWidget):
         label = label.replace("&", "&&")  # a single & would mark a mnemonic
         arrow = "▾" if button.isChecked() else "▴"
         button.setText(f"{label} {arrow}")
-        button.setToolTip(as_tooltip(f"Run options: {summary}"))
+        button.setToolTip(format_tooltip(f"Run options: {summary}"))
 
     def _update_live_button(self) -> None:
         self.live_button.setVisible(self.form.has_clients)

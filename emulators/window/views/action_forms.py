@@ -21,7 +21,8 @@ from emulators.visualization.device_menu import build_request_offer
 from emulators.visualization.sentences import name_device
 from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.views.menu_items import escape_ampersands
-from emulators.window.widgets.basic import FlatButton, describe_widget
+from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.qt_helpers import describe_widget
 
 _MIN_WIDTH_IN_LINE_HEIGHTS = 22
 _MAX_DEVICE_BUTTONS = 18
@@ -186,7 +187,7 @@ class PartitionForm(ActionForm):
     def _highlight_listed_devices(self, groups_text: str) -> None:
         tokens = _split_groups(groups_text)
         for index, button in enumerate(self.buttons):
-            button.is_lit = str(index) in tokens
+            button.is_highlighted = str(index) in tokens
             button.update()
 
     def format_command(self) -> str:

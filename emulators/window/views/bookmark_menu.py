@@ -10,7 +10,7 @@ from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
 from emulators.window.views.menu_items import add_note, escape_ampersands
 from emulators.window.views.open_questions import HIDDEN_TEXT, has_pending_question
-from emulators.window.widgets.theme import short
+from emulators.window.widgets.labels import shorten_label
 
 
 class BookmarkMenu(QMenu):
@@ -41,7 +41,7 @@ class BookmarkMenu(QMenu):
 
     def _add_bookmark(self, bookmark: Bookmark, location: str, *, hides_caption: bool) -> None:
         """Add an item that goes to a bookmark. `location` is a text such as "Step 7"."""
-        caption = HIDDEN_TEXT if hides_caption else short(bookmark.text)
+        caption = HIDDEN_TEXT if hides_caption else shorten_label(bookmark.text)
         text = f"{location}: {caption}" if caption else location
         go_to_bookmark = partial(self._session.request, "go_to_bookmark", bookmark)
         self.addAction(escape_ampersands(text), go_to_bookmark)

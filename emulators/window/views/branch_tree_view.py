@@ -27,8 +27,9 @@ from emulators.window.model.snapshot import NO_BRANCH, BranchView, Snapshot
 from emulators.window.views.branch_comparison import align_events
 from emulators.window.views.network_canvas import paint_pieces
 from emulators.window.views.open_questions import HIDDEN_TEXT, has_pending_question
-from emulators.window.widgets.basic import FlatButton, describe_widget
+from emulators.window.widgets.buttons import FlatButton
 from emulators.window.widgets.item_views import TallRows
+from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.theme import MARGIN, Theme
 
 _MINIATURE_SIZE = QSize(260, 170)

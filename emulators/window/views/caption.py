@@ -12,7 +12,10 @@ from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.headline_text import STAR
 from emulators.window.views.input_events import RETURN_KEYS
-from emulators.window.widgets.basic import FlatButton, LineEdit, claim_keys, describe_widget, signal
+from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.keyboard import claim_keys
+from emulators.window.widgets.qt_helpers import describe_widget, signal
+from emulators.window.widgets.text_fields import LineEdit
 from emulators.window.widgets.theme import MARGIN
 
 _FORM_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Tab, *RETURN_KEYS)
@@ -39,7 +42,7 @@ class CaptionEditor(QWidget):
         self.caption_field = self._create_field("Caption", "Caption for this step")
         self.answer_field = self._create_field("Answer", "Answer, if it is a question")
         self.done_button = FlatButton("Done", "Save the bookmark and its caption\nReturn", self)
-        self.done_button.is_strong = True
+        self.done_button.is_primary = True
         self.done_button.clicked.connect(self.finish)
         self.done_button.installEventFilter(self)
         self.remove_button = FlatButton("Remove", "Remove the bookmark from this step", self)

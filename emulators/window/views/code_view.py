@@ -23,7 +23,8 @@ from emulators.window.views.syntax_colors import (
     format_code_line,
     measure_indent,
 )
-from emulators.window.widgets.basic import FlatButton, describe_widget
+from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.theme import Theme
 
 _MIN_CONTEXT_LINES = 3

@@ -11,7 +11,8 @@ from PyQt6.QtWidgets import QListWidget
 from emulators.window.model.session import Session
 from emulators.window.views.input_events import VERTICAL_DIRECTIONS
 from emulators.window.views.open_questions import has_open_question
-from emulators.window.widgets.basic import LineEdit, describe_widget
+from emulators.window.widgets.qt_helpers import describe_widget
+from emulators.window.widgets.text_fields import LineEdit
 from emulators.window.widgets.theme import MARGIN
 
 _SYNTAX_HELP = (

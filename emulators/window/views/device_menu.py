@@ -17,7 +17,7 @@ from emulators.visualization.why_questions.question_parser import make_mark_subj
 from emulators.window.model.session import Session
 from emulators.window.views.action_forms import PartitionForm, RequestForm, format_request_name
 from emulators.window.views.menu_items import add_item, add_submenu, create_menu, format_menu_text
-from emulators.window.widgets.theme import short
+from emulators.window.widgets.labels import shorten_label
 
 _MAX_LISTED_DEVICES = 24
 
@@ -30,7 +30,7 @@ def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QM
     menu = create_menu(parent)
     name = name_device(view.index, session.names).text
     menu.setTitle(format_menu_text(name))
-    _add_heading(menu, capitalize_first(name), session.theme.device(view.index))
+    _add_heading(menu, capitalize_first(name), session.theme.get_device_color(view.index))
 
     if session.story is None and session.snapshot is not None:
         offers = list_offers(session.snapshot.step, view.index)
@@ -73,7 +73,7 @@ def _add_heading(menu: QMenu, text: str, color: str) -> None:
     """Add a bold, colored line that cannot be chosen."""
     font = menu.font()
     font.setBold(True)
-    label = QLabel(short(text))
+    label = QLabel(shorten_label(text))
     label.setTextFormat(Qt.TextFormat.PlainText)
     label.setStyleSheet(f"color: {color}; padding: 4px 10px")
     label.setFont(font)

@@ -21,7 +21,7 @@ from emulators.runs.stepping.action_syntax import ACTION_SYNTAX
 from emulators.window.actions import format_controls_html
 from emulators.window.model.session import Session
 from emulators.window.model.typed_commands import TypedCommands
-from emulators.window.widgets.basic import describe_widget, fit_to_screen
+from emulators.window.widgets.qt_helpers import describe_widget, fit_to_screen
 
 _KEYS_DIALOG_WIDTH = 940
 _KEYS_DIALOG_HEIGHT = 640

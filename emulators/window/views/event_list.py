@@ -11,8 +11,9 @@ from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.views.tables import EventTable, enable_why_links
-from emulators.window.widgets.basic import LineEdit, describe_widget
 from emulators.window.widgets.item_views import TableView
+from emulators.window.widgets.qt_helpers import describe_widget
+from emulators.window.widgets.text_fields import LineEdit
 
 _ANY_CHOICE = "all"
 """The first item of each drop-down list, which filters nothing out."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from PyQt6.QtCore import QEvent, QMargins, QObject, QPoint, QRect
 from PyQt6.QtWidgets import QWidget
 
-from emulators.window.widgets.basic import Banner
+from emulators.window.widgets.banner import Banner
 from emulators.window.widgets.theme import Theme
 
 _WIDTH_SHARE = 0.52
@@ -20,7 +20,7 @@ class FloatingBanner(Banner):
     Either way, the lists and the buttons stay visible.
     """
 
-    ground_margins = QMargins()
+    background_margins = QMargins()
     text_margins = QMargins(12, 2, 2, 2)
     first_line_size = "+0"
 
@@ -32,9 +32,9 @@ class FloatingBanner(Banner):
             if widget is not None:
                 widget.installEventFilter(self)
 
-    def say(self, text: str, theme: Theme, bad: bool = True) -> None:
+    def show_message(self, text: str, theme: Theme, bad: bool = True) -> None:
         """Show an error, or a note if `bad` is false, wherever there is room for it."""
-        super().say(text, theme, bad)
+        super().show_message(text, theme, bad)
         self._update_geometry()
 
     def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802

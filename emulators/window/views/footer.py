@@ -17,7 +17,7 @@ from emulators.window.views.condition_field import ConditionField
 from emulators.window.views.open_questions import has_open_question, list_later_captions
 from emulators.window.views.step_menus import describe_filter
 from emulators.window.views.timeline import TimelineRow
-from emulators.window.widgets.basic import FlatButton
+from emulators.window.widgets.buttons import FlatButton
 from emulators.window.widgets.theme import MARGIN
 
 Wordings = tuple[str, ...]
@@ -108,7 +108,7 @@ class Footer(QWidget):
             action.changed.connect(partial(self._mirror_action, button, action))
             self._mirror_action(button, action)
             buttons[name] = button
-        buttons["step"].is_strong = True
+        buttons["step"].is_primary = True
         buttons["run"].widest_text = _PAUSE_LABEL
         return buttons
 

@@ -18,20 +18,19 @@ from emulators.window.model.session import Session
 from emulators.window.model.snapshot import NO_STEP, Snapshot
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.views.rich_text import format_colored
-from emulators.window.widgets.basic import (
-    FlatButton,
-    changes_room,
-    describe_widget,
-    paint_focus_mark,
-)
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, color, sized, text_width
+from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, measure_text_width, resize_font
+from emulators.window.widgets.keyboard import paint_focus_mark
+from emulators.window.widgets.paint_tools import make_color
+from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
+from emulators.window.widgets.theme import MARGIN, Theme
 
 # These are in pixels.
 _TOP_MARGIN = 4
 _GAP = 24
 _INDICATOR_PADDING_X = 6
 _INDICATOR_PADDING_Y = 3
-_MAX_LISTING_WIDTH = 60 * LEAST_TYPE
+_MAX_LISTING_WIDTH = 60 * MIN_LEGIBLE_SIZE
 
 _LISTING_ORDER = (BAD, OPEN, GOOD, NEUTRAL)
 _PRELIMINARY_NOTE = "✓ means not violated so far. Some properties can only be checked at the end."
@@ -49,7 +48,7 @@ class Indicator(FlatButton):
     def show_label(self, label: Label, theme: Theme) -> None:
         """Show a label in the color of its verdict, with a tooltip that says what a click does."""
         self.label = label
-        self._color = theme.of_tone(label.tone) if label.tone else theme.muted
+        self._color = theme.get_tone_color(label.tone) if label.tone else theme.muted
         self.setText(label.text)
         self.setAccessibleName(f"Properties: {label.text}")
         has_violation = label.step != NO_STEP
@@ -58,7 +57,7 @@ class Indicator(FlatButton):
 
     def measure_label(self, label: Label) -> int:
         """Return the width that the indicator would need for a label."""
-        width = text_width(self.font(), label.text, bold=label.tone == BAD)
+        width = measure_text_width(self.font(), label.text, bold=label.tone == BAD)
         return width + 2 * _INDICATOR_PADDING_X
 
     def sizeHint(self) -> QSize:  # noqa: N802
@@ -72,7 +71,7 @@ class Indicator(FlatButton):
         font.setBold(self.label.tone == BAD)
         with QPainter(self) as painter:
             painter.setFont(font)
-            painter.setPen(color(self._color))
+            painter.setPen(make_color(self._color))
             painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self.label.text)
             if self.hasFocus():
                 paint_focus_mark(painter, self)
@@ -90,7 +89,7 @@ class PropertyListing(QTextBrowser):
         """Show a text below the right end of the widget `anchor`, and within that one's window."""
         window = anchor.window()
         assert window is not None
-        self.setFont(sized(anchor.font(), LEAST_TYPE))
+        self.setFont(resize_font(anchor.font(), MIN_LEGIBLE_SIZE))
         self.setHtml(html)
 
         width = min(anchor.width() - 2 * MARGIN, _MAX_LISTING_WIDTH)
@@ -164,7 +163,7 @@ class Header(QWidget):
 
     def event(self, event: QEvent | None) -> bool:
         """Fit the texts again when the width or the font changes."""
-        if changes_room(event):
+        if affects_text_layout(event):
             self.refresh()
         return super().event(event)
 
@@ -180,7 +179,7 @@ class Header(QWidget):
             return
         self._content_key = key
 
-        title_width = text_width(self.font(), snapshot.title, bold=True)
+        title_width = measure_text_width(self.font(), snapshot.title, bold=True)
         free_width = self.width() - 2 * MARGIN - title_width - _GAP
         self.indicator.setVisible(bool(labels))
         if labels:
@@ -206,7 +205,7 @@ class Header(QWidget):
 
     def _shorten_subtitle(self, subtitle: str, max_width: int) -> str:
         """Drop parts from the end of a subtitle, at its dots and commas, until it fits."""
-        while subtitle and text_width(self.font(), subtitle) > max_width:
+        while subtitle and measure_text_width(self.font(), subtitle) > max_width:
             last_separator = max(subtitle.rfind(" · "), subtitle.rfind(", "))
             if last_separator < 0:
                 return ""
@@ -240,7 +239,7 @@ def _format_listing(lights: Sequence[Light], has_ended: bool, theme: Theme) -> s
     for light in sorted(lights, key=rank):
         status = classify_light(light, has_ended)
         name = escape(f"{SIGNS[status]} {light.title}")
-        style = f"color:{theme.of_tone(status)}; white-space:nowrap; padding-right:16px"
+        style = f"color:{theme.get_tone_color(status)}; white-space:nowrap; padding-right:16px"
         rows.append(f"<tr><td style='{style}'>{name}<td>{escape(light.text)}")
     note = "" if has_ended else f"<p><b>{_PRELIMINARY_NOTE}</b></p>"
     return f"{note}<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"

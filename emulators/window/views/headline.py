@@ -31,16 +31,19 @@ from emulators.window.views.headline_text import (
     style_notes,
     style_output,
 )
-from emulators.window.widgets.basic import changes_room, signal
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.paint_tools import blend
+from emulators.window.widgets.qt_helpers import affects_text_layout, signal
 from emulators.window.widgets.text_block import (
     Span,
     TextBlock,
     TextRow,
-    fitted,
-    line_height,
-    spans_of,
+    build_spans,
+    estimate_line_height,
+    fit_text_block,
 )
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, as_tooltip, blend
+from emulators.window.widgets.theme import MARGIN
 
 _LOADING_STEP = Step(number=0, rows=0, sentence=(Part("Loading …"),))
 _FAILED_TO_START_STEP = Step(
@@ -124,7 +127,7 @@ class Headline(QWidget):
         scalable_caption = self._get_current_caption()
         if scalable_caption is None:
             return ""
-        text = "".join(span.text for span in scalable_caption(LEAST_TYPE))
+        text = "".join(span.text for span in scalable_caption(MIN_LEGIBLE_SIZE))
         return text.removeprefix(STAR).strip()
 
     @property
@@ -157,7 +160,7 @@ class Headline(QWidget):
 
     def event(self, event: QEvent | None) -> bool:
         """Lay out the texts again when the width or the font changes."""
-        if changes_room(event):
+        if affects_text_layout(event):
             self._lay_out()
         return super().event(event)
 
@@ -198,7 +201,7 @@ class Headline(QWidget):
     def _style_sentence(self, size: float, bold: bool = True) -> list[Span]:
         """Return the sentence of the step in a font size, and in the color of its verdict."""
         theme = self._session.theme
-        return spans_of(self._sentence, theme, size, theme.of_tone(self._step.tone), bold)
+        return build_spans(self._sentence, theme, size, theme.get_tone_color(self._step.tone), bold)
 
     def _get_current_caption(self) -> ScalableText | None:
         """Return the caption of the step, or None if it has none or that is being edited."""
@@ -240,22 +243,24 @@ class Headline(QWidget):
             lead_size *= _FULL_VIEW_SCALE
         return _FontSizes(
             lead=lead_size,
-            note=max(LEAST_TYPE, _NOTE_SCALE * lead_size),
-            key_moment=max(LEAST_TYPE, _KEY_MOMENT_SCALE * lead_size),
+            note=max(MIN_LEGIBLE_SIZE, _NOTE_SCALE * lead_size),
+            key_moment=max(MIN_LEGIBLE_SIZE, _KEY_MOMENT_SCALE * lead_size),
         )
 
     def _fit_on_one_line(self, text: ScalableText, max_size: float) -> TextBlock:
         """Shrink a text until it fits on one line. In the smallest font, it wraps instead."""
-        return fitted(text, max_size, self.font(), self._text_width)
+        return fit_text_block(text, max_size, self.font(), self._text_width)
 
     def _fit_lead(self, text: ScalableText, height: float) -> TextBlock:
         """Fit the lead on one line if it stays large there, or else wrap it within `height`."""
         preferred_size = self._font_sizes.lead
-        height_ratio = (height + _ROUNDING_SLACK) / line_height(self.font(), preferred_size)
+        height_ratio = (height + _ROUNDING_SLACK) / estimate_line_height(
+            self.font(), preferred_size
+        )
         max_size = preferred_size * min(1.0, height_ratio)
         block = self._fit_on_one_line(text, max_size)
-        if block.lines > 1 or block.size < _MIN_ONE_LINE_SCALE * preferred_size:
-            return fitted(text, max_size, self.font(), self._text_width, height)
+        if block.line_count > 1 or block.size < _MIN_ONE_LINE_SCALE * preferred_size:
+            return fit_text_block(text, max_size, self.font(), self._text_width, height)
         return block
 
     def _fit_key_moment(self, key_moment: KeyMoment) -> TextBlock:
@@ -271,7 +276,7 @@ class Headline(QWidget):
         for dropped_count in range(len(notes)):
             text = partial(style_notes, notes[dropped_count:], self._session.theme)
             block = self._fit_on_one_line(text, self._font_sizes.note)
-            if keeps_all or block.lines == 1:
+            if keeps_all or block.line_count == 1:
                 break
         return block
 
@@ -314,17 +319,17 @@ class Headline(QWidget):
     def _measure_steady_height(self, captions: Sequence[Caption]) -> float:
         """Return the height of a lead, the highest caption and the highest known key moment."""
         sizes = self._font_sizes
-        note_height = line_height(self.font(), sizes.note)
+        note_height = estimate_line_height(self.font(), sizes.note)
         for caption in captions:
             for is_answered in (False, True):
                 text = self._make_scalable_caption(caption, is_answered=is_answered)
                 note_height = max(note_height, self._fit_on_one_line(text, sizes.note).height)
 
-        key_moment_height = line_height(self.font(), sizes.key_moment)
+        key_moment_height = estimate_line_height(self.font(), sizes.key_moment)
         for key_moment in self._known_key_moments:
             key_moment_height = max(key_moment_height, self._fit_key_moment(key_moment).height)
 
-        lead_height = line_height(self.font(), sizes.lead)
+        lead_height = estimate_line_height(self.font(), sizes.lead)
         return lead_height + note_height + key_moment_height + 2 * _PADDING
 
     def _lay_out(self) -> None:
@@ -339,14 +344,16 @@ class Headline(QWidget):
 
         note_bottom = self._place_lead_and_note(upper_height)
         key_moment_top = max(note_bottom, upper_height) + _PADDING
-        output_top = self.key_moment.place(key_moment_block, key_moment_top, self._highlight_color)
-        bottom = self.output.place(self._build_output_block(), output_top)
+        output_top = self.key_moment.show_block(
+            key_moment_block, key_moment_top, self._highlight_color
+        )
+        bottom = self.output.show_block(self._build_output_block(), output_top)
         self.setFixedHeight(ceil(max(steady_height + _PADDING, bottom + self._editor_height)))
         self._update_descriptions()
 
     def _build_output_block(self) -> TextBlock | None:
         """Return the program's last output before a failure, or None if the step has none."""
-        spans = style_output(self._step, self._session.theme, LEAST_TYPE)
+        spans = style_output(self._step, self._session.theme, MIN_LEGIBLE_SIZE)
         return TextBlock(spans, self.font(), self._text_width) if spans else None
 
     def _place_lead_and_note(self, height: float) -> float:
@@ -355,16 +362,16 @@ class Headline(QWidget):
         # Each gets a slot of at least its usual height, so that the lead does not jump when its
         # font shrinks or the note is missing.
         sizes = self._font_sizes
-        lead_slot = max(lead.height, line_height(self.font(), sizes.lead))
-        note_slot = line_height(self.font(), sizes.note) if note is None else note.height
+        lead_slot = max(lead.height, estimate_line_height(self.font(), sizes.lead))
+        note_slot = estimate_line_height(self.font(), sizes.note) if note is None else note.height
         top = max(0.0, (height - lead_slot - note_slot) / 2)
         if note is not None:  # A high note takes what the lead does not use of its slot.
             lead_slot = max(lead.height, min(lead_slot, height - note.height))
 
         lead_top = top + (lead_slot - lead.height) / 2
         background = self._highlight_color if self._is_lead_highlighted else ""
-        self.lead.place(lead, lead_top, background)
-        return self.note.place(note, top + lead_slot)
+        self.lead.show_block(lead, lead_top, background)
+        return self.note.show_block(note, top + lead_slot)
 
     @property
     def _is_lead_highlighted(self) -> bool:
@@ -376,4 +383,4 @@ class Headline(QWidget):
         """Update the text for screen readers, and the tooltip, which has even the dropped notes."""
         self.setAccessibleDescription(self.spoken_text)
         notes = [to_plain_text(note) for note in list_notes(self._step)]
-        self.setToolTip(as_tooltip("\n".join(notes)))
+        self.setToolTip(format_tooltip("\n".join(notes)))

@@ -20,7 +20,8 @@ from emulators.window.views.code_view import CodeView, HiddenCode, get_hidden_co
 from emulators.window.views.paragraph_view import ParagraphView
 from emulators.window.views.rich_text import format_link, make_monospace_font
 from emulators.window.views.state_view import StateView
-from emulators.window.widgets.basic import TextTabs, changes_room, describe_widget
+from emulators.window.widgets.containers import TextTabs
+from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
 
 _MAX_LISTED_MESSAGES = 200
 _RESULTS_HEADING = "Results\n"
@@ -133,7 +134,7 @@ class Inspector(QWidget):
     def event(self, event: QEvent | None) -> bool:
         """Lay out the texts again when the size or the font of the pane changes."""
         is_handled = super().event(event)
-        if changes_room(event):
+        if affects_text_layout(event):
             self.refresh()
         return is_handled
 

@@ -33,8 +33,9 @@ from emulators.window.views.pictures import (
 )
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.why_pane import WhyPane
-from emulators.window.widgets.basic import Card
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN
+from emulators.window.widgets.containers import Card
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
+from emulators.window.widgets.theme import MARGIN
 
 # The shares of the area's height with which the panes open.
 _SIDE_SHARE = 0.36
@@ -46,11 +47,11 @@ _MIN_NETWORK_LINES = 14.5
 _CARD_PADDING_LINES = 0.5
 _MIN_USEFUL_PANE_LINES = 7.5
 """The area counts as low if less than this is left for a pane below the pictures."""
-_MIN_PANE_SIZE = 6 * LEAST_TYPE
+_MIN_PANE_SIZE = 6 * MIN_LEGIBLE_SIZE
 """The pixels to which pictures and panes can shrink, so that the window fits on its screen."""
-_NARROW_WIDTH = 70 * LEAST_TYPE
+_NARROW_WIDTH = 70 * MIN_LEGIBLE_SIZE
 """Below this many pixels, half of the width is too little for a crowded network."""
-_TALL_WINDOW_HEIGHT = 56 * LEAST_TYPE
+_TALL_WINDOW_HEIGHT = 56 * MIN_LEGIBLE_SIZE
 """From this many pixels on, a window has room for the side pane and another one."""
 _TOP_MARGIN = 2
 _VISIBILITY_EVENTS = (QEvent.Type.ShowToParent, QEvent.Type.HideToParent)
@@ -297,7 +298,7 @@ class MainArea(QSplitter):
 
     def _place_panes(self) -> None:
         """Decide for each pane whether it goes below both pictures or into the diagram's column."""
-        spare_lines = self.height() / LEAST_TYPE - self._min_picture_lines
+        spare_lines = self.height() / MIN_LEGIBLE_SIZE - self._min_picture_lines
         is_low = self.isVisible() and spare_lines < _MIN_USEFUL_PANE_LINES
         is_side_full_width = self._network.lane_board is not None and not is_low
         if is_low != self._is_low or is_side_full_width != self._is_side_full_width:
@@ -368,7 +369,7 @@ class MainArea(QSplitter):
         self, wanted_heights: dict[QWidget, float], total_height: int
     ) -> dict[QWidget, int]:
         """Shrink the panes evenly until the pictures are readable, and give those the rest."""
-        available_height = max(0.0, total_height - self._min_picture_lines * LEAST_TYPE)
+        available_height = max(0.0, total_height - self._min_picture_lines * MIN_LEGIBLE_SIZE)
         wanted_total = sum(wanted_heights.values())
         scale = min(1.0, available_height / max(1.0, wanted_total))
         heights = {

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from PyQt6.QtGui import QPalette
 from PyQt6.QtWidgets import QMenu, QWidget
 
-from emulators.window.widgets.theme import as_tooltip, short
+from emulators.window.widgets.labels import format_tooltip, shorten_label
 
 
 def create_menu(parent: QWidget, title: str = "") -> QMenu:
@@ -33,7 +33,7 @@ def add_item(menu: QMenu, text: str, callback: Callable[[], object], refusal: st
     assert action is not None
     if refusal:
         action.setEnabled(False)
-        action.setToolTip(as_tooltip(refusal))
+        action.setToolTip(format_tooltip(refusal))
         menu.setToolTipsVisible(True)
         _make_disabled_items_legible(menu)
 
@@ -57,7 +57,7 @@ def _make_disabled_items_legible(menu: QMenu) -> None:
 def format_menu_text(text: str) -> str:
     """Return a text as a single short line that a menu shows literally."""
     single_line = " ".join(text.split())
-    return escape_ampersands(short(single_line))
+    return escape_ampersands(shorten_label(single_line))
 
 
 def escape_ampersands(text: str) -> str:

@@ -17,7 +17,7 @@ from emulators.window.views.menu_items import (
     create_menu,
     escape_ampersands,
 )
-from emulators.window.widgets.theme import short
+from emulators.window.widgets.labels import shorten_label
 
 _ACTION_TITLES = {
     "pick": "Deliver this message next",
@@ -44,7 +44,7 @@ def build_message_menu(
         _add_message_actions(menu, session, messages[0].serial)
         return menu
     for message in messages[:_MAX_LISTED_MESSAGES]:
-        title = short(f"{message.serial}: {message.text}")
+        title = shorten_label(f"{message.serial}: {message.text}")
         submenu = add_submenu(menu, escape_ampersands(title))
         _add_message_actions(submenu, session, message.serial)
     if len(messages) > _MAX_LISTED_MESSAGES:

@@ -32,9 +32,11 @@ from emulators.visualization.shapes import Box, Point
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import NO_STEP, Snapshot
 from emulators.window.views.input_events import compute_wheel_zoom, is_control_held
-from emulators.window.widgets.basic import signal
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
+from emulators.window.widgets.paint_tools import make_color, to_qpoint
 from emulators.window.widgets.painting import paint
-from emulators.window.widgets.theme import LEAST_TYPE, Theme, color, qpoint
+from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.theme import Theme
 
 MIN_NETWORK_SIZE = QSize(160, 120)
 _DEFAULT_LAYOUT = LAYOUTS[0]
@@ -61,13 +63,13 @@ class NetworkCanvas(QWidget):
         self.picture: DevicePicture | None = None
         self.lane_board: LaneBoard | None = None
         """The contents of the table, if one is allowed and the run suits it. It may not fit."""
-        self.em = float(LEAST_TYPE)
+        self.em = float(MIN_LEGIBLE_SIZE)
         """The font size in pixels, which is the unit of the picture's coordinates."""
         self.is_crowded = False
 
         self._board_builder = BoardBuilder()
         self._lane_board_builder = LaneBoardBuilder(session.story.steps if session.story else ())
-        self._font_size_chooser = FontSizeChooser(LEAST_TYPE)
+        self._font_size_chooser = FontSizeChooser(MIN_LEGIBLE_SIZE)
         self._table_card_width: int | None = None
         self._dragged_positions: dict[int, Point] = {}
         """Where the user has dragged devices to, as fractions of the width and the height."""
@@ -181,7 +183,7 @@ class NetworkCanvas(QWidget):
 
     @property
     def _preferred_font_size(self) -> float:
-        return LEAST_TYPE * self._session.theme.font_scale
+        return MIN_LEGIBLE_SIZE * self._session.theme.font_scale
 
     def _try_table_layout(self, step: Step) -> bool:
         """Make the picture a table if one is allowed and fits, and return whether it does."""
@@ -189,7 +191,7 @@ class NetworkCanvas(QWidget):
             return False
         font_size = round(self._preferred_font_size)
         fit = fit_table(
-            self.lane_board, self._table_card_width, self.height(), font_size, LEAST_TYPE
+            self.lane_board, self._table_card_width, self.height(), font_size, MIN_LEGIBLE_SIZE
         )
         if fit is None:
             return False
@@ -319,7 +321,7 @@ class NetworkCanvas(QWidget):
         is_moving = self.motion.state() == QVariantAnimation.State.Running
         progress = float(self.motion.currentValue()) if is_moving else 1.0
         with QPainter(self) as painter:
-            painter.fillRect(self.rect(), color(theme.surface))
+            painter.fillRect(self.rect(), make_color(theme.surface))
             painter.setTransform(self._zoom_transform, combine=True)
             paint_pieces(painter, pieces, theme, self.font(), self.em, left=1 - progress)
             paint(painter, self._draw_overlay(pieces), theme, self.font(), self.em)
@@ -384,8 +386,8 @@ def paint_pieces(
     `left` is the fraction of their path that the animated pieces still have to travel.
     """
     for piece in pieces:
-        end = qpoint(piece.at)
-        start = end if piece.start is None else qpoint(piece.start)
+        end = to_qpoint(piece.at)
+        start = end if piece.start is None else to_qpoint(piece.start)
         position = (end + (start - end) * left) * em
         painter.translate(position)
         paint(painter, piece.shapes, theme, font, em)

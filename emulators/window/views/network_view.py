@@ -32,8 +32,10 @@ from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.network_canvas import NetworkCanvas
 from emulators.window.views.network_targets import NetworkHitTest, NetworkTarget, get_message_serial
 from emulators.window.views.partition_stroke import PartitionStroke
-from emulators.window.widgets.basic import describe_widget, open_menu
-from emulators.window.widgets.theme import as_tooltip, next_in_circle, qpoint
+from emulators.window.widgets.keyboard import cycle_selection
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.paint_tools import to_qpoint
+from emulators.window.widgets.qt_helpers import describe_widget, open_menu
 
 _NETWORK_DESCRIPTION = "The devices and the messages in transit between them"
 _TABLE_DESCRIPTION = "A row for each device, which continues as its lane in the diagram"
@@ -193,19 +195,19 @@ class NetworkView(NetworkCanvas):
             return ""
         hit = self._hit_test(place)
         if hit.is_on_heal_button():
-            return as_tooltip("End the partition")
+            return format_tooltip("End the partition")
         if self._find_menu_button(place) != NO_SELECTION:
-            return as_tooltip("What this device can do; a right-click opens the same menu")
+            return format_tooltip("What this device can do; a right-click opens the same menu")
         question = hit.find_question()
         if isinstance(question, Subject):
-            return as_tooltip(f"Click to ask: {format_question(question, self._session.names)}")
+            return format_tooltip(f"Click to ask: {format_question(question, self._session.names)}")
 
         text = self._describe(hit.find_target())
         if not text:  # The picture may cut a mark's value short, so show its device's whole card.
             text = self._describe(NetworkTarget(hit.find_mark_owner()))
         if not text and question is not None:
             text = "Click to ask why"
-        return as_tooltip(text)
+        return format_tooltip(text)
 
     def _describe(self, target: NetworkTarget) -> str:
         """Return a text about a device or some messages, or "" if the target is neither."""
@@ -237,7 +239,7 @@ class NetworkView(NetworkCanvas):
         """Open the menu of what is selected, or that of the whole network if nothing is."""
         index = self._session.selected_device
         if self.picture is not None and self._session.get_device(index) is not None:
-            position = self._zoom_transform.map(qpoint(self.picture.centers[index]) * self.em)
+            position = self._zoom_transform.map(to_qpoint(self.picture.centers[index]) * self.em)
         else:
             position = QPointF(self.rect().center())
         self._open_target_menu(self._keyboard_target, self.mapToGlobal(position.toPoint()))
@@ -421,7 +423,7 @@ class NetworkView(NetworkCanvas):
             indices = list(self.lane_board.order)
         else:
             indices = list(range(len(self.picture.centers)))
-        index = next_in_circle(indices, self._session.selected_device, direction)
+        index = cycle_selection(indices, self._session.selected_device, direction)
         if index is not None:
             self._session.select_device(index)
 
@@ -429,7 +431,7 @@ class NetworkView(NetworkCanvas):
         """Select the next message in transit (1) or the previous one (-1), by their numbers."""
         self._was_message_chosen_last = True
         serials = sorted(message.serial for message in self._session.waiting)
-        serial = next_in_circle(serials, self._session.selected_message, direction)
+        serial = cycle_selection(serials, self._session.selected_message, direction)
         if serial is not None:
             self._session.select_message(serial)
 

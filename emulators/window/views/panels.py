@@ -13,8 +13,11 @@ from emulators.window.views.device_menu import build_device_menu
 from emulators.window.views.event_list import EventView
 from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.tables import DeviceTable, TransitTable, enable_why_links
-from emulators.window.widgets.basic import FlatButton, OutputText, TextTabs, describe_widget
+from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.containers import TextTabs
 from emulators.window.widgets.item_views import TableView
+from emulators.window.widgets.qt_helpers import describe_widget
+from emulators.window.widgets.text_fields import OutputText
 
 _PANELS_THAT_NEED_A_PROGRAM = ("History", "Output", "Breakpoints")
 """A story is stored without its program, so it has no tabs for these."""
@@ -60,7 +63,7 @@ class DeviceList(TableView):
         self.table = DeviceTable(session, self)
         self.show_model(self.table, (_WIDEST_DEVICE_NAME, _WIDEST_STATUS, _WIDEST_NUMBER))
         self.on_select(session.select_device)
-        self.menu_of = self._build_row_menu
+        self.row_menu_factory = self._build_row_menu
         session.device_selected.connect(self._show_selection)
 
     def _build_row_menu(self, row: int) -> QMenu:
@@ -89,7 +92,7 @@ class TransitList(TableView):
         enable_why_links(self, self.table, get_table_row=QModelIndex.row)
         self.on_select(self._on_row_selected)
         self.on_enter(self._deliver_next)
-        self.menu_of = self._build_row_menu
+        self.row_menu_factory = self._build_row_menu
         session.message_selected.connect(self._show_selection)
 
     def take_focus(self) -> None:

@@ -18,7 +18,7 @@ from emulators.window.model.session import Session
 from emulators.window.views.network_canvas import MIN_NETWORK_SIZE
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.spacetime_view import SpaceTimeView
-from emulators.window.widgets.theme import pen
+from emulators.window.widgets.paint_tools import make_pen
 
 
 class WidthShares(NamedTuple):
@@ -76,7 +76,7 @@ class _JoinableCard(QWidget):
         outline = bounds.adjusted(0.5, 0.5, -0.5, -0.5)  # A sharp line runs through pixel centers.
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(pen(self.palette().midlight().color()))
+            painter.setPen(make_pen(self.palette().midlight().color()))
             painter.setBrush(self.palette().base())
             painter.drawRoundedRect(outline, _CORNER_RADIUS, _CORNER_RADIUS)
 

@@ -28,9 +28,11 @@ from emulators.window.model.comparison import RunComparison
 from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_comparison import BranchComparison
-from emulators.window.widgets.basic import describe_widget, paint_focus_mark
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
+from emulators.window.widgets.keyboard import paint_focus_mark
+from emulators.window.widgets.paint_tools import make_color
 from emulators.window.widgets.painting import CachedLayer, paint
-from emulators.window.widgets.theme import LEAST_TYPE, color
+from emulators.window.widgets.qt_helpers import describe_widget
 
 CLOCKS = ("none", "lamport", "vector")
 MAX_VECTOR_CLOCK_DEVICES = 64
@@ -113,9 +115,9 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         A presentation enlarges the font only as far as the diagram stays wide enough for it.
         """
         width = self.surface.width()
-        preferred_size = LEAST_TYPE * self._session.theme.font_scale
+        preferred_size = MIN_LEGIBLE_SIZE * self._session.theme.font_scale
         fitting_size = min(preferred_size, width / _MIN_WIDTH_IN_EM)
-        return choose_font_size(width, self.surface.height(), max(LEAST_TYPE, fitting_size))
+        return choose_font_size(width, self.surface.height(), max(MIN_LEGIBLE_SIZE, fitting_size))
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Show the new step. A comparison or an unfolded failure ends when the run leaves it."""
@@ -342,7 +344,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the visible part of the run or the comparison, and the focus mark."""
         with QPainter(self.surface) as painter:
-            painter.fillRect(self.surface.rect(), color(self._session.theme.surface))
+            painter.fillRect(self.surface.rect(), make_color(self._session.theme.surface))
             if self._comparison is None:
                 self._paint_run(painter)
             else:

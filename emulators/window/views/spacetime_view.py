@@ -25,8 +25,8 @@ from emulators.window.views.input_events import (
 )
 from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.spacetime_canvas import CLOCKS, SpaceTimeCanvas
-from emulators.window.widgets.basic import open_menu
-from emulators.window.widgets.theme import as_tooltip
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.qt_helpers import open_menu
 
 __all__ = ["CLOCKS", "SpaceTimeView"]
 
@@ -103,7 +103,7 @@ class SpaceTimeView(SpaceTimeCanvas):
         """Show a tooltip for what is under the mouse."""
         if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
             text = self.format_tooltip(QPointF(event.pos()))
-            QToolTip.showText(event.globalPos(), as_tooltip(text), self)
+            QToolTip.showText(event.globalPos(), format_tooltip(text), self)
             return True
         return super().viewportEvent(event)
 

@@ -14,8 +14,9 @@ from emulators.visualization.narration.state_lines import name_devices_in_route
 from emulators.visualization.why_questions.question_parser import format_question, make_line_subject
 from emulators.window.views.paragraph_view import HEADING_SEPARATOR, ParagraphView
 from emulators.window.views.rich_text import format_breakable, format_link, format_paragraph
-from emulators.window.widgets.basic import signal
-from emulators.window.widgets.theme import Theme, short
+from emulators.window.widgets.labels import shorten_label
+from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.theme import Theme
 
 StatePath = tuple[str, ...]
 """The names that lead from the root of the tree to a line, including that line's own name."""
@@ -166,7 +167,7 @@ def _format_old_value(old_value: str) -> str:
     """Return the HTML of a note such as "was 3", or "new" if the old value is empty."""
     if not old_value:
         return "new"
-    html = escape(short(old_value, _MAX_OLD_VALUE_LENGTH))
+    html = escape(shorten_label(old_value, _MAX_OLD_VALUE_LENGTH))
     if len(old_value) <= _MAX_UNWRAPPED_LENGTH:
         html = html.replace(" ", "&nbsp;")
     return f"was&nbsp;{html}"

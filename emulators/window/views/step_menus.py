@@ -17,7 +17,7 @@ from emulators.window.model.playback import CLOCK_SPEEDS, STEP_SPEEDS, PlaySpeed
 from emulators.window.model.session import Session
 from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.views.open_questions import has_pending_question
-from emulators.window.widgets.theme import short
+from emulators.window.widgets.labels import shorten_label
 
 _MAX_LISTED_DEVICES = 30
 """A device beyond these is listed only while it is selected or is in the filter."""
@@ -122,7 +122,7 @@ def describe_filter(session: Session) -> str:
 
     phrases = []
     if names:
-        listing = ", ".join(short(name, _MAX_NAME_LENGTH) for name in names)
+        listing = ", ".join(shorten_label(name, _MAX_NAME_LENGTH) for name in names)
         phrases.append(f"Stops only at {listing}")
     if step_filter.broadcasts:
         phrases.append("Broadcast as one step")

@@ -12,9 +12,12 @@ from PyQt6.QtWidgets import QWidget
 from emulators.visualization.failure.wording import format_failure_heading, is_failure_step
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.widgets.basic import changes_room, paint_strip
-from emulators.window.widgets.text_block import Span, TextBlock, fitted, spans_of
-from emulators.window.widgets.theme import MARGIN, Theme, as_tooltip, blend, color
+from emulators.window.widgets.banner import paint_strip
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.paint_tools import blend, make_color
+from emulators.window.widgets.qt_helpers import affects_text_layout
+from emulators.window.widgets.text_block import Span, TextBlock, build_spans, fit_text_block
+from emulators.window.widgets.theme import MARGIN, Theme
 
 # These are in pixels.
 _HORIZONTAL_PADDING = 14
@@ -74,7 +77,7 @@ class Strip(QWidget):
         width = container.width() - 2 * (MARGIN + _HORIZONTAL_PADDING)
         line_height = _LINE_SPACING * max_font_size
         build_spans = partial(self.build_spans, snapshot, self._session.theme)
-        self.block = fitted(
+        self.block = fit_text_block(
             build_spans, max_font_size, self.font(), width, _MAX_LINES * line_height
         )
         text_height = max(self.block.height, line_height)
@@ -83,7 +86,7 @@ class Strip(QWidget):
 
     def event(self, event: QEvent | None) -> bool:
         """Wrap the text again when the width or the font changes."""
-        if changes_room(event) and self._spans:
+        if affects_text_layout(event) and self._spans:
             self._refresh()
         return super().event(event)
 
@@ -92,7 +95,7 @@ class Strip(QWidget):
         area = self.rect().adjusted(MARGIN, 0, -MARGIN, -_GAP_BELOW)
         text_top = _TEXT_OFFSET_Y + (area.height() - self.block.height) / 2
         with QPainter(self) as painter:
-            paint_strip(painter, area, color(self.get_background(self._session.theme)))
+            paint_strip(painter, area, make_color(self.get_background(self._session.theme)))
             self.block.paint(painter, MARGIN + _HORIZONTAL_PADDING, text_top)
 
 
@@ -107,7 +110,7 @@ class FailureStrip(Strip):
 
     def _update_tooltip(self, snapshot: Snapshot) -> None:
         lines = [*snapshot.failures, _CLICK_HINT]
-        self.setToolTip(as_tooltip("\n".join(lines)))
+        self.setToolTip(format_tooltip("\n".join(lines)))
 
     def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
         """Return the heading of the failure and its sentence, unless the headline has them."""
@@ -116,7 +119,7 @@ class FailureStrip(Strip):
         if failure is None or is_failure_step(step):
             return []
         spans = [Span(format_failure_heading(step, failure), size, theme.bad, bold=True)]
-        spans.extend(spans_of(failure.sentence, theme, size, theme.text))
+        spans.extend(build_spans(failure.sentence, theme, size, theme.text))
         if failure.beyond not in step.detail:  # Otherwise the headline already has this note.
             spans.append(Span(f"   {failure.beyond}", size, theme.muted))
         return spans

@@ -14,7 +14,8 @@ from typing import NamedTuple
 from PyQt6.QtGui import QColor
 
 from emulators.window.views.rich_text import format_breakable_characters
-from emulators.window.widgets.theme import Theme, blend
+from emulators.window.widgets.paint_tools import blend
+from emulators.window.widgets.theme import Theme
 
 # The kinds of tokens.
 UNCOLORED = ""
@@ -115,9 +116,9 @@ def format_code_line(line: str, spans: Sequence[ColoredSpan], theme: Theme) -> s
 def choose_token_colors(theme: Theme) -> dict[str, str]:
     """Return the color of each kind of token. All are legible on a highlighted line too."""
     colors = {
-        KEYWORD: theme.device(0),
+        KEYWORD: theme.get_device_color(0),
         STRING: theme.good,
-        NUMBER: theme.device(1),
+        NUMBER: theme.get_device_color(1),
         COMMENT: theme.muted,
         DEFINITION: theme.inside,
     }

@@ -156,7 +156,9 @@ class EventTable(TextTable):
     def get_color(self, item: int, theme: Theme) -> str:
         """Return red for a fault or a failure, and otherwise the color of the event's device."""
         event = self.get_event(item)
-        return theme.bad if event.kind in _FAULT_EVENT_KINDS else theme.device(event.device)
+        return (
+            theme.bad if event.kind in _FAULT_EVENT_KINDS else theme.get_device_color(event.device)
+        )
 
 
 class DeviceTable(TextTable):
@@ -185,7 +187,7 @@ class DeviceTable(TextTable):
         """Return red for a device that has crashed or failed, and otherwise its own color."""
         if "crashed" in item.flags or "failed" in item.flags:
             return theme.bad
-        return theme.device(item.index)
+        return theme.get_device_color(item.index)
 
 
 class TransitTable(TextTable):
@@ -217,7 +219,7 @@ class TransitTable(TextTable):
 
     def get_color(self, item: MessageInTransit, theme: Theme) -> str:
         """Return the color of a message's sender."""
-        return theme.device(item.source)
+        return theme.get_device_color(item.source)
 
 
 def enable_why_links(

@@ -25,8 +25,9 @@ from emulators.window.views.timeline_pins import (
     list_landmark_pins,
     rank_label_candidates,
 )
-from emulators.window.widgets.basic import changes_room, describe_widget
-from emulators.window.widgets.theme import as_tooltip, color, draw_cross, pen
+from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.paint_tools import draw_cross, make_color, make_pen
+from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
 
 _STEPS_PER_PAGE = 10
 
@@ -204,13 +205,13 @@ class Timeline(QSlider):
                 self._paint_cross(painter, self.failure)
 
     def _get_theme_color(self, color_name: str) -> QColor:
-        return color(getattr(self._session.theme, color_name))
+        return make_color(getattr(self._session.theme, color_name))
 
     def _paint_label(self, painter: QPainter, label: SliderLabel) -> None:
         """Paint a label, and a line from it to its tick, which need not be directly below."""
         pin = self._pins[label.number]
         area = QRectF(label.left, 0, label.width, self.fontMetrics().height())
-        painter.setPen(pen(self._get_theme_color(pin.color_name)))
+        painter.setPen(make_pen(self._get_theme_color(pin.color_name)))
         painter.drawText(area, Qt.AlignmentFlag.AlignCenter, label.text)
 
         # The line starts as close to the tick as it can, but keeps away from the label's ends.
@@ -224,9 +225,9 @@ class Timeline(QSlider):
         theme = self._session.theme
         y = self._track_y
         start = QPointF(_TRACK_INSET, y)
-        painter.setPen(pen(color(theme.lane), _TRACK_WIDTH))
+        painter.setPen(make_pen(make_color(theme.lane), _TRACK_WIDTH))
         painter.drawLine(start, QPointF(_TRACK_INSET + self._track_length, y))
-        painter.setPen(pen(color(theme.muted), _TRACK_WIDTH))
+        painter.setPen(make_pen(make_color(theme.muted), _TRACK_WIDTH))
         painter.drawLine(start, QPointF(self.step_to_x(self.sliderPosition()), y))
 
     def _paint_ticks(self, painter: QPainter) -> None:
@@ -248,8 +249,8 @@ class Timeline(QSlider):
         theme = self._session.theme
         center = QPointF(self.step_to_x(self.sliderPosition()), self._track_y)
         radius = _KNOB_RADIUS - _OUTLINE_WIDTH / 2
-        painter.setPen(pen(color(theme.text), _OUTLINE_WIDTH))
-        painter.setBrush(color(theme.surface))
+        painter.setPen(make_pen(make_color(theme.text), _OUTLINE_WIDTH))
+        painter.setBrush(make_color(theme.surface))
         painter.drawEllipse(center, radius, radius)
 
     def _paint_cross(self, painter: QPainter, failure_step: int) -> None:
@@ -257,20 +258,20 @@ class Timeline(QSlider):
         theme = self._session.theme
         center = QPointF(self.step_to_x(failure_step), self._track_y)
         painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(color(theme.bad))
+        painter.setBrush(make_color(theme.bad))
         painter.drawEllipse(center, _KNOB_RADIUS, _KNOB_RADIUS)
-        painter.setPen(pen(color(theme.on_color), _OUTLINE_WIDTH))
+        painter.setPen(make_pen(make_color(theme.on_color), _OUTLINE_WIDTH))
         draw_cross(painter, center, _CROSS_RADIUS)
 
     # -- events
 
     def event(self, event: QEvent | None) -> bool:
         """Adapt the height to the font, and show a tooltip for what is under the mouse."""
-        if changes_room(event):
+        if affects_text_layout(event):
             self._update_height()
         if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
             text = self._format_tooltip(QPointF(event.pos()))
-            QToolTip.showText(event.globalPos(), as_tooltip(text), self)
+            QToolTip.showText(event.globalPos(), format_tooltip(text), self)
             return True
         return super().event(event)
 

@@ -22,7 +22,8 @@ from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.code_view import create_show_code_button, get_hidden_code_note
 from emulators.window.views.paragraph_view import ParagraphView
 from emulators.window.views.why_html import MESSAGE_LINK, STEP_LINK, WhyHtml, name_step
-from emulators.window.widgets.basic import FlatButton, changes_room, describe_widget, signal
+from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget, signal
 
 _BUTTON_FONT_SCALE = 0.875
 """The buttons have a smaller font, because only the person at the keyboard reads them."""
@@ -80,7 +81,7 @@ class WhyPane(QWidget):
     def _create_buttons(self, back_tooltip: str) -> None:
         self.show_code_button = create_show_code_button(self._session)
         self.follow_button = FlatButton(_FOLLOW_LABELS.long, "Ask why that message was sent")
-        self.follow_button.is_strong = True
+        self.follow_button.is_primary = True
         self.other_end_button = FlatButton(
             _OTHER_END_LABELS[subjects.MESSAGE].long, "Ask about the other end of this message"
         )
@@ -148,7 +149,7 @@ class WhyPane(QWidget):
     def event(self, event: QEvent | None) -> bool:
         """Lay out the answer again when the size or the font of the pane changes."""
         is_handled = super().event(event)
-        if changes_room(event):
+        if affects_text_layout(event):
             if not self._has_user_scrolled:
                 self.steps.scroll_to_top()
             self.refresh()

@@ -1,5 +1,6 @@
 """Small widgets, colors and painting code that the views share.
 
-Start with `theme` for the colors and `basic` for the widgets. `painting` paints the drawings of
+`theme` has the colors, and `fonts` the sizes of text. The widgets are in `buttons`, `text_fields`,
+`containers`, `banner`, `item_views` and `text_block`. `painting` paints the drawings of
 `emulators.visualization` with Qt.
 """

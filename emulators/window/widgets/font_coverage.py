@@ -20,38 +20,44 @@ from emulators.visualization.missing_glyphs import format_glyph_warning
 _TEXT_ELEMENT = re.compile(r"<text\b[^>]*>(.*?)</text>", re.DOTALL)
 _MARKUP = re.compile(r"<title>.*?</title>|<[^>]*>", re.DOTALL)
 _MISSING_GLYPH = 0
+_UNCHECKED_CATEGORIES = ("Cc", "Cf", "Mn")
+"""Invisible control and format characters, and accents, which go missing only with their letter."""
 
 
-def text_in_svg(svg: str) -> str:
+def extract_svg_text(svg: str) -> str:
     """Return the visible text of an SVG picture."""
-    return html.unescape(_MARKUP.sub("", "".join(_TEXT_ELEMENT.findall(svg))))
+    text_with_markup = "".join(_TEXT_ELEMENT.findall(svg))
+    return html.unescape(_MARKUP.sub("", text_with_markup))
 
 
-def text_painted_by(widget: QWidget) -> str:
+def capture_painted_text(widget: QWidget) -> str:
     """Return the text that a widget and its children show now."""
-    content = QBuffer()
+    buffer = QBuffer()
     generator = QSvgGenerator()
     generator.setSize(widget.size())
     generator.setResolution(widget.logicalDpiX())
-    generator.setOutputDevice(content)
+    generator.setOutputDevice(buffer)
     with QPainter(generator) as painter:
         widget.render(painter, QPoint())
-    return text_in_svg(content.data().data().decode("utf-8", "replace"))
+    svg_bytes = buffer.data().data()
+    return extract_svg_text(svg_bytes.decode("utf-8", "replace"))
 
 
-def font_warning(file_name: str, text: str) -> str:
+def format_font_warning(file_name: str, text: str) -> str:
     """Return a warning if Qt cannot paint all of a text, and otherwise an empty string."""
-    missing = [character for character in dict.fromkeys(text) if _lacks_glyph(character)]
+    unique_characters = dict.fromkeys(text)
+    missing_characters = [character for character in unique_characters if _lacks_glyph(character)]
     return format_glyph_warning(
-        file_name, missing, "install a font that has them, or export to .html"
+        file_name, missing_characters, "install a font that has them, or export to .html"
     )
 
 
 def _lacks_glyph(character: str) -> bool:
-    is_invisible = character.isspace() or unicodedata.category(character) in ("Cc", "Cf", "Mn")
-    if is_invisible:  # or an accent, which is missing only together with its letter
+    """Return whether a character is visible, but no installed font can show it."""
+    if character.isspace() or unicodedata.category(character) in _UNCHECKED_CATEGORIES:
         return False
-    layout = QTextLayout(character, QApplication.font())  # it falls back to all other fonts
+    # A layout falls back to all other fonts if the given one lacks the character.
+    layout = QTextLayout(character, QApplication.font())
     layout.beginLayout()
     layout.createLine()
     layout.endLayout()

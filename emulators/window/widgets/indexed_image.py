@@ -1,4 +1,7 @@
-"""An image in 256 colors, for a small file; those of large areas stay exactly as they are."""
+"""Reduces an image to 256 colors, to make its file small.
+
+The most frequent colors are kept exactly, so that large areas do not change.
+"""
 
 from __future__ import annotations
 
@@ -7,29 +10,44 @@ from collections import Counter
 from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QImage
 
+_FREQUENT_COLOR_COUNT = 96
+_RARE_COLOR_COUNT = 160
+# Two ARGB colors count as similar if they are equal under a mask, which drops their low bits.
+_FINE_MASK = 0xFFF0F0F0
+_COARSE_MASK = 0xFFE0E0E0
 
-def in_few_colors(image: QImage) -> QImage:
-    """Return an image with a table of colors."""
-    image = image.convertToFormat(QImage.Format.Format_RGB32)
-    return image.convertToFormat(
-        QImage.Format.Format_Indexed8, _palette(image), Qt.ImageConversionFlag.ThresholdDither
+
+def reduce_colors(image: QImage) -> QImage:
+    """Return a copy of an image that uses a table of at most 256 colors."""
+    rgb_image = image.convertToFormat(QImage.Format.Format_RGB32)
+    return rgb_image.convertToFormat(
+        QImage.Format.Format_Indexed8,
+        _choose_color_table(rgb_image),
+        Qt.ImageConversionFlag.ThresholdDither,
     )
 
 
-def bytes_of(image: QImage) -> bytes:
-    """Return the pixels of an image."""
+def get_pixel_bytes(image: QImage) -> bytes:
+    """Return the raw pixel data of an image."""
     bits = image.constBits()
     assert bits is not None
     return bits.asstring(image.sizeInBytes())
 
 
-def _palette(image: QImage) -> list[int]:
-    """Return as many colors as a small file can hold: the most frequent, some of the others."""
-    counted = Counter(memoryview(bytes_of(image)).cast("I")).most_common()
-    chosen = [color for color, _ in counted[:96]]
-    near = dict.fromkeys(color & 0xFFE0E0E0 for color in chosen)
-    others: dict[int, int] = {}
-    for color, _ in counted[96:]:
-        others.setdefault(color & 0xFFF0F0F0, color)
-    rare = sorted(others, key=lambda color: color & 0xFFE0E0E0 in near)
-    return chosen + [others[color] for color in rare[:160]]
+def _choose_color_table(image: QImage) -> list[int]:
+    """Return the most frequent colors of a 32-bit image, followed by a sample of the others."""
+    pixels = memoryview(get_pixel_bytes(image)).cast("I")
+    colors_by_frequency = [color for color, _ in Counter(pixels).most_common()]
+    frequent_colors = colors_by_frequency[:_FREQUENT_COLOR_COUNT]
+
+    # Of several similar rare colors, keep only the most frequent one.
+    representatives: dict[int, int] = {}
+    for color in colors_by_frequency[_FREQUENT_COLOR_COUNT:]:
+        representatives.setdefault(color & _FINE_MASK, color)
+
+    # Those that resemble a frequent color are needed least, so they go last.
+    covered_shades = {color & _COARSE_MASK for color in frequent_colors}
+    rare_colors = sorted(
+        representatives.values(), key=lambda color: (color & _COARSE_MASK) in covered_shades
+    )
+    return frequent_colors + rare_colors[:_RARE_COLOR_COUNT]

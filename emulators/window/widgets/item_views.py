@@ -1,4 +1,4 @@
-"""A table and a delegate for the lists of the window."""
+"""The table widget that all of the window's lists use, and a matching row height for trees."""
 
 from __future__ import annotations
 
@@ -17,38 +17,38 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.window.widgets.basic import describe_widget, open_menu
+from emulators.window.widgets.qt_helpers import describe_widget, open_menu
 
-_ROW = 1.35
-"""The height of a row, in lines of text."""
-_LEAST_LAST = 3
-"""How wide the last column is at least, in lines."""
-_NARROW = 36
-"""The width, in lines, below which columns have no room to spare for texts that may come."""
-_ENDS = (Qt.Key.Key_Home, Qt.Key.Key_End)
+# These three are in line heights, so that they scale with the font.
+_ROW_HEIGHT = 1.35
+_MIN_LAST_COLUMN_WIDTH = 3
+_NARROW_TABLE_WIDTH = 36
+
+_MIN_SECTION_PIXELS = 12
 
 
 class TallRows(QStyledItemDelegate):
-    """Makes the rows of a tree higher than their text."""
+    """A delegate that makes the rows of a tree as tall as those of a `TableView`."""
 
     def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex) -> QSize:  # noqa: N802
-        """Return the size of a cell, a third higher than its text."""
-        size = super().sizeHint(option, index)
-        return QSize(size.width(), round(option.fontMetrics.height() * _ROW))
+        """Return the usual width of a cell, and a height with some space around the text."""
+        width = super().sizeHint(option, index).width()
+        return QSize(width, round(option.fontMetrics.height() * _ROW_HEIGHT))
 
 
 class TableView(QTableView):
-    """Table in which rows can be selected; Shift+Return does the same as a double click.
+    """A read-only table in which one row can be selected. Shift+Return acts as a double click.
 
-    A table and no tree, because a tree looks at all its rows whenever one is added.
+    Lists use this rather than a tree view, which visits all its rows whenever one is added.
     """
 
     def __init__(self, name: str, description: str, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self.menu_of: Callable[[int], QMenu] | None = None
-        self._widest: tuple[str, ...] = ()
-        self._links: dict[int, str] = {}
-        self._call: Callable[[int], object] | None = None
+        self.row_menu_factory: Callable[[int], QMenu] | None = None
+        """Builds the context menu for a row number. Without it, rows have no menu."""
+        self._widest_texts: tuple[str, ...] = ()
+        self._widest_link_by_column: dict[int, str] = {}
+        self._selection_callback: Callable[[int], object] | None = None
         describe_widget(self, name, description)
         self.setShowGrid(False)
         self.setWordWrap(False)
@@ -58,101 +58,125 @@ class TableView(QTableView):
         self.setEditTriggers(QAbstractItemView.EditTrigger.NoEditTriggers)
         self.setTextElideMode(Qt.TextElideMode.ElideRight)
         self.setFrameShape(QFrame.Shape.NoFrame)
-        for header in (self.verticalHeader(), self.horizontalHeader()):
-            assert header is not None
-            header.setMinimumSectionSize(12)
+        for header in (self._row_header, self._column_header):
+            header.setMinimumSectionSize(_MIN_SECTION_PIXELS)
             header.setHighlightSections(False)
 
+    @property
+    def _row_header(self) -> QHeaderView:
+        header = self.verticalHeader()
+        assert header is not None
+        return header
+
+    @property
+    def _column_header(self) -> QHeaderView:
+        header = self.horizontalHeader()
+        assert header is not None
+        return header
+
     def show_model(self, model: QAbstractItemModel, widest: tuple[str, ...]) -> None:
-        """Show a table model, with columns as wide as their texts."""
+        """Show a table model.
+
+        `widest` holds the widest expected text of each leading column, which sets its width. The
+        last column takes the remaining space.
+        """
         self.setModel(model)
-        across, down = self.horizontalHeader(), self.verticalHeader()
-        assert across is not None
-        assert down is not None
-        across.setStretchLastSection(True)
-        across.setResizeContentsPrecision(0)  # only the visible rows are measured
-        across.setDefaultAlignment(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
-        down.setSectionResizeMode(QHeaderView.ResizeMode.Fixed)
-        down.hide()
-        self._widest = widest
-        self.fit()
+        column_header = self._column_header
+        column_header.setStretchLastSection(True)
+        column_header.setResizeContentsPrecision(0)  # Measure only the visible rows.
+        column_header.setDefaultAlignment(
+            Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter
+        )
+        self._row_header.setSectionResizeMode(QHeaderView.ResizeMode.Fixed)
+        self._row_header.hide()
+        self._widest_texts = widest
+        self.resize_sections()
 
-    def show_as_links(self, column: int, widest: str) -> None:
-        """Show a column whose texts can be clicked before all others."""
-        across = self.horizontalHeader()
-        assert across is not None
-        across.moveSection(column, 0)
-        self._links[column] = widest
+    def show_as_links(self, column: int, widest_text: str) -> None:
+        """Move a column to the front, and show a hand cursor over its texts."""
+        self._column_header.moveSection(column, 0)
+        self._widest_link_by_column[column] = widest_text
         self.setMouseTracking(True)
-        self.entered.connect(self._point_at)
+        self.entered.connect(self._update_cursor)
         self.viewportEntered.connect(self.unsetCursor)
-        self.fit()
+        self.resize_sections()
 
-    def _point_at(self, index: QModelIndex) -> None:
-        is_link = index.column() in self._links and index.data()
-        self.setCursor(Qt.CursorShape.PointingHandCursor if is_link else Qt.CursorShape.ArrowCursor)
+    def _update_cursor(self, hovered_cell: QModelIndex) -> None:
+        if hovered_cell.column() in self._widest_link_by_column and hovered_cell.data():
+            self.setCursor(Qt.CursorShape.PointingHandCursor)
+        else:
+            self.setCursor(Qt.CursorShape.ArrowCursor)
 
-    def fit(self) -> None:
-        """Adapt rows and columns to the size of their texts."""
+    def _list_widest_texts(self) -> list[tuple[int, str]]:
+        """Return the number and the widest expected text of each column that has one."""
+        return list(enumerate(self._widest_texts)) + list(self._widest_link_by_column.items())
+
+    def resize_sections(self) -> None:
+        """Set the height of the rows and the widths of the columns for the current font."""
         metrics = self.fontMetrics()
-        down = self.verticalHeader()
-        assert down is not None
-        down.setDefaultSectionSize(round(metrics.height() * _ROW))
-        for column, text in (*enumerate(self._widest), *self._links.items()):
-            self.setColumnWidth(column, metrics.horizontalAdvance(text) + metrics.height())
-        self.setColumnWidth(len(self._widest), _LEAST_LAST * metrics.height())
+        line_height = metrics.height()
+        self._row_header.setDefaultSectionSize(round(line_height * _ROW_HEIGHT))
+        for column, text in self._list_widest_texts():
+            self.setColumnWidth(column, metrics.horizontalAdvance(text) + line_height)
+        last_column = len(self._widest_texts)
+        self.setColumnWidth(last_column, _MIN_LAST_COLUMN_WIDTH * line_height)
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """In a narrow table, fit the columns to their present texts, so that the last is seen."""
+        """In a narrow table, shrink the columns to their contents, to keep the last one visible."""
         super().resizeEvent(event)
-        across = self.horizontalHeader()
-        assert across is not None
-        modes = QHeaderView.ResizeMode
-        is_narrow = self.width() < _NARROW * self.fontMetrics().height()
-        mode = modes.ResizeToContents if is_narrow else modes.Interactive
-        if self._widest and mode != across.sectionResizeMode(0):
-            for column in (*range(len(self._widest)), *self._links):
-                across.setSectionResizeMode(column, mode)
-            self.fit()
+        if self.width() < _NARROW_TABLE_WIDTH * self.fontMetrics().height():
+            mode = QHeaderView.ResizeMode.ResizeToContents
+        else:
+            mode = QHeaderView.ResizeMode.Interactive
+        if self._widest_texts and mode != self._column_header.sectionResizeMode(0):
+            for column, _ in self._list_widest_texts():
+                self._column_header.setSectionResizeMode(column, mode)
+            self.resize_sections()
 
     def changeEvent(self, event: QEvent | None) -> None:  # noqa: N802
-        """Adapt the columns when the font changes."""
+        """Resize the rows and columns when the font changes."""
         super().changeEvent(event)
-        if event is not None and event.type() == QEvent.Type.FontChange and self._widest:
-            self.fit()
+        if event is not None and event.type() == QEvent.Type.FontChange and self._widest_texts:
+            self.resize_sections()
 
     def keyboardSearch(self, search: str | None) -> None:  # noqa: N802
-        """Do nothing, because letters are keys of the window."""
+        """Turn off Qt's search as you type, because letters are shortcuts of the window."""
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Handle keys that move in the table, and leave all others to the window."""
+        """Go to the first or last row on Home or End, and leave characters to the window."""
+        if event is None:
+            return
         model = self.model()
-        if event is not None and event.key() in _ENDS and model is not None and model.rowCount():
+        is_home_or_end = event.key() in (Qt.Key.Key_Home, Qt.Key.Key_End)
+        if is_home_or_end and model is not None and model.rowCount() > 0:
             row = 0 if event.key() == Qt.Key.Key_Home else model.rowCount() - 1
             self.setCurrentIndex(model.index(row, 0))
-        elif event is not None and event.text().isprintable() and event.text().strip():
+        elif event.text().isprintable() and event.text().strip():
             event.ignore()
         else:
             super().keyPressEvent(event)
 
     def on_select(self, call: Callable[[int], object]) -> None:
-        """Register a function to call when a row is selected."""
-        self._call = call
+        """Register a function to call with the row number whenever a row is selected."""
+        self._selection_callback = call
+
+    def on_enter(self, call: Callable[[QModelIndex], object]) -> None:
+        """Register a function to call on Shift+Return or a double click on a row."""
+        self.activated.connect(call)
 
     def selectionChanged(  # noqa: N802
         self, selected: QItemSelection, deselected: QItemSelection
     ) -> None:
-        """Call the registered function with the selected row."""
+        """Report a newly selected row to the function that `on_select` registered."""
         super().selectionChanged(selected, deselected)
-        rows = selected.indexes()
-        if rows and self._call is not None:
-            self._call(rows[0].row())
+        cells = selected.indexes()
+        if cells and self._selection_callback is not None:
+            self._selection_callback(cells[0].row())
 
     def contextMenuEvent(self, event: QContextMenuEvent | None) -> None:  # noqa: N802
-        """Open the menu of a row, if rows have one."""
-        if event is not None and self.menu_of and (row := self.rowAt(event.pos().y())) >= 0:
-            open_menu(self.menu_of(row), event.globalPos())
-
-    def on_enter(self, call: Callable[[QModelIndex], object]) -> None:
-        """Register a function to call for Shift+Return or a double click on a row."""
-        self.activated.connect(call)
+        """Open the menu of the row under the pointer, if rows have menus."""
+        if event is None or self.row_menu_factory is None:
+            return
+        row = self.rowAt(event.pos().y())
+        if row >= 0:
+            open_menu(self.row_menu_factory(row), event.globalPos())

@@ -1,13 +1,13 @@
-"""Block of text: words of several colors and sizes, wrapped to a width, of which none is cut."""
+"""Lays out and paints text that mixes colors and sizes, wrapping it so that none is cut off."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
-from itertools import accumulate
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import accumulate, pairwise
 from math import ceil, floor
 from typing import NamedTuple
 
-from PyQt6.QtCore import QPointF, QRectF, Qt
+from PyQt6.QtCore import QPointF, QRect, QRectF, Qt
 from PyQt6.QtGui import (
     QFont,
     QFontMetricsF,
@@ -20,114 +20,157 @@ from PyQt6.QtGui import (
 from PyQt6.QtWidgets import QLabel, QWidget
 
 from emulators.visualization.description import NOBODY, Part
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, blend, color, sized
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, resize_font
+from emulators.window.widgets.paint_tools import blend, make_color
+from emulators.window.widgets.theme import MARGIN, Theme
 
-_SPACING = 1.06
-_SMALLER = 0.92
-_PADDING = "\u00a0"
+_LINE_SPACING = 1.06
+_SHRINK_FACTOR = 0.92
+_MESSAGE_PADDING = "\u00a0"
 _MESSAGE_TINT = 0.12
+_CORNER_RADIUS_EM = 0.25
 _HIGHLIGHT_MARGIN = 8
-_MEASURED_SIZE = 100
+_HIGHLIGHT_RADIUS = 6
+_REFERENCE_FONT_SIZE = 100
 
 
 class Span(NamedTuple):
-    """Words in one look: their `size` in pixels, their `ink`, and the `ground` they stand on."""
+    """A piece of text in one style. `size` is in pixels, and an empty `background` means none."""
 
     text: str
     size: float
-    ink: str
+    color: str
     bold: bool = False
-    ground: str = ""
+    background: str = ""
 
 
-def spans_of(
+def build_spans(
     sentence: Iterable[Part], theme: Theme, size: float, ink: str, bold: bool = False
 ) -> list[Span]:
-    """Return a sentence in the colors of its devices. A message stands on a tint of its sender."""
+    """Style the parts of a sentence.
+
+    A part that belongs to a device gets that device's color, and any other gets the color `ink`.
+    A message also gets a tinted background.
+    """
     spans = []
     for part in sentence:
-        own_ink = ink if part.device == NOBODY else theme.device(part.device)
+        color = ink if part.device == NOBODY else theme.get_device_color(part.device)
         if part.is_message:
-            tint = blend(theme.surface, own_ink, _MESSAGE_TINT)
-            spans.append(Span(f"{_PADDING}{part.text}{_PADDING}", size, own_ink, bold, tint))
+            padded_text = f"{_MESSAGE_PADDING}{part.text}{_MESSAGE_PADDING}"
+            background = blend(theme.surface, color, _MESSAGE_TINT)
+            spans.append(Span(padded_text, size, color, bold, background))
         else:
-            spans.append(Span(part.text, size, own_ink, bold))
+            spans.append(Span(part.text, size, color, bold))
     return spans
 
 
 class TextBlock:
-    """Spans in lines of at most a width; they take a `height` and a `width`.
+    """Spans that are wrapped into lines of a maximum width.
 
-    `size` is that of the largest span.
+    The attributes `width`, `height` and `line_count` describe the result, and `size` is the font
+    size of the largest span.
     """
 
     def __init__(self, spans: Sequence[Span], font: QFont, width: float) -> None:
-        self.spans, self._font = spans, font
-        self.size = max((span.size for span in spans), default=LEAST_TYPE)
-        self._starts = [0, *accumulate(_length(span.text) for span in spans)]
-        least = sized(font, min((span.size for span in spans), default=LEAST_TYPE))
-        layout = self._layout = QTextLayout("".join(span.text for span in spans), least)
+        self.spans = spans
+        self.size = max((span.size for span in spans), default=MIN_LEGIBLE_SIZE)
+        self.width = 0.0
+        self.height = 0.0
+        self._font = font
+        span_lengths = [_count_utf16_units(span.text) for span in spans]
+        self._span_ranges = list(pairwise(accumulate(span_lengths, initial=0)))
+        """The start and the end of each span in the layout's text."""
+        self._layout = self._create_layout()
+        self._wrap_lines(width)
+        self.line_count = self._layout.lineCount()
+
+    def _create_layout(self) -> QTextLayout:
+        """Return a Qt layout with the text and the formats of the spans, but no lines yet."""
+        text = "".join(span.text for span in self.spans)
+        smallest_size = min((span.size for span in self.spans), default=MIN_LEGIBLE_SIZE)
+        layout = QTextLayout(text, resize_font(self._font, smallest_size))
         option = QTextOption()
         option.setWrapMode(QTextOption.WrapMode.WrapAtWordBoundaryOrAnywhere)
         layout.setTextOption(option)
         layout.setCacheEnabled(True)
-        layout.setFormats(map(self._format, spans, self._starts))
-        self.height = self.width = 0.0
-        layout.beginLayout()
-        while (line := layout.createLine()).isValid():
-            line.setLineWidth(width)
-            line.setPosition(QPointF(0, self.height))
-            self.height += _SPACING * line.height()
-            self.width = max(self.width, line.naturalTextWidth())
-        layout.endLayout()
-        self.lines = layout.lineCount()
+        formats = [
+            self._create_format(span, start, end)
+            for span, (start, end) in zip(self.spans, self._span_ranges, strict=True)
+        ]
+        layout.setFormats(formats)
+        return layout
 
-    def _format(self, span: Span, start: int) -> QTextLayout.FormatRange:
-        found, look = QTextLayout.FormatRange(), QTextCharFormat()
-        look.setFont(sized(self._font, span.size, span.bold))
-        look.setForeground(color(span.ink))
-        found.start, found.length, found.format = start, _length(span.text), look
-        return found
+    def _create_format(self, span: Span, start: int, end: int) -> QTextLayout.FormatRange:
+        char_format = QTextCharFormat()
+        char_format.setFont(resize_font(self._font, span.size, span.bold))
+        char_format.setForeground(make_color(span.color))
+        format_range = QTextLayout.FormatRange()
+        format_range.start = start
+        format_range.length = end - start
+        format_range.format = char_format
+        return format_range
+
+    def _wrap_lines(self, max_width: float) -> None:
+        """Break the text into lines, and record the block's width and height."""
+        self._layout.beginLayout()
+        line = self._layout.createLine()
+        while line.isValid():
+            line.setLineWidth(max_width)
+            line.setPosition(QPointF(0, self.height))
+            self.height += _LINE_SPACING * line.height()
+            self.width = max(self.width, line.naturalTextWidth())
+            line = self._layout.createLine()
+        self._layout.endLayout()
 
     def paint(self, painter: QPainter, x: float, y: float) -> None:
-        """Paint the text with its top left corner at a point."""
+        """Paint the text and its backgrounds, with the top left corner at `x` and `y`."""
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         painter.setPen(Qt.PenStyle.NoPen)
-        for span, start, end in zip(self.spans, self._starts, self._starts[1:], strict=False):
-            if span.ground:
-                painter.setBrush(color(span.ground))
-                for box in self._boxes(span, start, end):
-                    painter.drawRoundedRect(box.translated(x, y), span.size / 4, span.size / 4)
+        for span, (start, end) in zip(self.spans, self._span_ranges, strict=True):
+            if not span.background:
+                continue
+            painter.setBrush(make_color(span.background))
+            radius = _CORNER_RADIUS_EM * span.size
+            for box in self._find_boxes(span, start, end):
+                painter.drawRoundedRect(box.translated(x, y), radius, radius)
         self._layout.draw(painter, QPointF(x, y))
 
-    def _boxes(self, span: Span, start: int, end: int) -> Iterable[QRectF]:
-        """Yield where a span stands, in each of its lines."""
-        metrics = QFontMetricsF(sized(self._font, span.size, span.bold))
-        for line in map(self._layout.lineAt, range(self.lines)):
-            ends = max(start, line.textStart()), min(end, line.textStart() + line.textLength())
-            if ends[0] < ends[1]:
-                left, right = (line.cursorToX(place)[0] for place in ends)
+    def _find_boxes(self, span: Span, start: int, end: int) -> Iterator[QRectF]:
+        """Yield a rectangle for each line that a span, from offset `start` to `end`, touches."""
+        metrics = QFontMetricsF(resize_font(self._font, span.size, span.bold))
+        for line_index in range(self.line_count):
+            line = self._layout.lineAt(line_index)
+            overlap_start = max(start, line.textStart())
+            overlap_end = min(end, line.textStart() + line.textLength())
+            if overlap_start < overlap_end:
+                left, _ = line.cursorToX(overlap_start)
+                right, _ = line.cursorToX(overlap_end)
                 top = line.y() + line.ascent() - metrics.ascent()
                 yield QRectF(left, top, right - left, metrics.height())
 
 
 class TextRow(QLabel):
-    """Shows a block of text across its parent. To a screen reader, it is a label with that text."""
+    """Shows a `TextBlock` across the width of its parent. Screen readers see a plain label."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self.block: TextBlock | None = None
-        self._highlight = ""
+        self._highlight_color = ""
         self.hide()
 
     def text(self) -> str:
-        """Return the text that is shown."""
-        spans = self.block.spans if self.block else ()
-        return "".join(span.text.strip(_PADDING) for span in spans)
+        """Return the block's text without the padding around messages."""
+        if self.block is None:
+            return ""
+        return "".join(span.text.strip(_MESSAGE_PADDING) for span in self.block.spans)
 
-    def place(self, block: TextBlock | None, top: float, highlight: str = "") -> float:
-        """Show a block from `top` on, on a colored ground if given, and return where it ends."""
-        self.block, self._highlight = block, highlight
+    def show_block(self, block: TextBlock | None, top: float, highlight_color: str = "") -> float:
+        """Show a block at the y coordinate `top`, or hide the row if the block is None.
+
+        Returns the y coordinate at which the next row can start.
+        """
+        self.block = block
+        self._highlight_color = highlight_color
         self.setAccessibleName(self.text())
         self.setVisible(block is not None)
         parent = self.parentWidget()
@@ -139,44 +182,52 @@ class TextRow(QLabel):
         return bottom
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the ground and the text."""
+        """Paint the text, on its highlight if it has one."""
         if self.block is None:
             return
         with QPainter(self) as painter:
-            if self._highlight:
-                painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-                painter.setPen(Qt.PenStyle.NoPen)
-                painter.setBrush(color(self._highlight))
-                width = ceil(self.block.width) + 2 * _HIGHLIGHT_MARGIN
-                painter.drawRoundedRect(MARGIN - _HIGHLIGHT_MARGIN, 0, width, self.height(), 6, 6)
+            if self._highlight_color:
+                self._paint_highlight(painter, self.block.width)
             self.block.paint(painter, MARGIN, 0)
 
+    def _paint_highlight(self, painter: QPainter, text_width: float) -> None:
+        width = ceil(text_width) + 2 * _HIGHLIGHT_MARGIN
+        area = QRect(MARGIN - _HIGHLIGHT_MARGIN, 0, width, self.height())
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(make_color(self._highlight_color))
+        painter.drawRoundedRect(area, _HIGHLIGHT_RADIUS, _HIGHLIGHT_RADIUS)
 
-def line_height(font: QFont, size: float) -> float:
-    """Return the most that a line takes in a `TextBlock` with letters of a size."""
-    per_pixel = QFontMetricsF(sized(font, _MEASURED_SIZE, bold=True)).height() / _MEASURED_SIZE
-    return _SPACING * (per_pixel * round(size) + 1)  # Qt rounds the height of a line up
+
+def estimate_line_height(font: QFont, size: float) -> float:
+    """Return an upper bound for the height of a `TextBlock`'s line at a font size in pixels."""
+    reference_font = resize_font(font, _REFERENCE_FONT_SIZE, bold=True)
+    height_per_pixel = QFontMetricsF(reference_font).height() / _REFERENCE_FONT_SIZE
+    # Add a pixel, because Qt rounds the height of a line up.
+    return _LINE_SPACING * (height_per_pixel * round(size) + 1)
 
 
-def fitted(
+def fit_text_block(
     spans: Callable[[float], Sequence[Span]],
     size: float,
     font: QFont,
     width: float,
     height: float = 0,
 ) -> TextBlock:
-    """Return a text in the largest type up to `size` with which it fits into a box or a line.
+    """Lay out a text at the largest font size, up to `size`, at which it fits the given box.
 
-    `spans` makes it for a size. If it does not fit in the least type, it is higher than the box.
+    `spans` builds the text for a font size. A single line always counts as fitting. The text never
+    shrinks below the smallest legible size, so the result may be taller than `height`.
     """
+    size = max(size, MIN_LEGIBLE_SIZE)
     while True:
-        size = max(size, LEAST_TYPE)
         block = TextBlock(spans(size), font, width)
-        if block.lines <= 1 or block.height <= height or size == LEAST_TYPE:
+        fits = block.line_count <= 1 or block.height <= height
+        if fits or size == MIN_LEGIBLE_SIZE:
             return block
-        size *= _SMALLER
+        size = max(size * _SHRINK_FACTOR, MIN_LEGIBLE_SIZE)
 
 
-def _length(text: str) -> int:
-    """Return the length of a text as Qt counts it."""
+def _count_utf16_units(text: str) -> int:
+    """Return the length of a text as Qt counts it, in which an emoji can count as two."""
     return len(text.encode("utf-16-le", "replace")) // 2

@@ -15,7 +15,7 @@ from PyQt6.QtCore import QEvent, QtMsgType, qInstallMessageHandler
 
 from emulators.window.app import get_application
 from emulators.window.model.garbage_collector import get_garbage_collector
-from emulators.window.widgets.theme import VARIABLE
+from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
 from tests.framework.window.walking import TALK, config, started, window
 
 _OF_THE_PLATFORM = (
@@ -42,7 +42,7 @@ def tidy(app):
 @pytest.fixture(autouse=True)
 def quiet_qt(app, tmp_path, monkeypatch):
     """Fail a test in which Qt warns of something; remember nothing beyond it."""
-    monkeypatch.setenv(VARIABLE, str(tmp_path / "settings.ini"))
+    monkeypatch.setenv(SETTINGS_VARIABLE, str(tmp_path / "settings.ini"))
     said: list[str] = []
 
     def hear(kind: QtMsgType, context: object, text: str | None) -> None:

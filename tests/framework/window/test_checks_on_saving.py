@@ -27,7 +27,7 @@ from emulators.window.start.result_card import CardContent
 from emulators.window.start.run_view import RunView
 from emulators.window.start.start_window import StartWindow
 from emulators.window.start.student_work import ResultOrigin
-from emulators.window.widgets.theme import settings
+from emulators.window.widgets.user_settings import open_settings
 from tests.framework.checklists.small_course import RIGHT, WRONG, write_course
 from tests.framework.command_line import command
 from tests.framework.window.test_start_window import when_shown
@@ -280,8 +280,8 @@ def test_points_belong_to_their_folder(desk, tmp_path):
 
 def test_damaged_points_in_the_settings_are_forgotten(desk):
     enter(desk, two="passed")
-    for key in (key for key in settings().allKeys() if key.startswith("work/")):
-        settings().setValue(key, '{"cases": 3')
+    for key in (key for key in open_settings().allKeys() if key.startswith("work/")):
+        open_settings().setValue(key, '{"cases": 3')
     assert StartWindow().work.score is None
 
 
@@ -436,7 +436,7 @@ def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch):
     monkeypatch.setattr(
         "emulators.window.start.editor._start_detached", lambda *words: started.append(words)
     )
-    settings().setValue("editor", "my editor")
+    open_settings().setValue("editor", "my editor")
     desk.edit_button.click()
     assert started == [("my editor", str(file))]
     assert "No editor could be started" in desk.banner.text
@@ -445,7 +445,7 @@ def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch):
 @pytest.mark.slow
 def test_an_editor_that_gives_up_is_told_with_the_whole_path(desk, file):
     file.write_text("raise SystemExit(3)", encoding="utf-8")
-    settings().setValue("editor", sys.executable)
+    open_settings().setValue("editor", sys.executable)
     desk.edit_button.click()
     wait(lambda: "No editor could be started" in desk.banner.text)
     assert str(file) in desk.banner.text

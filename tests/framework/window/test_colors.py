@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.window.widgets.theme import NAMES, theme
+from emulators.window.widgets.theme import THEME_NAMES, get_theme
 
 PAGE = Path(__file__).resolve().parents[3] / "emulators" / "export" / "player.html"
 # What becomes of linear red, green and blue, by Machado, Oliveira and Fernandes (2009).
@@ -25,15 +25,15 @@ def seen(color, vision):
 
 
 @pytest.mark.parametrize("vision", VISION)
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", THEME_NAMES)
 def test_no_two_devices_look_alike_to_color_blind_people(name, vision):
-    for one, other in combinations(theme(name).devices, 2):
+    for one, other in combinations(get_theme(name).devices, 2):
         assert math.dist(seen(one, vision), seen(other, vision)) > 25, (one, other)
 
 
 def test_a_device_has_the_same_color_in_the_window_and_in_the_page():
     found = re.findall(r"--device-(\d): ?(#\w+)", PAGE.read_text(encoding="utf-8"))
-    in_window = {pair for name in NAMES for pair in enumerate(theme(name).devices)}
+    in_window = {pair for name in THEME_NAMES for pair in enumerate(get_theme(name).devices)}
     assert {(int(index), color) for index, color in found} == in_window
 
 
@@ -45,9 +45,9 @@ def luminance(color):
     return 0.2126 * red + 0.7152 * green + 0.0722 * blue
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", THEME_NAMES)
 def test_the_name_of_every_device_has_the_contrast_that_wcag_asks_of_text(name):
-    colors = theme(name)
+    colors = get_theme(name)
     for device, ground in product(colors.devices, (colors.window, colors.surface)):
         darker, lighter = sorted((luminance(device), luminance(ground)))
         assert (lighter + 0.05) / (darker + 0.05) >= 4.5, (device, ground)

@@ -16,7 +16,7 @@ import time
 
 import pytest
 
-from emulators.window.widgets.theme import VARIABLE
+from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
 from tests.framework.command_line import ROOT
 
 pytestmark = pytest.mark.slow
@@ -49,7 +49,7 @@ class Person:
         self.program = subprocess.Popen(
             [sys.executable, "exercise_runner_overlay.py"],
             cwd=ROOT,
-            env={**self.environment, VARIABLE: str(remembered), "HOME": str(folder)},
+            env={**self.environment, SETTINGS_VARIABLE: str(remembered), "HOME": str(folder)},
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,

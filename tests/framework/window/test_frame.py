@@ -37,7 +37,7 @@ def test_a_long_sentence_wraps_in_type_that_can_be_read(opened):
     long = (replace(step.sentence[0], text="many words " * 80),)
     headline.show_step(replace(step, sentence=long))
     block = headline.lead.block
-    assert (block.lines > 1, block.size >= 16) == (True, True)
+    assert (block.line_count > 1, block.size >= 16) == (True, True)
     assert headline.rect().contains(headline.lead.geometry())
 
 

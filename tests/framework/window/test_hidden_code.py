@@ -19,7 +19,7 @@ from emulators.window.views.syntax_colors import (
     compute_contrast,
     find_spans,
 )
-from emulators.window.widgets.theme import NAMES, theme
+from emulators.window.widgets.theme import THEME_NAMES, get_theme
 from tests.framework.offers import FAILS
 from tests.framework.window.walking import SOLUTIONS, config, go_to, press, settled, window
 
@@ -115,7 +115,7 @@ def test_code_never_breaks_within_a_dotted_name(app, width):
     view.setFont(make_monospace_font(view.font()))
     view.resize(width, 300)
     view.show()
-    view.show_source(["for other in self.others:", line], 2, theme("light"))
+    view.show_source(["for other in self.others:", line], 2, get_theme("light"))
     block = view.document().lastBlock()
     starts = [block.layout().lineAt(row).textStart() for row in range(block.layout().lineCount())]
     assert len(starts) > 1
@@ -128,9 +128,9 @@ def test_a_string_of_several_lines_and_unfinished_code_have_their_colors():
     assert kinds == [["keyword", "definition", "comment"], ["string"], ["string"], ["number"]]
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", THEME_NAMES)
 def test_the_colors_of_code_can_be_read_in_every_theme(name):
-    colors = theme(name)
+    colors = get_theme(name)
     for ink in choose_token_colors(colors).values():
         assert (
             min(compute_contrast(ink, colors.surface), compute_contrast(ink, colors.lit))

@@ -8,9 +8,10 @@ from PyQt6.QtWidgets import QLabel, QPushButton
 
 from emulators.course.catalog import current_course
 from emulators.export.captioned_run import load_captioned_run
-from emulators.window.widgets.basic import TextTabs
+from emulators.window.widgets.containers import TextTabs
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
 from emulators.window.widgets.text_block import TextRow
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN
+from emulators.window.widgets.theme import MARGIN
 from tests.framework.window.walking import go_to, settled, window
 
 HALL = QSize(1280, 720)
@@ -37,10 +38,10 @@ def check_text(widget):
     if isinstance(widget, TextRow):
         assert widget.block.width <= widget.width() - 2 * MARGIN + 1, widget.text()
         assert widget.block.height <= widget.height() + 1, widget.text()
-        assert min(span.size for span in widget.block.spans) >= LEAST_TYPE, widget.text()
+        assert min(span.size for span in widget.block.spans) >= MIN_LEGIBLE_SIZE, widget.text()
     else:
         assert widget.rect().contains(QRect(QPoint(), widget.sizeHint())), widget.text()
-        assert widget.fontInfo().pixelSize() >= LEAST_TYPE, widget.text()
+        assert widget.fontInfo().pixelSize() >= MIN_LEGIBLE_SIZE, widget.text()
     assert widget.parentWidget().rect().contains(widget.geometry()), widget.text()
     assert widget.window().rect().contains(area_of(widget)), widget.text()
 
@@ -105,7 +106,7 @@ def test_the_full_view_fits_at_scale_2_with_whole_words_on_its_tabs(opened, is_f
     check_frame(shown)
     for bar in (tabs.tabBar() for tabs in shown.findChildren(TextTabs) if tabs.isVisible()):
         for index in range(bar.count()):
-            needed = bar.fontMetrics().horizontalAdvance(bar.shown_text(index))
+            needed = bar.fontMetrics().horizontalAdvance(bar.get_visible_title(index))
             assert bar.tabRect(index).left() + needed < bar.parentWidget().width()
             assert needed < bar.tabRect(index).width()
 

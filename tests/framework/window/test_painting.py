@@ -6,7 +6,7 @@ from PyQt6.QtGui import QFont, QImage, QPainter
 
 from emulators.visualization.drawing import Shape
 from emulators.window.widgets.painting import CachedLayer, paint
-from emulators.window.widgets.theme import theme
+from emulators.window.widgets.theme import get_theme
 
 LINES = [Shape("line", (0, y, 4, y + 0.5), "device 1", opacity=0.5) for y in range(3)]
 
@@ -16,7 +16,7 @@ def frame(paint_shapes, shapes=LINES, theme_name="light", em=10, width=50, ratio
     image.setDevicePixelRatio(ratio)
     image.fill(Qt.GlobalColor.transparent)
     with QPainter(image) as painter:
-        paint_shapes(painter, shapes, theme(theme_name), QFont(), em)
+        paint_shapes(painter, shapes, get_theme(theme_name), QFont(), em)
     return image
 
 

@@ -19,7 +19,7 @@ from emulators.window.main_window import MainWindow
 from emulators.window.start.markdown_html import strip_markdown
 from emulators.window.start.result_card import CardContent, ResultCard
 from emulators.window.start.start_window import StartWindow
-from emulators.window.widgets.theme import settings
+from emulators.window.widgets.user_settings import open_settings
 from tests.framework.command_line import command, course_on_paper
 from tests.framework.window.walking import TALK, config, settled, wait
 
@@ -260,7 +260,7 @@ def test_the_settings_of_the_first_release_are_taken_over_and_newer_ones_stay(
     ):
         (tmp_path / file).parent.mkdir()
         (tmp_path / file).write_text(f"[General]\n{text}")
-    assert (settings().value("theme"), settings().value("lecture")) == ("dark", "6")
+    assert (open_settings().value("theme"), open_settings().value("lecture")) == ("dark", "6")
 
 
 @pytest.mark.slow
@@ -347,7 +347,7 @@ def test_names_in_a_hint_are_set_as_code_and_other_markup_stays_text(start):
 
 def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
     for name, value in {"lecture": 18, "algorithm": "Server", "type": "sync", "devices": 4}.items():
-        settings().setValue(name, value)
+        open_settings().setValue(name, value)
     start = StartWindow()
     assert start.algorithm.currentText() != "Server"
     assert start.build_arguments()[4:] == ["--type", "async"]

@@ -4,14 +4,14 @@ from PyQt6.QtGui import QFont, QTextDocument
 
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.window.views.why_html import WhyHtml
-from emulators.window.widgets.theme import theme
+from emulators.window.widgets.theme import get_theme
 
 LINES = (WhyLine("a.py", 9, "run", "x = 1", "x = 1"), WhyLine("a.py", 4, "run", "x // 0", "", True))
 
 
 def rows_of(why):
     document = QTextDocument()
-    rows = WhyHtml(theme("light"), QFont(), 1000).format_rows(why)
+    rows = WhyHtml(get_theme("light"), QFont(), 1000).format_rows(why)
     document.setHtml("".join(row.html for row in rows))
     text = document.toPlainText().replace("\u200b", "")
     return [" ".join(row.split()) for row in text.splitlines()]
@@ -32,7 +32,7 @@ def test_each_step_has_its_lines_and_its_output():
 def test_code_is_indented_below_its_step_without_a_gap():
     document = QTextDocument()
     step = WhyStep("It fails.", lines=(0, 1))
-    rows = WhyHtml(theme("light"), QFont(), 1000).format_rows(Why(steps=(step,), lines=LINES))
+    rows = WhyHtml(get_theme("light"), QFont(), 1000).format_rows(Why(steps=(step,), lines=LINES))
     document.setHtml("".join(row.html for row in rows))
     heading, code = (document.findBlockByNumber(number).blockFormat() for number in (0, 1))
     assert code.leftMargin() + code.textIndent() > heading.leftMargin() + heading.textIndent()

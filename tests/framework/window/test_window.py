@@ -19,7 +19,7 @@ from PyQt6.QtWidgets import (
 from emulators.runs.run import RunConfig
 from emulators.window.model.session import NO_SELECTION
 from emulators.window.views.dialogs import KeysDialog
-from emulators.window.widgets import theme as themes
+from emulators.window.widgets.theme import THEME_NAMES, get_theme
 from tests.framework.window.walking import LOOP, go_to, press, settled, wait, window
 
 Key = Qt.Key
@@ -291,7 +291,7 @@ def test_pictures_are_written_or_it_is_said_why_not(shown, session, tmp_path):
     image = QImage(str(tmp_path / "run.png"))
     network = range(0, 2 * shown.network.width(), 4)
     colors = {image.pixel(x, y) for x in network for y in range(0, image.height(), 4)}
-    assert QColor(session.theme.device(0)).rgb() in colors
+    assert QColor(session.theme.get_device_color(0)).rgb() in colors
     text = (tmp_path / "run.svg").read_text(encoding="utf-8")
     assert "<svg" in text
     assert text.count("<path") + text.count("<circle") > 10
@@ -322,11 +322,11 @@ def test_a_presentation_is_larger_and_has_no_panels(app, shown, session):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", themes.NAMES)
+@pytest.mark.parametrize("name", THEME_NAMES)
 def test_a_theme_colours_everything_and_the_edges_of_fields_are_seen(app, shown, name):
     shown.session.set_theme(name)
     app.processEvents()
-    theme = themes.theme(name)
+    theme = get_theme(name)
     assert shown.palette().window().color().name() == theme.window
     assert shown.network.grab().toImage().pixelColor(3, 3).name() == theme.surface
     shown.footer.ask_until()

@@ -1,0 +1,51 @@
+"""Helps widgets to be usable with the keyboard alone."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from PyQt6.QtCore import QEvent, QRectF, Qt
+from PyQt6.QtGui import QKeyEvent, QPainter
+from PyQt6.QtWidgets import QWidget
+
+from emulators.window.widgets.paint_tools import make_pen, shrink_rect
+
+ENTER_KEYS = (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+FOCUS_MARK_WIDTH = 3
+_FOCUS_MARK_RADIUS = 6
+
+
+def claim_keys(event: QEvent | None, keys: Collection[Qt.Key]) -> bool:
+    """Keep the window's shortcuts from taking `keys` away from the focused widget.
+
+    Call this from the widget's `event` method. Returns whether the event has been handled.
+    """
+    if not isinstance(event, QKeyEvent) or event.type() != QEvent.Type.ShortcutOverride:
+        return False
+    if event.key() not in keys:
+        return False
+    event.accept()
+    return True
+
+
+def paint_focus_mark(painter: QPainter, widget: QWidget) -> None:
+    """Paint the outline that shows that a widget has the keyboard focus."""
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    painter.setPen(make_pen(widget.palette().highlight().color(), FOCUS_MARK_WIDTH))
+    painter.setBrush(Qt.BrushStyle.NoBrush)
+    outline = shrink_rect(QRectF(widget.rect()), FOCUS_MARK_WIDTH / 2)
+    painter.drawRoundedRect(outline, _FOCUS_MARK_RADIUS, _FOCUS_MARK_RADIUS)
+
+
+def cycle_selection(numbers: list[int], here: int, step: int) -> int | None:
+    """Return the number after (`step` is 1) or before (-1) the selected number `here`.
+
+    The list wraps around. If `here` is not in it, start at its first or last number. Returns None
+    for an empty list.
+    """
+    if not numbers:
+        return None
+    if here not in numbers:
+        return numbers[0] if step >= 0 else numbers[step]
+    next_position = (numbers.index(here) + step) % len(numbers)
+    return numbers[next_position]
