@@ -42,7 +42,7 @@ class TableEvent(NamedTuple):
 
 
 def build_event_table(rows: Iterable[EventRow], devices: int) -> dict[str, Any]:
-    """Return the events of a run with so many `devices` as JSON values.
+    """Return the events of a run as JSON values. `devices` is the number of its devices.
 
     Each of the "events" lists its kind, time, device, message, line of code and text. Each of the
     "messages" lists its sender, destination and text. Kinds, messages and texts are given as

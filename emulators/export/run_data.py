@@ -85,9 +85,11 @@ class RunRecorder(Observer, ProgramRewriter):
         for step in steps:
             extra_steps.update(range(step - MAX_BATCH_STEPS - 1, step + 1))
         is_usually_inspected = self._narrator.shows_state
-        self._narrator.shows_state = lambda number: (
-            number in extra_steps or is_usually_inspected(number)
-        )
+
+        def is_inspected(number: int) -> bool:
+            return number in extra_steps or is_usually_inspected(number)
+
+        self._narrator.shows_state = is_inspected
 
     def leave_out_devices(self) -> None:
         """Collect only what a diagram or a table of events needs, which is much faster."""

@@ -45,7 +45,7 @@ _NARROW_COLUMN = 3.2
 _COMFORTABLE_WIDTH = 150
 """Once wide columns would take more than this, they get narrower instead."""
 _POINTS_PER_COLUMN = 4
-"""So many further points within columns need as much room as one more column."""
+"""This many additional points inside columns take as much width as one more column."""
 
 _LANE_HEIGHT = 4.5
 # The height that each kind of diagram needs besides its lanes.

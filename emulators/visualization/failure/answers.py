@@ -15,7 +15,7 @@ def find_answer_sources(past: PastEvents, call: EventRow, answer: EventRow) -> s
     """Return the devices behind the `answer` to an operation that began at `call`.
 
     If the client has asked several devices itself, these are the sources. Otherwise they are the
-    device that first sent the answer and those that it has asked. One that only forwards is none.
+    device that first sent the answer and those that it has asked. Forwarders do not count.
     """
     origin = _find_origin(past, call, answer)
     sources = set() if origin is answer else _find_repliers(past, call, answer)
@@ -39,7 +39,10 @@ def _find_origin(past: PastEvents, call: EventRow, answer: EventRow) -> EventRow
 def _iter_receipts_during_call(
     past: PastEvents, call: EventRow, event: EventRow
 ) -> Iterator[EventRow]:
-    """Yield a device's receipts before its `event` of messages sent after a call, latest first."""
+    """Yield what the device of `event` has received before it, the latest first.
+
+    Only messages that were sent after the invocation `call` count.
+    """
     for row in past.iter_before(event.device, event.row):
         if row.row <= call.row:
             return

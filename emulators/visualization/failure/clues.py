@@ -28,8 +28,9 @@ def find_last_events(past: PastEvents, devices: Sequence[int], note: str = "") -
     """
     last_events = []
     for device, lane in past.lanes.items():
-        is_wanted = device in devices if devices else device is not None
-        if lane and is_wanted:
+        if device is None or not lane:
+            continue
+        if not devices or device in devices:
             last_events.append(lane[-1])
     last_events.sort(key=lambda event: event.row, reverse=True)
 

@@ -23,7 +23,7 @@ from emulators.properties.textbook.invariant import IS_FALSE_PREFIX
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import setbacks_of
-from emulators.visualization.description import ERROR, Failure, Focus, Sentence
+from emulators.visualization.description import ERROR, NO_ROW, Failure, Focus, Sentence
 from emulators.visualization.failure.clues import (
     MAX_FOLLOWED_DEVICES,
     find_invocations,
@@ -154,7 +154,7 @@ class FailureDescriber:
 
     def _append_shown_faults(self, text: str, focus: Focus) -> str:
         """Add to a text the decisive loss and the Byzantine senders that a diagram shows."""
-        if focus.decisive >= 0:
+        if focus.decisive != NO_ROW:
             decisive = self._rows[focus.decisive]
             if decisive.kind == "lose":
                 was_lost = WORDINGS["lose"].past

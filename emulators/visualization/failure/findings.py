@@ -305,11 +305,14 @@ def _lead_with_event(step: Step, event: EventRow) -> Step:
 
 def _select_lights(findings: RunFindings, step_number: int) -> tuple[Light, ...]:
     """Return the lights as of a step before the end. Those decided later are still undecided."""
-    decided_lights = [light for light in findings.lights if 0 <= light.step <= step_number]
-    if not decided_lights:
+
+    def is_decided(light: Light) -> bool:
+        return light.step != _NO_STEP and light.step <= step_number
+
+    if not any(is_decided(light) for light in findings.lights):
         return findings.undecided_lights  # Most steps share this one object.
     return tuple(
-        light if light in decided_lights else undecided_light
+        light if is_decided(light) else undecided_light
         for light, undecided_light in zip(findings.lights, findings.undecided_lights, strict=True)
     )
 

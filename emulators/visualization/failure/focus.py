@@ -14,7 +14,7 @@ from typing import NamedTuple
 from emulators.base.phrases import plural
 from emulators.base.time_units import ROUND
 from emulators.events.model import CHANNEL_FAULT_KINDS
-from emulators.visualization.description import EventRow, Focus
+from emulators.visualization.description import NO_ROW, EventRow, Focus
 from emulators.visualization.failure.past_events import PastEvents
 
 MAX_ROWS = 24
@@ -52,7 +52,7 @@ class _EventSelection:
         return len(self.rows) >= _CROWDED_ROW_COUNT
 
     def add(self, event: EventRow) -> bool:
-        """Select an event with the others of its message, and return whether they have fitted."""
+        """Select an event with the others of its message, and return whether they all fit."""
         rows = self.rows | {event.row}
         rows.update(other.row for other in self.past.get_message_events(event))
         lanes = set(self.lanes)
@@ -66,7 +66,7 @@ class _EventSelection:
         return True
 
     def add_all(self, events: Iterable[EventRow]) -> list[EventRow]:
-        """Select events in order, and return those that have fitted, each once."""
+        """Select events in order, and return those that fit, each once."""
         added_events = []
         for event in events:
             if self.add(event) and event not in added_events:
@@ -96,7 +96,10 @@ class _EventSelection:
         return self.add_all(candidates)
 
     def add_triggers(self, receipts: Iterable[EventRow]) -> list[EventRow]:
-        """Select the receipts to which some messages were immediate answers, and return them."""
+        """Go one message back in each chain, and return the receipts that this selects.
+
+        For each of `receipts`, that is the receipt to which its sender reacted at once.
+        """
         triggers = []
         for receipt in receipts:
             send = self.past.get_message_events(receipt)[0]
@@ -115,7 +118,7 @@ class _EventSelection:
                 self.add(receipt)
 
     def add_reactions(self, destinations: Collection[int], event: EventRow) -> None:
-        """Select what the receiver of an event's message has at once sent to some devices."""
+        """Select the immediate reactions to an event's message that go to `destinations`."""
         receipt = self.past.get_message_events(event)[-1]
         if receipt.kind != "receive":
             return
@@ -169,7 +172,7 @@ def build_focus(
     selection.add_lanes(named)
 
     offending_rows = {clue.row.row for clue in guilty} & selection.rows
-    decisive_row = -1
+    decisive_row = NO_ROW
     if decisive is not None and decisive.row in selection.rows:
         decisive_row = decisive.row
     return Focus(
@@ -254,7 +257,10 @@ def _add_direct_causes(
     rows_to_explain: Collection[int],
     named_devices: Collection[int],
 ) -> list[EventRow]:
-    """If there is space, select and return the receipts that led to the events to explain."""
+    """Select the receipts that led to those `events` whose rows are in `rows_to_explain`.
+
+    Return the selected receipts. There are none if the diagram is already crowded.
+    """
     if selection.is_crowded:
         return []
     events_to_explain = [

@@ -1,6 +1,6 @@
 """Words a failure for the views, so that its headline, aside and indicator say nothing twice.
 
-player/src/headline.ts has twins of some of these functions.
+The HTML player repeats some of these functions in player/src/headline.ts.
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ def _choose_aside(step: Step, failure: Failure, rows: Sequence[EventRow]) -> Sen
 
     headline_without_reason, _, _ = to_plain_text(step.sentence).partition(": ")
     if not to_plain_text(failure.sentence).startswith(headline_without_reason):
-        return step.sentence
+        return step.sentence  # The failure does not repeat it, so it moves up into the aside.
     if step.is_rule:
         return ()
     return _remove_log_notes(step, rows)

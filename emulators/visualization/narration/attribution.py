@@ -132,12 +132,13 @@ def plan_receipt_steps(
         last_segment = max(
             (index for index, causes in effects.items() if min(causes) <= message), default=0
         )
-        finished = [index for index in effects if index <= last_segment]
-        involves_later_message = any(max(effects[index]) > message for index in finished)
+        finished_segments = [index for index in effects if index <= last_segment]
+        involves_later_message = any(max(effects[index]) > message for index in finished_segments)
         if message < last_message and (involves_later_message or message >= last_group_start):
             continue  # The group does not end here.
 
-        new_segments = [index for index in finished if index >= previous.state_checkpoint]
+        new_segments = [index for index in finished_segments if index >= previous.state_checkpoint]
+        # The group also includes any earlier message that may have caused one of these effects.
         group_start = first_unplanned
         for index in new_segments:
             group_start = min(group_start, *effects[index])
@@ -170,6 +171,7 @@ def _plan_end_of_group(
     event_checkpoint = state_checkpoint
     is_attribution_certain = all(segments[index].in_hand for index in work)
     if sends and not is_attribution_certain:
+        # Events after the first send may belong to any message, so they stay with the sends.
         event_checkpoint = min(event_checkpoint, sends[0])
     return StepPlan(state_checkpoint, max(previous.event_checkpoint, event_checkpoint), group)
 

@@ -353,9 +353,12 @@ def _find_gap_start(
     for index in reversed(range(step_count)):
         if item in _list_held_items(views[index].marks):
             return index + 1
-        if item in _list_held_items(events[index].marks):
-            return index + 1 if events[index].kind == "receive" else step_count
-    return 0 if item in _list_held_items(view_before.marks) else step_count
+        message_event = events[index]
+        if item in _list_held_items(message_event.marks):
+            was_received = message_event.kind == "receive"
+            return index + 1 if was_received else step_count
+    was_held_at_start = item in _list_held_items(view_before.marks)
+    return 0 if was_held_at_start else step_count
 
 
 def _list_held_items(marks: Sequence[Mark]) -> list[Mark]:

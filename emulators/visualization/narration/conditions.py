@@ -129,9 +129,11 @@ def _has_raised_count(write: Write, fact: Fact) -> bool:
     assert isinstance(fact.node, ast.Compare)
     if called_name(fact.node.left) == "len":
         has_removed_entry = write.new is ABSENT or _count_added_entries(write) < 0
-        return not write.is_attribute and write.has_changed and not has_removed_entry
+        has_changed_entry = not write.is_attribute and write.has_changed
+        return has_changed_entry and not has_removed_entry
     is_augmented_assignment = isinstance(write.execution.statement.nodes[0], ast.AugAssign)
-    return bool(is_augmented_assignment and write.old == fact.left - 1 and write.new == fact.left)
+    count = fact.left
+    return bool(is_augmented_assignment and write.old == count - 1 and write.new == count)
 
 
 def _count_added_entries(write: Write) -> int:

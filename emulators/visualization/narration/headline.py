@@ -78,14 +78,20 @@ def compose_key_moment_aside(step: Step, rows: Sequence[EventRow]) -> Sentence:
 def _describe_events(
     events: Sequence[EventRow], draft: HeadlineDraft
 ) -> tuple[Sentence, list[Sentence]]:
-    """Return the headline for the events of a step, and notes on those that it leaves out."""
+    """Return the headline for the events of a step, and notes on those that it leaves out.
+
+    The headline is the step's outcome, such as "Node 1 becomes the leader", or else its main event.
+    It is then adapted to a batch of receipts, to the reason for a send, or to a single receipt.
+    """
     main_event = _choose_main_event(events)
     outcome = describe_outcome(draft) if _may_yield_to_outcome(main_event) else ()
     headline = outcome or describe_event(main_event, draft)
     side_events = _select_side_events(events, main_event, draft.batch, has_outcome=bool(outcome))
     notes = [describe_event(event, draft) for event in side_events]
     receipt = find_receipt(events)
+    is_result_of_receipt = bool(outcome) or main_event.kind == "enter"
 
+    # Of messages that are received together, only the last one's step describes them all.
     if main_event in draft.batch[:-1]:
         position = draft.batch.index(main_event) + 1
         notes.append((Part(f"Message {position} of {len(draft.batch)} that it receives together"),))
@@ -99,7 +105,7 @@ def _describe_events(
         reason = draft.send_series.last_reason
         if reason.quotes_code:
             notes.append((Part(f"Because {reason.text}"),))
-    elif receipt is not None and receipt in side_events and (outcome or main_event.kind == "enter"):
+    elif receipt is not None and receipt in side_events and is_result_of_receipt:
         headline = _prepend_receipt(headline, receipt, draft.names)
         if _mentions_message(headline):
             notes[side_events.index(receipt)] = _describe_sender(receipt, headline, draft.names)
@@ -109,11 +115,9 @@ def _describe_events(
 def _prepend_receipt(outcome: Sentence, receipt: EventRow, names: Names) -> Sentence:
     """Turn "Node 1 aborts" into "Node 1 receives Abort and aborts", if that fits into a line."""
     subject, *predicate = outcome
-    # Without the space, the outcome would be something like "Node 1's term is 3".
-    is_receiver_subject = subject.device == receipt.device and to_plain_text(predicate).startswith(
-        " "
-    )
-    if not is_receiver_subject or _mentions_message(outcome):
+    if subject.device != receipt.device or _mentions_message(outcome):
+        return outcome
+    if not to_plain_text(predicate).startswith(" "):  # as in "Node 1's term is 3"
         return outcome
     sentence = (*build_event_sentence(receipt, names, _RECEIVES_AND), *predicate)
     return sentence if len(to_plain_text(sentence)) <= _MAX_LINE_LENGTH else outcome

@@ -38,17 +38,23 @@ def describe_changed_mark(view: DeviceView, templates: Mapping[str, str], names:
 
 
 def _describe_new_value(key: str, mark: Mark, names: Names) -> Part | None:
-    """Return what is new in a mark, or None if nothing is or a template's `key` does not fit."""
+    """Return what is new in a mark, or None if nothing is or a template's `key` does not fit.
+
+    The key is a pattern for the mark's name. For a log, it may end in ``:final`` or ``:replaced``.
+    """
     pattern, _, aspect = key.rpartition(":")
     if mark.kind == "cells" and aspect in ("final", "replaced"):
-        text = _list_newly_final_cells(mark) if aspect == "final" else mark.replaced
-        return Part(text) if text and _matches_mark(pattern, mark) else None
+        if not _matches_mark(pattern, mark):
+            return None
+        entries = _list_newly_final_cells(mark) if aspect == "final" else mark.replaced
+        return Part(entries) if entries else None
+
     if not _matches_mark(key, mark):
         return None
-    if mark.kind == "points":  # The mark points at devices.
+    if mark.kind == "points":  # The mark points at devices, and `new` has their indices.
         return name_device(mark.new[0], names) if mark.new else None
-    text = _describe_gain(mark)
-    return None if text in ("", NO_VALUE) else Part(text)
+    gain = _describe_gain(mark)
+    return None if gain in ("", NO_VALUE) else Part(gain)
 
 
 def _matches_mark(pattern: str, mark: Mark) -> bool:
@@ -58,7 +64,8 @@ def _matches_mark(pattern: str, mark: Mark) -> bool:
 
 def _list_newly_final_cells(mark: Mark) -> str:
     """List the entries of a log that have become final in this step."""
-    final_count = sum(mark.numbers)  # It holds just that count, or nothing.
+    final_count = sum(mark.numbers)  # For a log, `numbers` is either `(final_count,)` or empty.
+    # The first `skipped` entries of the log are not among its cells.
     end = max(0, final_count - mark.skipped)
     start = max(0, end - mark.newly_final)
     return listed(cell.text for cell in mark.cells[start:end] if cell.text)

@@ -284,7 +284,8 @@ class Narrator(Observer, ProgramRewriter):
     def _update_tracer(self, number: int, is_receipt: bool) -> None:
         """Wake the tracer for the code that follows the event of a step, or put it to sleep.
 
-        That code is traced if the step shows state, or if the next one does, which it leads to.
+        That code does the work of step `number` and leads to the next step, so it is traced if
+        either of them shows the state of the devices.
         """
         may_trace = self._is_tracing and not self._events_to_skip
         if may_trace and (self._needs_tracing(number) or self._needs_tracing(number + 1)):
@@ -294,8 +295,8 @@ class Narrator(Observer, ProgramRewriter):
 
     def _needs_tracing(self, number: int) -> bool:
         """Return whether a step will be described with the state of the devices."""
-        has_room = len(self.rows) < self._max_rows
-        return self.is_wanted(number) and has_room and self.shows_state(number)
+        can_add_row = len(self.rows) < self._max_rows
+        return self.is_wanted(number) and can_add_row and self.shows_state(number)
 
     def _get_current_step(self) -> int:
         """Return the step to which an event belongs now: the open one, or else the next."""
@@ -416,7 +417,10 @@ class Narrator(Observer, ProgramRewriter):
         return OpenStep(row, place, snapshot)
 
     def _advance_send_series(self, row: EventRow) -> None:
-        """Note the event of a new step. If it continues a broadcast, mark the step before inner."""
+        """Track a possible broadcast with the event of a new step.
+
+        If the event continues one, the previous step is no longer its last, and becomes `is_inner`.
+        """
         self._send_series = self._send_series.advance(row)
         if not self._send_series.is_broadcast:
             return

@@ -165,16 +165,9 @@ class ReasonFinder:
         test = self._find_blocking_test(cause, handling)
         last_cause = next(reversed(self._cause_by_step.values()))
         if test is None and cause is last_cause:
-            # A condition after the handling counts only if it is tied to this message.
-            later_executions = _select_executions_after_handling(cause, executions)
             was_only_received = all(execution is cause.taken_by for execution in handling)
-            if not is_queued and not was_only_received:
-                later_executions = [
-                    execution
-                    for execution in later_executions
-                    if find_writes_read_by(execution, cause)
-                ]
-            test = self._find_blocking_test(cause, later_executions)
+            is_unhandled = is_queued or was_only_received
+            test = self._find_later_blocking_test(cause, executions, is_unhandled)
         if test is None or not self._is_reason_for_silence(test, cause):
             return None
 
@@ -206,6 +199,20 @@ class ReasonFinder:
         if not tests:
             return None
         return max(tests, key=lambda test: (_count_handlers(test, cause), test.number))
+
+    def _find_later_blocking_test(
+        self, cause: Cause, executions: Sequence[Execution], is_unhandled: bool
+    ) -> Execution | None:
+        """Return a test that has held an answer back after the code that handles the message.
+
+        Unless the message is still unhandled, the test must read something that its handling wrote.
+        """
+        candidates = [
+            execution
+            for execution in _select_executions_after_handling(cause, executions)
+            if is_unhandled or find_writes_read_by(execution, cause)
+        ]
+        return self._find_blocking_test(cause, candidates)
 
     def _is_blocking_test(self, execution: Execution, cause: Cause) -> bool:
         """Return whether an execution is an ``if`` that skips a send or waits for more messages."""
@@ -308,15 +315,18 @@ def _select_executions_after_handling(
             is_later = execution is not first_use and execution.cause.number >= cause.number
         else:
             is_later = execution.number > first_use.number
-        if is_later and any(
-            caller.call is first_use.call for caller in execution.iter_call_stack()
-        ):
+        if is_later and _is_within_call_of(execution, first_use):
             selection.append(execution)
     return selection
 
 
+def _is_within_call_of(execution: Execution, other: Execution) -> bool:
+    """Return whether an execution lies in the same function call as another, at any depth."""
+    return any(caller.call is other.call for caller in execution.iter_call_stack())
+
+
 def _count_handlers(execution: Execution, cause: Cause) -> int:
-    """Return how many of the calls that lead to an execution have got a message as an argument."""
+    """Return how many calls on an execution's stack have the message of `cause` as an argument."""
     count = 0
     for caller in execution.iter_call_stack():
         if any(argument is cause.message for argument in caller.call.arguments):

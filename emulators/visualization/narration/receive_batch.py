@@ -145,11 +145,10 @@ class ReceiveBatch:
 
         dropped = set()
         for index, receipt in enumerate(self.receipts):
-            receiver = receipt.cause.taken_by
-            is_taken_by_loop = (
-                receiver is not None and receiver.statement.kind is StatementKind.LOOP
-            )
-            if is_taken_by_loop and index not in handled:
+            receiving_execution = receipt.cause.taken_by
+            if receiving_execution is None or index in handled:
+                continue
+            if receiving_execution.statement.kind is StatementKind.LOOP:
                 dropped.add(index)
         return dropped
 
@@ -169,7 +168,10 @@ class ReceiveBatch:
         return not has_handled_last or bool(self._find_stored_indices())
 
     def add_receipt(self, receipt: BatchReceipt) -> None:
-        """Record that the program is about to get a message."""
+        """Record that the program is about to get a message, and add a checkpoint if needed.
+
+        Checkpoints begin with the first message from `receive_all`, or the second from `receive`.
+        """
         self._frames = receipt.frames
         is_first = len(self.receipts) == self.first_index
         is_from_receive_all = receipt.receive_all_frame is not None

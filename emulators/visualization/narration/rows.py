@@ -37,7 +37,7 @@ from emulators.events.wording import WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.visualization.block_tree import Block
-from emulators.visualization.description import EventRow, Mark
+from emulators.visualization.description import NO_ROW, EventRow, Mark
 from emulators.visualization.narration.device_inspection import DeviceInspector
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 
@@ -196,7 +196,7 @@ class EventRowBuilder:
             sent=0,
         )
         text, _ = self._describe_message(envelope)
-        return EventRow(row=-1, kind="receive", time=0, device=None, text=text, source=source)
+        return EventRow(row=NO_ROW, kind="receive", time=0, device=None, text=text, source=source)
 
     def _describe_message(self, envelope: RawEnvelope) -> tuple[str, tuple[Mark, ...]]:
         """Return a message as one line of text, and its marks."""

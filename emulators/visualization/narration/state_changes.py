@@ -234,6 +234,7 @@ def _describe_change(name: str, before: StateNode | None, now: StateNode) -> Ite
         yield f"{name}: {_summarize_value(now)}"
         return
     changes = list(_compare_parts(before, now)) if before.value_type is now.value_type else []
+    # A value that is shown in one line is described as a whole, unless just one part has changed.
     is_single_update = len(changes) == 1 and now.form in (LIST, SET, DICT, OBJECT)
     if changes and (is_single_update or now.visible_keys):
         for change in changes:

@@ -76,9 +76,8 @@ class StepObserver(Observer):
         """
         kind, time, device, subject = call
         similar_position = None
-        for (other_kind, other_time, other_device, other_subject), position in reversed(
-            self._calls
-        ):
+        for recorded_call, position in reversed(self._calls):
+            other_kind, other_time, other_device, other_subject = recorded_call
             if (other_kind, other_time, other_device) != (kind, time, device):
                 continue
             if safe_str(other_subject) == safe_str(subject):

@@ -53,23 +53,32 @@ def find_stored_messages(
     level = [_Candidate(value) for value in values if type(value) not in IMMUTABLE_TYPES]
     for _ in range(_MAX_DEPTH + 1):
         next_level = []
-        for value, is_in_collection, queue in level:
+        for candidate in level:
+            value = candidate.value
             base: Any = _find_searchable_base(type(value))  # type: ignore[arg-type]
             if base is MessageStub:
-                if is_in_collection:
-                    stored[id(value)] = StoredMessage(value, queue)
+                if candidate.is_in_collection:
+                    stored[id(value)] = StoredMessage(value, candidate.queue)
             elif base is not None and budget > 0:
                 parts = _list_parts(value, base)
                 budget -= len(parts)
-                are_parts_in_collection = is_in_collection or base is not object
-                queue_of_parts = value if base in (list, deque) else queue
-                next_level += [
-                    _Candidate(part, are_parts_in_collection, queue_of_parts)
-                    for part in parts
-                    if type(part) not in IMMUTABLE_TYPES
-                ]
+                next_level += _make_part_candidates(candidate, base, parts)
         level = next_level
     return stored
+
+
+def _make_part_candidates(parent: _Candidate, base: type, parts: Iterable[Any]) -> list[_Candidate]:
+    """Return candidates for the parts of a value, except those that cannot hold a message.
+
+    `base` is the built-in collection class of the value, or `object` if it is no collection.
+    """
+    is_in_collection = parent.is_in_collection or base is not object
+    queue = parent.value if base in (list, deque) else parent.queue
+    return [
+        _Candidate(part, is_in_collection, queue)
+        for part in parts
+        if type(part) not in IMMUTABLE_TYPES
+    ]
 
 
 def find_dequeued_messages(entries: Sequence[StoredMessage]) -> list[int]:
