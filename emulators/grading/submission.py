@@ -83,7 +83,6 @@ class Submission(StudentProgram):
 
     All three use the algorithm of the case, unless you pass the published name of another. They
     raise `NotYetImplemented` if the file has no such class, and `CouldNotRun` if it cannot be read.
-    A case that calls one of them, but never runs anything, is a *suite error*.
 
     A submission never changes. Methods such as `with_defaults` return a copy.
     """
@@ -210,7 +209,6 @@ class Submission(StudentProgram):
         elif mix is None and story is None and decisions is None:
             configs = apply_random_mixes(configs, case_name=self.case.name if self.case else "")
 
-        self.coverage.has_planned_runs = True
         return Runs(
             configs,
             recording=self._recording_path,

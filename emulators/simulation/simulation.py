@@ -47,7 +47,7 @@ from emulators.simulation.servers import ServerMonitor
 from emulators.simulation.suite_time import runs_program
 from emulators.simulation.timing.interface import Timing
 from emulators.simulation.transport import Transport
-from emulators.simulation.watchdog import Watchdog, notify_simulation_created
+from emulators.simulation.watchdog import Watchdog
 from emulators.stand_ins.patch_imported_files import ActiveRun
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
@@ -224,7 +224,6 @@ class Simulation(EmulatorStub):
         options = self.run_options
         self.critical_section.is_low_load = options.load == "low" or "low_load" in options.mix
         self.watchdog = Watchdog(self)
-        notify_simulation_created()
         self.deadlock_detector = DeadlockDetector(self)
 
     def _attach_properties(self) -> None:

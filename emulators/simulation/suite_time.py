@@ -135,8 +135,6 @@ class SuiteTimer:
 
     def __init__(self, paths: Iterable[str]) -> None:
         self.overrun: SuiteTooSlow | None = None
-        self.has_started_run = False
-        """Whether the test case has begun any run or search."""
         self._paths = tuple(paths)
         self._roles_by_file: dict[str, _Role] = {}
         self._sampled_at = (time.process_time(), time.monotonic())
@@ -156,7 +154,6 @@ class SuiteTimer:
         """
         if self.overrun is not None:
             raise self.overrun
-        self.has_started_run = True
         self._overhead = [0.0, 0.0]  # CPU time and real time
         self._totals_at_start = suite_totals.tolist()
 

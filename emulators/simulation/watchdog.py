@@ -140,12 +140,6 @@ def notify_run_started() -> None:
         _monitor.suite.timer.start_run()
 
 
-def notify_simulation_created() -> None:
-    """Record that the current test case, if any, runs something, even if not through the grader."""
-    if _monitor.suite is not None:
-        _monitor.suite.timer.has_started_run = True
-
-
 def forget_endless_loops() -> None:
     """Forget which loops were endless, because the program may have been edited."""
     global _proof_delay
@@ -398,12 +392,11 @@ class SuiteWatchdog:
         self._outer: SuiteWatchdog | None = None  # the one that was active before this one
         self._interrupt_count = 0
 
-    def __enter__(self) -> SuiteTimer:
+    def __enter__(self) -> None:
         with _monitor.lock:
             self._outer = _monitor.suite  # `__exit__` restores it, so these blocks can be nested
             _monitor.suite = self
         _monitor.start_if_needed()
-        return self.timer
 
     def __exit__(self, error_type: object, error: BaseException | None, traceback: object) -> None:
         with _monitor.lock:

@@ -24,8 +24,6 @@ class Coverage:
         self.caveats: dict[str, None] = {}
         """The notes that even a brief report shows if the case passes."""
         self.rules = RuleTracker()
-        self.has_planned_runs = False
-        """Whether the case has asked for any runs or a search, even if it has not used them."""
         self._on_run = on_run
         self._run_count = 0
         self._sizes: set[int] = set()

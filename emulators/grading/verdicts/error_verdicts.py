@@ -126,17 +126,6 @@ def build_undecided_verdict(case: Case, error: CannotTell) -> Verdict:
     return Verdict(case, Outcome.COULD_NOT_RUN, f"{error}: {error.hint}")
 
 
-def build_unused_runs_verdict(case: Case) -> Verdict:
-    """Return the suite error for a case that asks for runs or a search, but runs nothing."""
-    problem = (
-        "the case asks for runs or a search, but checks nothing: call .satisfy() on the result"
-    )
-    if file := _find_defining_file(case):
-        line = case.function.__code__.co_firstlineno
-        problem = format_course_error("suite", file, line, problem)
-    return Verdict(case, Outcome.SUITE_ERROR, problem)
-
-
 def list_suite_paths(case: Case) -> list[str]:
     """Return the course's folders of suites, and the file of a case, which may lie elsewhere."""
     paths = [os.path.join(root, SUITES_FOLDER, "") for root in course_roots()]

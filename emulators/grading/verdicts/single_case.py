@@ -33,7 +33,6 @@ from emulators.grading.verdicts.error_verdicts import (
     build_error_verdict,
     build_pytest_call_verdict,
     build_undecided_verdict,
-    build_unused_runs_verdict,
     list_suite_paths,
 )
 from emulators.grading.verdicts.retests import (
@@ -100,7 +99,7 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
     """Call the function of a case, and return the verdict for whatever it returns or raises."""
     try:
         case = _adapt_to_template(case, submission)
-        with optimized_for_many_runs(), SuiteWatchdog(list_suite_paths(case)) as timer:
+        with optimized_for_many_runs(), SuiteWatchdog(list_suite_paths(case)):
             case.function(submission)
     except NotPassed as error:
         broken_rule = submission.coverage.rules.broken
@@ -118,20 +117,8 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
         # Only a verdict that blames the program has a location in it.
         return replace(verdict, failure_kind=FailureKind.ERROR) if verdict.place else verdict
 
-    return _build_verdict_after_return(case, submission, timer.has_started_run)
-
-
-def _build_verdict_after_return(case: Case, submission: Submission, has_run: bool) -> Verdict:
-    """Return the verdict on a case whose function has returned without an exception.
-
-    `has_run` says whether the case has performed any run or search.
-    """
     if broken_rule := submission.coverage.rules.broken:
         return _build_harmless_rule_verdict(case, broken_rule)
-    has_unused_runs = submission.coverage.has_planned_runs and not has_run
-    # A case may skip its runs on purpose for some programs, but not for the reference solution.
-    if has_unused_runs and not _is_passed_by_reference(case, submission):
-        return build_unused_runs_verdict(case)
     return Verdict(case, Outcome.PASSED)
 
 

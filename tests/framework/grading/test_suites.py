@@ -298,7 +298,7 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
         lambda stress, *asked, **options: satisfy(stress.plain, *asked or ["all"], **options),
     )
     for one in load_cases(lecture):
-        grade_case(one, Submission(lecture, folder, evidence=False, sound_cases=()))
+        grade_case(one, Submission(lecture, folder, evidence=False))
     return found
 
 

@@ -2,8 +2,6 @@
 
 import pytest
 
-from emulators.api.scripts import in_steps
-from emulators.api.suites import graded_run
 from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
@@ -91,48 +89,3 @@ def test_an_exception_alone_fails_a_case_that_names_class_and_method(part, outco
 
     (verdict,) = verdicts(handed_in(tmp_path, then="1 / 0"), get_cases(test_it))
     assert verdict.outcome is outcome
-
-
-def grade_body(submission, body):
-    @case("PingPong")
-    def test_it(submission):
-        """It is right."""
-        body(submission)
-
-    return verdicts(submission, get_cases(test_it))[0]
-
-
-@pytest.mark.parametrize("method", ["runs", "stress", "schedules"])
-@pytest.mark.parametrize("until_failure", [False, True])
-def test_a_case_that_forgets_satisfy_is_a_suite_error(tmp_path, method, until_failure):
-    submission = handed_in(tmp_path, until_failure=until_failure)
-    verdict = grade_body(submission, lambda submission: getattr(submission, method)())
-    assert (verdict.outcome, verdict.points) == (Outcome.SUITE_ERROR, 0)
-    assert verdict.happened.startswith("your suite, line ")
-    assert verdict.happened.endswith("checks nothing: call .satisfy() on the result")
-
-
-def step_through(config):
-    _, stepper = in_steps(config)
-    stepper.go_to(3)
-    stepper.close()
-
-
-@pytest.mark.parametrize(
-    "body",
-    [
-        lambda submission: submission.has("PingPong"),
-        lambda submission: submission.runs().first_run(),
-        lambda submission: submission.runs().observe(),
-        lambda submission: graded_run(submission.runs().configs[0]),
-        lambda submission: step_through(submission.runs().configs[0]),
-    ],
-    ids=["no runs", "iteration", "observe", "graded_run", "in_steps"],
-)
-def test_a_case_may_check_without_satisfy(tmp_path, body):
-    assert grade_body(handed_in(tmp_path), body).outcome is Outcome.PASSED
-
-
-def test_a_case_that_checks_the_reference_solution_may_skip_its_runs_for_others(tmp_path):
-    submission = handed_in(tmp_path, sound_cases=["it"])
-    assert grade_body(submission, lambda submission: submission.runs()).outcome is Outcome.PASSED
