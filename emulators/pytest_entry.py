@@ -20,14 +20,14 @@ def register(plugins: pytest.PytestPluginManager) -> None:
     Call it in the `conftest.py` of a course, with pytest's plugin manager. If a required package is
     missing, the error message explains how to install it.
     """
-    missing = missing_requirements("run")
+    missing_packages = missing_requirements("run")
     pytest_version = getattr(pytest, "version_tuple", ())  # an old pytest lacks this attribute
     if pytest_version < _MIN_PYTEST_VERSION:
-        missing.append(requirement_for("pytest"))
-    if missing:
+        missing_packages.append(requirement_for("pytest"))
+    if missing_packages:
         from emulators.bootstrap.virtualenv import advice_for_pytest
 
-        raise pytest.UsageError(advice_for_pytest(missing))
+        raise pytest.UsageError(advice_for_pytest(missing_packages))
     from emulators.grading import pytest_plugin
 
     pytest_plugin.pytest_addoption(plugins)  # this hook registers all the others

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.commands.explore import ExploreRequest
+from emulators.commands.explore_request import ExploreRequest
 from emulators.commands.grade_request import ClassRequest, GradeRequest
 from emulators.commands.run_request import RunRequest
 from emulators.commands.stress_request import StressRequest

@@ -1,4 +1,4 @@
-"""Lazy exports: an entry module imports each of its names when somebody asks for it.
+"""Lazy exports: an entry module imports each of its names on first use.
 
 An entry module has nothing but imports, which type checkers and import-linter read, and `__all__`:
 
@@ -13,38 +13,59 @@ from collections.abc import Callable
 from typing import Any
 
 
-class _Import:
-    """Stands for what an import statement would give, and notes where that comes from."""
+class _ImportRecord:
+    """A placeholder for an imported module or name, which only remembers where that comes from.
 
-    def __init__(self, module: str, name: str = "") -> None:
-        self._home = module, name
+    Its own attributes are private, so that they cannot hide a name that is imported from it.
+    """
 
-    def __getattr__(self, name: str) -> "_Import":
-        return _Import(self._home[0], name)
+    def __init__(self, module_name: str, attribute_name: str = "") -> None:
+        self._module_name = module_name
+        self._attribute_name = attribute_name
+
+    def __getattr__(self, name: str) -> "_ImportRecord":
+        """Record the second half of ``from module import name``."""
+        return _ImportRecord(self._module_name, name)
+
+
+def _record_import(module_name: str, *_: object) -> _ImportRecord:
+    """Replace `__import__`, without importing anything."""
+    return _ImportRecord(module_name)
 
 
 def lazy_exports() -> tuple[Callable[[str], object], Callable[[], list[str]]]:
     """Return `__getattr__` and `__dir__` for the module that calls this function.
 
-    Its code runs once more with imports that are only noted, so that ``TYPE_CHECKING`` is true.
-    Nothing is stored in the module afterwards: grading takes any change of it for tampering.
+    To learn where each name comes from, the module's code is executed once more, with imports that
+    are only recorded. ``TYPE_CHECKING`` is then a placeholder too, and therefore true.
+
+    Imported names are never cached in the module, because grading treats any change to it as
+    tampering.
     """
     caller = sys._getframe(1)
-    entry = caller.f_globals["__name__"]
-    imports = dict.fromkeys(("__import__", "__lazy_import__"), lambda name, *_: _Import(name))
-    noted: dict[str, Any] = {"__builtins__": imports}
-    exec(caller.f_code, noted)
-    homes = {name: value._home for name, value in noted.items() if isinstance(value, _Import)}
+    entry_module_name = caller.f_globals["__name__"]
+    fake_builtins = {"__import__": _record_import, "__lazy_import__": _record_import}
+    namespace: dict[str, Any] = {"__builtins__": fake_builtins}
+    exec(caller.f_code, namespace)
+    origins = {
+        name: (value._module_name, value._attribute_name)
+        for name, value in namespace.items()
+        if isinstance(value, _ImportRecord)
+    }
+    exported_names = tuple(namespace["__all__"])
 
-    def find(name: str) -> object:
-        if name not in homes:
-            raise AttributeError(f"module {entry!r} has no attribute {name!r}")
-        module, name_at_home = homes[name]
+    def import_name(name: str) -> object:
+        if name not in origins:
+            raise AttributeError(f"module {entry_module_name!r} has no attribute {name!r}")
+        module_name, attribute_name = origins[name]
         try:
-            return getattr(sys.modules[module], name_at_home)
+            return getattr(sys.modules[module_name], attribute_name)
         except (KeyError, AttributeError):
-            pass
-        return getattr(__import__(module, fromlist=[name_at_home]), name_at_home)
+            pass  # the module, or the submodule of that name, has not been imported yet
+        module = __import__(module_name, fromlist=[attribute_name])
+        return getattr(module, attribute_name)
 
-    exported = tuple(noted["__all__"])
-    return find, lambda: sorted(exported)
+    def list_names() -> list[str]:
+        return sorted(exported_names)
+
+    return import_name, list_names

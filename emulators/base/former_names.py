@@ -1048,12 +1048,25 @@ RENAMED = {
         "marks_in_words": "format_marks",
         "state_lines": "format_state_lines",
     },
+    "commands.determinism": {
+        "difference": "describe_first_difference",
+        "first_difference": "find_nondeterminism",
+    },
     "commands.example_commands": {
         "first_runs": "find_example_runs",
         "used_up": "format_budget_hint",
     },
+    "commands.explore": {
+        "status": "get_exit_status",
+    },
+    "commands.grade_class": {
+        "prepare": "prepare_isolation",
+    },
     "commands.sweep": {
         "interruption": "describe_interruption",
+    },
+    "commands.sweep_request": {
+        "Choice": "SweepChoice",
     },
     "course.catalog": {
         "Course.captioned_run": "captioned_run_paths",

@@ -11,8 +11,9 @@ from dataclasses import dataclass
 from emulators.base.outcomes import GOOD, count_properties
 from emulators.base.phrases import listed
 from emulators.base.usage_error import UsageError
-from emulators.commands.explore import ExploreRequest, build_search_options
-from emulators.commands.situations import current_situation
+from emulators.commands.explore_options import build_search_options
+from emulators.commands.explore_request import ExploreRequest
+from emulators.commands.situations import get_current_situation
 from emulators.events.header_schema import StoredViolation
 from emulators.explore import budget
 from emulators.explore.answer import UNVIOLATED, Counterexample, ExploreAnswer
@@ -56,6 +57,7 @@ class BranchAnswer:
         return lines
 
     def _describe_extent(self) -> str:
+        """Say how much a search that found nothing has covered."""
         answer = self.answer
         states = format_state_count(answer.states)
         if answer.stop_reason or answer.verdict == UNVIOLATED:
@@ -67,16 +69,17 @@ def _describe_checks(answer: ExploreAnswer) -> str:
     """Return which properties were checked and which were not, in a line for a small banner."""
     checked = [verdict.name for verdict in answer.judgements if verdict.tone == GOOD]
     unchecked = [verdict.name for verdict in answer.judgements if verdict.tone != GOOD]
-    line = f"Checked: {_name_or_count(checked)}."
+    line = f"Checked: {_format_property_names(checked)}."
     if unchecked:
-        line += f" Not decided: {_name_or_count(unchecked)}."
+        line += f" Not decided: {_format_property_names(unchecked)}."
     return line
 
 
-def _name_or_count(names: list[str]) -> str:
-    return (
-        listed(names) if 0 < len(names) <= _MAX_NAMED_PROPERTIES else count_properties(len(names))
-    )
+def _format_property_names(names: list[str]) -> str:
+    """List a few properties by name. If there are none or many, give only their number."""
+    if 0 < len(names) <= _MAX_NAMED_PROPERTIES:
+        return listed(names)
+    return count_properties(len(names))
 
 
 def search_from_here(
@@ -87,32 +90,33 @@ def search_from_here(
     `check` is an argument of ``explore --check``. By default, the search checks what the algorithm
     promises and what the run checks. Raises `UsageError` if no search can start here.
     """
-    situation = current_situation(config, stepper)
+    situation = get_current_situation(config, stepper)
     if not check and _has_gone_wrong(stepper):
         raise UsageError("this run has already gone wrong; go back before you search")
     if stepper.has_outdated_program():
         # The search would load the new program, and its schedule would not fit this run.
         raise UsageError("the program has changed since this run began; restart it to search")
 
-    checks = (check,) if check else ()
-    if not check and config.checks == (NO_CHECKS,):
+    checks: tuple[str, ...] = ()
+    if check:
+        checks = (check,)
+    elif config.checks == (NO_CHECKS,):
         checks = config.checks
     request = ExploreRequest(checks=checks, budget=SEARCH_SECONDS)
     try:
         with budget.time_limit(SEARCH_SECONDS):
-            _, answer = run_search(
-                build_search_options(request, situation, config.checks), progress
-            )
+            options = build_search_options(request, situation, config.checks)
+            _, answer = run_search(options, progress)
     except KeyboardInterrupt:
         answer = ExploreAnswer("", stop_reason="interrupted")
     return BranchAnswer(stepper.position, answer)
 
 
 def open_counterexample(config: RunConfig, stepper: Stepper, example: Counterexample) -> None:
-    """Move to the end of a branch that leaves the current step as a counterexample does."""
+    """Continue the run with the schedule of a counterexample, in a new branch, up to its end."""
     assert example.replay_config is not None  # Only a search from the start can lack one.
     with suppress_output():
-        violation = _violation_to_store(config, stepper, example)
+        violation = _choose_violation_to_store(config, stepper, example)
         stepper.follow_search(example.replay_config.actions, violation)
 
 
@@ -121,7 +125,7 @@ def _has_gone_wrong(stepper: Stepper) -> bool:
     return bool(emulator.failures or violated_property_names(emulator))
 
 
-def _violation_to_store(
+def _choose_violation_to_store(
     config: RunConfig, stepper: Stepper, example: Counterexample
 ) -> StoredViolation | None:
     """Return the violation for the branch to report, or None if the run finds it by itself.

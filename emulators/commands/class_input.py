@@ -1,10 +1,13 @@
-"""Input of `grade --submissions`: the download, the decisions and the sheet, read and checked."""
+"""Reads and validates the input of `grade --submissions` before any grading starts.
+
+The input is the download of submissions, the instructor's decisions, and optionally a grade sheet
+to fill in. Grading a class can take an hour, so every mistake should be found here.
+"""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable
-from functools import partial
+from collections.abc import Callable, Iterator
 from importlib.util import find_spec
 from pathlib import Path
 from typing import TypeVar
@@ -31,14 +34,14 @@ from emulators.grading.sheets import GradeSheet, check_feedback, read_sheet
 from emulators.grading.sheets.filling import list_default_targets
 
 Value = TypeVar("Value")
+"""Unused here, but earlier releases have exported it."""
 
 
 class ClassInput:
-    """The download, the decisions and the sheet that the options name, and where the output goes.
+    """Everything that is needed to grade a class, and the locations of the output files.
 
-    Making it raises one `UsageError` for all mistakes. The files of the download can be read until
-    `opened` is closed. `cases` have their weights; `again` are submissions; `own_files` are those
-    of the instructor. Every file is written within `written.replacing`.
+    The constructor raises a single `UsageError` that lists all mistakes in the input. The submitted
+    files remain readable until the stack `opened` is closed. `tell` shows a line to the user.
     """
 
     def __init__(
@@ -47,84 +50,138 @@ class ClassInput:
         opened: contextlib.ExitStack,
         tell: Callable[[str], object] = print,
     ) -> None:
-        self._options, self._tell = options, tell
-        self._questions: list[str] = []
+        self._request = options
+        self._tell = tell
+        self._errors: list[str] = []
         self._suite = load_cases(options.lecture, warns=True)
         self.places = choose_paths(options.lecture, self._suite, options.gradebook, options.results)
         self.decisions_file: Path = options.decisions or self.places.decisions
-        self.written = WrittenFiles(self.places.results, self.places.overview)
-        self.filled: Path | None = options.to
-        filled = (
-            [options.to] if options.to or not options.fill else list_default_targets(options.fill)
-        )
-        named = filter(None, (options.fill, *filled, options.feedback, options.decisions))
-        self.own_files: tuple[Path, ...] = (*vars(self.places).values(), *named)
-        self.own_files += tuple(copy for file in self.own_files for copy in list_copies(file))
-        self.download = read_download(options.download, opened, self.own_files)
+        self.written_files = WrittenFiles(self.places.results, self.places.overview)
+        """Guards every write, so that a file that somebody has edited is backed up first."""
+        self.instructor_files = self._list_instructor_files()
+        self.download = read_download(options.download, opened, self.instructor_files)
         self._students = [hand_in.student for hand_in in self.download.hand_ins]
-        self.sheet = self._asking(partial(self._read_sheet, options.fill)) if options.fill else None
-        self._asking(self._check_files)
-        self.again = self._asking(self._named_again) or set()
-        self.decisions = self._asking(self._read_decisions) or Decisions()
+
+        self.sheet: GradeSheet | None = None
+        self.filled_sheet_path: Path | None = options.to
+        self.submissions_to_regrade: set[str] = set()
+        self.decisions = Decisions()
+        self._read_optional_input()
         self.cases = self.decisions.apply_weights(self._suite)
-        if feedback := options.feedback:
-            self._asking(lambda: check_feedback(feedback, self.download.system))
-        if self._questions:
-            raise UsageError(". Also, ".join(self._questions))
+        """The test cases, with the weights that the instructor has decided on."""
 
-    def say(self, *lines: str) -> None:
-        """Tell the lines that are not empty; students' text in them cannot steer a terminal."""
-        for line in filter(None, lines):
-            self._tell(replace_unprintable(line))
+    def show(self, *lines: str) -> None:
+        """Show the non-empty lines, made safe for a terminal, since they may quote students."""
+        for line in lines:
+            if line:
+                self._tell(replace_unprintable(line))
 
-    def _asking(self, read: Callable[[], Value]) -> Value | None:
+    def _list_instructor_files(self) -> tuple[Path, ...]:
+        """Return the instructor's files and their backups, which are never part of a submission."""
+        request = self._request
+        files: list[Path] = list(vars(self.places).values())
+        if request.fill:
+            files.append(request.fill)
+        if request.to:
+            files.append(request.to)
+        elif request.fill:
+            files.extend(list_default_targets(request.fill))
+        if request.feedback:
+            files.append(request.feedback)
+        if request.decisions:
+            files.append(request.decisions)
+        backups: list[Path] = []
+        for file in files:
+            backups.extend(list_copies(file))
+        return (*files, *backups)
+
+    def _read_optional_input(self) -> None:
+        """Read the sheet, ``--again`` and the decisions, and raise one error for all mistakes."""
+        request = self._request
+        if request.fill:
+            with self._collect_error():
+                self.sheet = self._read_sheet(request.fill)
+        with self._collect_error():
+            self._check_paths()
+        with self._collect_error():
+            self.submissions_to_regrade = self._find_submissions_to_regrade()
+        with self._collect_error():
+            self.decisions = self._read_decisions()
+        if request.feedback:
+            with self._collect_error():
+                check_feedback(request.feedback, self.download.system)
+        if self._errors:
+            raise UsageError(". Also, ".join(self._errors))
+
+    @contextlib.contextmanager
+    def _collect_error(self) -> Iterator[None]:
+        """Suppress a `UsageError` in the block, and save its message for later."""
         try:
-            return read()
+            yield
         except UsageError as error:
-            self._questions.append(str(error))
-            return None
+            self._errors.append(str(error))
 
-    def _check_files(self) -> None:
-        options, places = self._options, self.places
-        read = {"--submissions": options.submissions, "--fill": options.fill}
-        written = {
-            "--feedback": options.feedback,
-            "--to": self.filled,
-            "--gradebook": places.gradebook,
-            "the class overview": places.overview,
+    def _read_sheet(self, file: Path) -> GradeSheet:
+        """Read the grade sheet, and choose the path of its filled copy unless ``--to`` names it."""
+        request = self._request
+        title = current_course()[request.lecture].title
+        sheet = read_sheet(
+            file, request.grade_column, request.comment_column, title, self._students
+        )
+        if self.filled_sheet_path is None:
+            self.filled_sheet_path = sheet.default_target
+        sheet.check(self.filled_sheet_path, request.scale)
+        return sheet
+
+    def _check_paths(self) -> None:
+        """Raise `UsageError` if a path has two roles, or if an output file cannot be written."""
+        inputs = {
+            "--submissions": self._request.submissions,
+            "--fill": self._request.fill,
+            "the decisions": self.decisions_file,
         }
-        seen: dict[Path, str] = {}
-        for what, path in {**read, "the decisions": self.decisions_file, **written}.items():
-            if path and (other := seen.setdefault(path.resolve(), what)) != what:
-                raise UsageError(f"{other} and {what} are both {path}: choose a different name")
-            if path and what in written and path.is_dir():
-                raise UsageError(f"{what}: {path} is a folder")
-        check_gradebook(places.gradebook)
+        outputs = {
+            "--feedback": self._request.feedback,
+            "--to": self.filled_sheet_path,
+            "--gradebook": self.places.gradebook,
+            "the class overview": self.places.overview,
+        }
+        role_by_path: dict[Path, str] = {}
+        for role, path in (inputs | outputs).items():
+            if path is None:
+                continue
+            real_path = path.resolve()
+            if real_path in role_by_path:
+                raise UsageError(
+                    f"{role_by_path[real_path]} and {role} are both {path}: choose a different name"
+                )
+            role_by_path[real_path] = role
+            if role in outputs and path.is_dir():
+                raise UsageError(f"{role}: {path} is a folder")
+        check_gradebook(self.places.gradebook)
         if is_workbook(self.places.gradebook):
             find_spec("openpyxl")  # installs it now, and not after an hour of grading
 
-    def _named_again(self) -> set[str]:
-        found = {name: find_students(name, self._students) for name in self._options.again or ()}
-        if unknown := [
-            describe_mismatch(name, [], self._students) for name in found if not found[name]
-        ]:
-            raise UsageError(f"--again: {'; '.join(unknown)}")
-        return {student.submission for students in found.values() for student in students}
+    def _find_submissions_to_regrade(self) -> set[str]:
+        """Return the submissions of the students whom ``--again`` names. Raises `UsageError`."""
+        submissions: set[str] = set()
+        errors = []
+        for name in dict.fromkeys(self._request.again):
+            students = find_students(name, self._students)
+            if not students:
+                errors.append(describe_mismatch(name, students, self._students))
+            submissions.update(student.submission for student in students)
+        if errors:
+            raise UsageError(f"--again: {'; '.join(errors)}")
+        return submissions
 
     def _read_decisions(self) -> Decisions:
-        file, lecture = self.decisions_file, self._options.lecture
-        if not (self._options.decisions or file.exists()):
-            for other in find_decision_files(file, lecture):
-                option = format_command_line(["--decisions", other])
-                warn(f"the decisions in {other} are not used; to use them, add {option}")
-            return Decisions()
-        return read_decisions(file, lecture, self._suite, self._students)
-
-    def _read_sheet(self, file: Path) -> GradeSheet:
-        options = self._options
-        columns = (options.grade_column or "", options.comment_column or "")
-        title = current_course()[options.lecture].title
-        sheet = read_sheet(file, *columns, title, self._students)
-        self.filled = self.filled or sheet.default_target
-        sheet.check(self.filled, options.scale)
-        return sheet
+        """Read the decisions. If the default file is missing, warn of other such files near it."""
+        file = self.decisions_file
+        lecture = self._request.lecture
+        if self._request.decisions or file.exists():
+            return read_decisions(file, lecture, self._suite, self._students)
+        for unused_file in find_decision_files(file, lecture):
+            option = format_command_line(["--decisions", unused_file])
+            warn(f"the decisions in {unused_file} are not used; to use them, add {option}")
+        return Decisions()

@@ -1,4 +1,8 @@
-"""Output of `grade --submissions`: gradebook, filled sheet and feedback, and the words on them."""
+"""Writes the output of `grade --submissions`, and tells the instructor about it.
+
+The output is the gradebook, and optionally the filled grade sheet and an archive of feedback. The
+students' pages are already written by then; see `grade_class`.
+"""
 
 from __future__ import annotations
 
@@ -12,10 +16,11 @@ from emulators.commands.grade_request import ClassRequest
 from emulators.grading.downloads.file_names import make_portable
 from emulators.grading.gradebook.decisions import format_table_header
 from emulators.grading.gradebook.table import write_gradebook
-from emulators.grading.grades import Concern, Grade, Status, System
+from emulators.grading.grades import Concern, Grade, Status, Student, System
 from emulators.grading.sheets import FilledSheet, write_feedback
 
-_MOST_COPIES = 5
+_MAX_LISTED_BACKUPS = 5
+"""How many backups in the results folder are reported by name."""
 
 
 def write_output(
@@ -24,112 +29,157 @@ def write_output(
     grades: Sequence[Grade],
     page_of: Callable[[str], Path],
 ) -> bool:
-    """Write all that was asked for; return whether everybody has a grade, in the sheet too."""
+    """Write the gradebook and the other requested files, and say what is left to do.
+
+    `given` is the input of the class. `page_of` returns the path of a submission's HTML report.
+    The result is whether every student has a grade, both in the gradebook and in the sheet.
+    """
     _write_gradebook(given, grades, options.lecture)
-    is_whole = all(grade.total is not None for grade in grades)
-    if given.sheet is not None and given.filled is not None:
-        filled = given.sheet.fill(grades, options.scale)
-        with given.written.replacing(given.filled):
-            _write_sheet(given, filled, given.filled)
-        is_whole = is_whole and filled.is_complete
+    is_complete = all(grade.total is not None for grade in grades)
+    if given.sheet is not None and given.filled_sheet_path is not None:
+        filled_sheet = given.sheet.fill(grades, options.scale)
+        _write_sheet(given, filled_sheet, given.filled_sheet_path)
+        if not filled_sheet.is_complete:
+            is_complete = False
     if options.feedback:
-        students = (grade.student for grade in grades if grade.total is not None)
-        pages = ((student, page_of(make_portable(student.submission))) for student in students)
-        with given.written.replacing(options.feedback):
-            given.say(
-                *write_feedback(options.feedback, (pair for pair in pages if pair[1].is_file()))
-            )
-    if undecided := _with_status(grades, Status.NEEDS_A_LOOK):
-        _propose_decision(given, undecided, options.lecture)
-    if left := _with_status(grades, Status.NOT_GRADED):
-        first = "fix the suite and " * any("your suite" in grade.note for grade in grades)
-        print(f"Not graded, {first}run the same command again: {', '.join(left)}", file=sys.stderr)
-    return is_whole
+        with given.written_files.replacing(options.feedback):
+            messages = write_feedback(options.feedback, _iter_student_pages(grades, page_of))
+            given.show(*messages)
+
+    if undecided_names := _list_submissions(grades, Status.NEEDS_A_LOOK):
+        _ask_for_decisions(given, undecided_names, options.lecture)
+    if ungraded_names := _list_submissions(grades, Status.NOT_GRADED):
+        remedy = "run the same command again"
+        if any("your suite" in grade.note for grade in grades):
+            remedy = f"fix the suite and {remedy}"
+        print(f"Not graded, {remedy}: {', '.join(ungraded_names)}", file=sys.stderr)
+    return is_complete
 
 
-def tell_of_copies(given: ClassInput) -> None:
-    """Print which files were kept under another name, since a person had written them."""
-    copies, folder = given.written.copies, given.places.results
-    unnamed = [file for file in copies if folder in file.parents][_MOST_COPIES:]
-    for file, (copy, reason) in copies.items():
-        given.say("" if file in unnamed else f"{file} {reason}: kept as {copy}")
-    if unnamed:
-        given.say(f"Copies were also kept of {len(unnamed)} more in {folder}")
-    if copies.keys() & {given.places.gradebook, given.filled}:
-        given.say(
-            f"Grades entered by hand are not carried over: enter them in {given.decisions_file}"
+def report_backups(class_input: ClassInput) -> None:
+    """Say which files were backed up before being replaced, because a person had written them."""
+    backups = class_input.written_files.copies
+    results_folder = class_input.places.results
+    result_files = [file for file in backups if results_folder in file.parents]
+    unlisted_files = result_files[_MAX_LISTED_BACKUPS:]
+    for file, (backup, reason) in backups.items():
+        if file not in unlisted_files:
+            class_input.show(f"{file} {reason}: kept as {backup}")
+    if unlisted_files:
+        class_input.show(f"Copies were also kept of {len(unlisted_files)} more in {results_folder}")
+    if class_input.places.gradebook in backups or class_input.filled_sheet_path in backups:
+        class_input.show(
+            "Grades entered by hand are not carried over: enter them in "
+            f"{class_input.decisions_file}"
         )
 
 
-def _propose_decision(given: ClassInput, undecided: Sequence[str], lecture: int) -> None:
-    """Print lines that can be pasted into the file of decisions, whatever is in it."""
-    file = given.decisions_file
-    new = [name for name in undecided if name not in given.decisions.students]
-    given.say(
-        f"For each submission that needs a look, enter a total or a file in {file} with your "
-        f"reason, and run the same command again{':' if new else '.'}"
+def summarize_grades(grades: Sequence[Grade], system: System) -> str:
+    """Return one line with the number of submissions in total and for each status.
+
+    `system` is the learning management system that the download came from.
+    """
+    graded_names = _list_submissions(grades, Status.GRADED)
+    parts = [f"{len(graded_names)} graded"]
+    if empty_names := _list_submissions(grades, Status.NO_PROGRAM):
+        verb = "has" if len(empty_names) == 1 else "have"
+        parts.append(f"{len(empty_names)} {verb} no program")
+    if undecided_names := _list_submissions(grades, Status.NEEDS_A_LOOK):
+        verb = "needs" if len(undecided_names) == 1 else "need"
+        parts.append(f"{len(undecided_names)} {verb} a look: {listed(undecided_names)}")
+    if ungraded_names := _list_submissions(grades, Status.NOT_GRADED):
+        parts.append(f"{len(ungraded_names)} not graded: {listed(ungraded_names)}")
+    return f"{len(grades)} handed in ({system}). {'; '.join(parts)}"
+
+
+def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: int) -> None:
+    """Write the gradebook, and report on it. The old one is backed up if it has other students."""
+    gradebook = class_input.places.gradebook
+    written_files = class_input.written_files
+    dropped_count = class_input.places.count_missing_students(
+        {grade.student.submission for grade in grades}
     )
-    for name in new[:1]:
-        given.say(
-            "" if file.exists() else f"  lecture = {lecture}",
-            f"  {format_table_header(name, sys.stdout.encoding or 'utf-8')}",
-            '  total = 0  # or: file = "NAME"',
-            '  reason = ""',
+    with written_files.replacing(gradebook, always_copy=dropped_count > 0):
+        write_gradebook(gradebook, grades, class_input.cases, lecture)
+
+    backup_note = ""
+    if dropped_count and gradebook in written_files.copies:
+        # Removing the entry keeps `report_backups` from mentioning this backup a second time.
+        backup, _ = written_files.copies.pop(gradebook)
+        backup_note = (
+            f"{gradebook} had {dropped_count} who are not in this download: kept as {backup}"
         )
+    _report_grades(class_input, grades, backup_note)
 
 
-def _write_gradebook(given: ClassInput, grades: Sequence[Grade], lecture: int) -> None:
-    places, left_out = given.places, given.download.left_out
-    gone = places.count_missing_students({grade.student.submission for grade in grades})
-    with given.written.replacing(places.gradebook, always_copy=bool(gone)):
-        write_gradebook(places.gradebook, grades, given.cases, lecture)
-    about_copy = ""
-    if gone and (kept := given.written.copies.pop(places.gradebook, None)):
-        about_copy = (
-            f"{places.gradebook} had {gone} who are not in this download: kept as {kept[0]}"
-        )
+def _report_grades(class_input: ClassInput, grades: Sequence[Grade], backup_note: str) -> None:
+    """Show the notes on individual submissions, the locations of the output, and a summary."""
     for grade in grades:
-        if words := "; ".join(filter(None, (grade.note, grade.decision))):
-            given.say(f"  {grade.student.submission}: {words}")
-    given.say(
-        f"Not assigned to any student: {listed(left_out)}" if left_out else "",
-        about_copy,
-        f"Grades: {places.gradebook}; a report for each student: {places.results}; class "
-        f"overview: {places.overview}",
-        *_concern_lines(grades),
-        summary_of(grades, given.download.system),
+        notes = [text for text in (grade.note, grade.decision) if text]
+        if notes:
+            class_input.show(f"  {grade.student.submission}: {'; '.join(notes)}")
+    if unassigned_files := class_input.download.left_out:
+        class_input.show(f"Not assigned to any student: {listed(unassigned_files)}")
+    class_input.show(backup_note)
+    paths = class_input.places
+    class_input.show(
+        f"Grades: {paths.gradebook}; a report for each student: {paths.results}; class "
+        f"overview: {paths.overview}"
     )
+    class_input.show(*_format_concerns(grades))
+    class_input.show(summarize_grades(grades, class_input.download.system))
 
 
-def _concern_lines(grades: Sequence[Grade]) -> Iterator[str]:
-    """Return a line for each `Concern`, with the submissions that it applies to."""
+def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
+    """Yield a line for each `Concern` that occurs, with the submissions that it applies to."""
     for concern in Concern:
-        if names := [grade.student.submission for grade in grades if concern in grade.concerns]:
+        names = [grade.student.submission for grade in grades if concern in grade.concerns]
+        if names:
             yield f"{concern.value} ({len(names)}): {listed(names)}"
 
 
-def _write_sheet(given: ClassInput, filled: FilledSheet, path: Path) -> None:
-    if filled.changes:
-        given.say(
-            f"Uploading {path} will change existing entries:",
-            *(f"  {line}" for line in filled.changes),
-        )
-    filled.write(path)
-    given.say(*filled.lines, f"To upload: {path}")
+def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> None:
+    """Write the filled grade sheet, and warn of the entries that uploading it would overwrite."""
+    with class_input.written_files.replacing(path):
+        if sheet.changes:
+            class_input.show(f"Uploading {path} will change existing entries:")
+            for change in sheet.changes:
+                class_input.show(f"  {change}")
+        sheet.write(path)
+        class_input.show(*sheet.lines, f"To upload: {path}")
 
 
-def summary_of(grades: Sequence[Grade], system: System) -> str:
-    """Return how many have handed in, and what became of them."""
-    graded, empty, undecided, left = (_with_status(grades, status) for status in Status)
-    need = "need" if undecided[1:] else "needs"
-    parts = (
-        f"{len(graded)} graded",
-        empty and f"{len(empty)} {'have' if empty[1:] else 'has'} no program",
-        undecided and f"{len(undecided)} {need} a look: {listed(undecided)}",
-        left and f"{len(left)} not graded: {listed(left)}",
+def _iter_student_pages(
+    grades: Sequence[Grade], get_page_path: Callable[[str], Path]
+) -> Iterator[tuple[Student, Path]]:
+    """Yield each student who has both a grade and an HTML report, with the path of that report."""
+    for grade in grades:
+        if grade.total is None:
+            continue
+        page = get_page_path(make_portable(grade.student.submission))
+        if page.is_file():
+            yield grade.student, page
+
+
+def _ask_for_decisions(class_input: ClassInput, names: Sequence[str], lecture: int) -> None:
+    """Ask the instructor to decide on these submissions, with an example entry to paste."""
+    file = class_input.decisions_file
+    instruction = (
+        f"For each submission that needs a look, enter a total or a file in {file} with your "
+        "reason, and run the same command again"
     )
-    return f"{len(grades)} handed in ({system}). {'; '.join(part for part in parts if part)}"
+    # TOML forbids a second table for the same student, so the example has to be about a new one.
+    new_names = [name for name in names if name not in class_input.decisions.students]
+    if not new_names:
+        class_input.show(f"{instruction}.")
+        return
+    class_input.show(f"{instruction}:")
+    if not file.exists():
+        class_input.show(f"  lecture = {lecture}")
+    header = format_table_header(new_names[0], sys.stdout.encoding or "utf-8")
+    class_input.show(f"  {header}", '  total = 0  # or: file = "NAME"', '  reason = ""')
 
 
-def _with_status(grades: Sequence[Grade], status: Status) -> list[str]:
+def _list_submissions(grades: Sequence[Grade], status: Status) -> list[str]:
+    """Return the names of the submissions that have this status."""
     return [grade.student.submission for grade in grades if grade.status is status]

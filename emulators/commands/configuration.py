@@ -1,4 +1,9 @@
-"""The configuration of a run: the options of a request, completed by its lecture or recording."""
+"""Turns the options of a request into the `RunConfig` of a run.
+
+For a new run, the lecture supplies whatever the user has left out. For a replay, the recording
+supplies the configuration, and an option that contradicts it is an error. Throughout this module,
+`fields` is a dictionary of the `RunConfig` fields that are known so far.
+"""
 
 from __future__ import annotations
 
@@ -23,76 +28,198 @@ from emulators.runs.config import RunConfig, exercise_file, program_digest
 from emulators.runs.program import default_device_count, default_network_type
 from emulators.runs.recording_header import config_of, with_recorded_checks
 from emulators.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
-from emulators.scenarios.network import Network, to_network
+from emulators.scenarios.network import to_network
 from emulators.scenarios.network_options import network_from_options
 
 if TYPE_CHECKING:
     from emulators.events.recording_reader import Recorded
 
 
-_AS_THEY_ARE = ("lecture", "algorithm", "type", "devices", "seed", "settings")
-"""With all `ConfigOptions`: the options that are fields of a configuration."""
-
-
-def _example(given: dict[str, Any], called: str) -> str:
-    """Return a command that works, with the lecture or the algorithm that was typed."""
-    lecture, algorithm = (
-        current_course().get(given.get("lecture", NO_LECTURE)),
-        given.get("algorithm"),
-    )
-    if _is_one_file(given):
-        typed = suggest_run_options(str(given["exercises"])).split()[-1:]
-        words = ["--file", str(given["exercises"]), "--algorithm", *(typed or ["NAME"])]
-    else:
-        name = algorithm or (lecture and lecture.file)
-        words = (suggest_run_options(name) if name else "").split() or find_example_runs()[1]
-    return command(*[called] * (called != "run"), *words)
-
-
-def _is_one_file(given: dict[str, Any]) -> bool:
-    return "exercises" in given and bool(given["exercises"].is_file())
+_BASIC_OPTIONS = ("lecture", "algorithm", "type", "devices", "seed", "settings")
+"""The options that, like all `ConfigOptions`, become `RunConfig` fields of the same name."""
 
 
 def build_run_config(
     request: ProgramRequest,
     recorded: Recorded | None = None,
-    timing: Callable[[RunConfig], str] = default_network_type,
+    default_type: Callable[[RunConfig], str] = default_network_type,
 ) -> RunConfig:
     """Return the configuration of the run that a request asks for. Raises `UsageError`.
 
-    `timing` returns the type of a run for which none is chosen.
+    `recorded` is the recording to replay, if any. `default_type` chooses the network type, such as
+    "sync", for a new run whose request has none.
     """
-    chosen, usual = request.run_options(), options_of(RunOptions)
-    given: dict[str, Any] = {
-        name: value
-        for name in (*_AS_THEY_ARE, *options_of(ConfigOptions))
-        if (value := chosen[name]) is not None
-        and (name in request.named or not usual[name].is_default(value))
-    }
-    if request.program is not None:
-        given["exercises"] = request.program
-    if request.script is not None:
-        given = _with_script(Path(request.script), given)
-    checks, called = tuple(request.checks), request.command
+    fields = _collect_config_fields(request)
     if recorded is None:
-        given = _completed(given, called, timing)
-    network = _network(request, given, recorded)
+        fields = _add_lecture_and_type(fields, request.command, default_type)
+    fields = _add_network(fields, request, recorded)
+    checks = tuple(request.checks)
+    if recorded is None:
+        return _create_config(fields, checks)
+    config = replace(_restore_config(recorded, fields), checks=checks)
+    return with_recorded_checks(config, recorded.header)
+
+
+def prepare_data(config: RunConfig) -> None:
+    """Let the run's lecture generate the input data that its programs need."""
+    current_course().prepare(config.lecture, config.settings)
+
+
+def _collect_config_fields(request: ProgramRequest) -> dict[str, Any]:
+    """Return the `RunConfig` fields that the user has specified, except for the network."""
+    option_values = request.run_options()
+    declarations = options_of(RunOptions)
+    fields: dict[str, Any] = {}
+    for name in (*_BASIC_OPTIONS, *options_of(ConfigOptions)):
+        value = option_values[name]
+        if value is None:
+            continue
+        if name in request.named or not declarations[name].is_default(value):
+            fields[name] = value
+    if request.program is not None:
+        fields["exercises"] = request.program
+    if request.script is not None:
+        return _add_script(fields, Path(request.script))
+    return fields
+
+
+def _add_script(fields: dict[str, Any], path: Path) -> dict[str, Any]:
+    """Return the fields with the text of a ``--script`` file as the constant `SCRIPT`.
+
+    Unless the user has chosen a number of devices, the lecture derives it from the script.
+    """
+    course = current_course()
+    lecture = course.get(fields.get("lecture", NO_LECTURE))
+    if lecture is None or lecture.script is None:
+        numbers = ", ".join(str(other.number) for other in course.valid_lectures() if other.script)
+        subject = f"only lecture {numbers}" if numbers else "no lecture"
+        raise UsageError(f"--script: {subject} has scripts")
+    text = read_text(path, "script")
+    if not _list_script_commands(text):
+        warn(f"the script {path} has no commands")
+    settings = dict(fields.get("settings", {}))
+    settings["SCRIPT"] = text or "\n"  # an empty string would mean that there is no script
+    device_count = lecture.script(text)
+    return {"devices": device_count, **fields, "settings": settings}
+
+
+def _list_script_commands(script: str) -> list[str]:
+    """Return the lines of a script, without comments and blank lines."""
+    commands = []
+    for line in script.splitlines():
+        code, _, _ = line.partition("#")
+        if code.strip():
+            commands.append(code.strip())
+    return commands
+
+
+def _add_network(
+    fields: dict[str, Any], request: ProgramRequest, recorded: Recorded | None
+) -> dict[str, Any]:
+    """Return the fields with the network that the request's options describe, if there is one."""
+    fields = dict(fields)
+    default_type = "sync" if recorded is None else recorded.header.type
+    network_type = fields.get("type") or default_type
+    latency_in_rounds = None
+    if network_type == "sync":
+        # A synchronous run counts latency in rounds, which is a setting of its network.
+        latency_in_rounds = fields.pop("latency", None)
+    if request.network is not None and not to_network(request.network):
+        warn(f"the scenario {request.network} has no effect: its network is reliable")
+    network = network_from_options(
+        request.network,
+        request.topology,
+        request.loss,
+        request.duplicate,
+        latency_in_rounds,
+        request.crashes,
+        request.cuts,
+    )
     if network is not None:
-        given["network"] = network
-    if recorded is not None:
-        config = replace(_replayed_config(recorded, given), checks=checks)
-        return with_recorded_checks(config, recorded.header)
-    config = RunConfig(**given, checks=checks)
+        fields["network"] = network
+    return fields
+
+
+# -- new runs
+
+
+def _add_lecture_and_type(
+    fields: dict[str, Any], command_name: str, default_type: Callable[[RunConfig], str]
+) -> dict[str, Any]:
+    """Return the fields of a new run with defaults for the lecture and the network type.
+
+    Only a standalone file can do without a lecture. Raises `UsageError` if the program is unclear.
+    """
+    fields = dict(fields)
+    if _is_standalone_file(fields):
+        fields.setdefault("lecture", NO_LECTURE)
+    _require_lecture_and_algorithm(fields, command_name)
+    exercises = fields.get("exercises", default_exercises_folder())
+    program_config = RunConfig(fields["lecture"], fields["algorithm"], exercises=exercises)
+    network_type = default_type(program_config)
+    if fields.get("type") == "stepping":
+        fields["synchronous"] = network_type == "sync"
+    else:
+        fields.setdefault("type", network_type)
+    return fields
+
+
+def _is_standalone_file(fields: dict[str, Any]) -> bool:
+    """Return whether the program is a single file rather than a folder of exercises."""
+    exercises: Path | None = fields.get("exercises")
+    return exercises is not None and exercises.is_file()
+
+
+def _require_lecture_and_algorithm(fields: dict[str, Any], command_name: str) -> None:
+    """Raise `UsageError`, with an example command, if the lecture or the algorithm is missing."""
+    if "lecture" in fields and "algorithm" not in fields:
+        # If the lecture or its file does not exist, this raises a more useful error.
+        exercises = fields.get("exercises", default_exercises_folder())
+        exercise_file(RunConfig(fields["lecture"], "", exercises=exercises))
+    for name in ("lecture", "algorithm"):
+        if name not in fields:
+            arguments = _suggest_program_arguments(fields)
+            if command_name != "run":
+                arguments = [command_name, *arguments]
+            raise UsageError(f"--{name} is missing, as in: {command(*arguments)}")
+
+
+def _suggest_program_arguments(fields: dict[str, Any]) -> list[str]:
+    """Return arguments that select a program, using whichever part of it the user has named."""
+    lecture = current_course().get(fields.get("lecture", NO_LECTURE))
+    if _is_standalone_file(fields):
+        file = str(fields["exercises"])
+        arguments = suggest_run_options(file).split()  # they end with the name of an algorithm
+        algorithm = arguments[-1] if arguments else "NAME"
+        return ["--file", file, "--algorithm", algorithm]
+
+    name = fields.get("algorithm")
+    if not name and lecture is not None:
+        name = lecture.file
+    arguments = suggest_run_options(name).split() if name else []
+    return arguments or find_example_runs().first_graded
+
+
+def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig:
+    """Return the configuration of a new run, and warn if its options do not suit the algorithm."""
+    config = RunConfig(**fields, checks=checks)
     if role := describe_role_only(config):
         warn(f"{config.algorithm} is {role}")
-    if lack := describe_missing_rounds(config):
-        warn(lack)
-    config = config if "devices" in given else replace(config, devices=default_device_count(config))
-    if not config.mix:
-        return config
+    if rounds_warning := describe_missing_rounds(config):
+        warn(rounds_warning)
+    has_device_count = "devices" in fields
+    if not has_device_count:
+        config = replace(config, devices=default_device_count(config))
+    if config.mix:
+        return _resolve_corner_cases(config, may_resize=not has_device_count)
+    return config
+
+
+def _resolve_corner_cases(config: RunConfig, *, may_resize: bool) -> RunConfig:
+    """Apply ``--mix``, and warn of corner cases that the algorithm does not declare."""
     from emulators.runs.corner_cases import resolve_mix, undeclared_corner_cases
 
-    config = resolve_mix(config, may_resize="devices" not in given)
+    config = resolve_mix(config, may_resize=may_resize)
     for name in undeclared_corner_cases(config):
         warn(
             f"--mix {name} may have no effect: {config.algorithm} does not declare that corner case"
@@ -100,107 +227,59 @@ def build_run_config(
     return config
 
 
-def _completed(
-    given: dict[str, Any], called: str, timing: Callable[[RunConfig], str]
-) -> dict[str, Any]:
-    """Return the settings of a new run with its lecture and its timing. Raises `UsageError`."""
-    given = {"lecture": NO_LECTURE, **given} if _is_one_file(given) else given
-    _check_complete(given, called)
-    folder = given.get("exercises", default_exercises_folder())
-    usual = timing(RunConfig(given["lecture"], given["algorithm"], exercises=folder))
-    if given.get("type") == "stepping":
-        return {**given, "synchronous": usual == "sync"}
-    return {"type": usual, **given}
+# -- replays
 
 
-def _check_complete(given: dict[str, Any], called: str) -> None:
-    """Raise `UsageError` if the lecture or the algorithm is missing, or there is none to name."""
-    if "lecture" in given and "algorithm" not in given:
-        folder = given.get("exercises", default_exercises_folder())
-        exercise_file(RunConfig(given["lecture"], "", exercises=folder))
-    for name in ("lecture", "algorithm"):
-        if name not in given:
-            raise UsageError(f"--{name} is missing, as in: {_example(given, called)}")
+def _restore_config(recorded: Recorded, fields: dict[str, Any]) -> RunConfig:
+    """Return the configuration in a recording, and print notes about what will be replayed.
 
-
-def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:
-    """Return the settings of a run with the text of a script added."""
-    course = current_course()
-    lecture = course.get(given.get("lecture", NO_LECTURE))
-    if lecture is None or lecture.script is None:
-        scripted = ", ".join(str(other.number) for other in course.valid_lectures() if other.script)
-        which = f"only lecture {scripted}" if scripted else "no lecture"
-        raise UsageError(f"--script: {which} has scripts")
-    text = read_text(path, "script")
-    if not _commands_in(text):
-        warn(f"the script {path} has no commands")
-    settings = {**given.get("settings", {}), "SCRIPT": text or "\n"}
-    return {"devices": lecture.script(text), **given, "settings": settings}
-
-
-def _commands_in(script: str) -> list[str]:
-    """Return the lines of a script, without comments and blank lines."""
-    lines = (line.partition("#")[0].strip() for line in script.splitlines())
-    return [line for line in lines if line]
-
-
-def _with_recorded_script(given: dict[str, Any], recorded: RunConfig) -> dict[str, Any]:
-    """Replace a script with the recorded one if the two differ only in their comments."""
-    settings = given.get("settings", {})
-    script = settings.get("SCRIPT")
-    recorded_script = recorded.settings.get("SCRIPT")
-    if not (isinstance(script, str) and isinstance(recorded_script, str)):
-        return given
-    if _commands_in(script) != _commands_in(recorded_script):
-        return given
-    return {**given, "settings": {**settings, "SCRIPT": recorded_script}}
-
-
-def _network(
-    request: ProgramRequest, given: dict[str, Any], recorded: Recorded | None
-) -> Network | None:
-    """Return the network that the options describe, or None."""
-    kind = given.get("type") or ("sync" if recorded is None else recorded.header.type)
-    rounds = given.pop("latency", None) if kind == "sync" else None
-    if request.network is not None and not to_network(request.network):
-        warn(f"the scenario {request.network} has no effect: its network is reliable")
-    return network_from_options(
-        request.network,
-        request.topology,
-        request.loss,
-        request.duplicate,
-        rounds,
-        request.crashes,
-        request.cuts,
-    )
-
-
-def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
-    config = config_of(recorded.header, named := given.pop("exercises", None))
-    if named is None and config.exercises != default_exercises_folder():
+    `fields` are the user's options. They may choose where the program is loaded from, but any
+    other difference from the recording raises `UsageError`.
+    """
+    other_fields = dict(fields)
+    exercises = other_fields.pop("exercises", None)
+    config = config_of(recorded.header, exercises)
+    if exercises is None and config.exercises != default_exercises_folder():
         print(f"This is a run of {display_path(str(exercise_file(config)))}.", file=sys.stderr)
-    if "network" in given and given.pop("network") != config.network:
-        raise UsageError(
-            f"{recorded.path} was recorded with a different network: leave out --network, "
-            "--topology, --loss, --duplicate, --crash and --latency"
-        )
-    for name, value in _with_recorded_script(given, config).items():
-        if (then := getattr(config, name)) != value:
-            flag = options_of(RunOptions)[name].flag
-            how = f"with {flag.removeprefix('--')} {then}, not {value}"
-            how = f"without {flag}" if then is None else how
-            raise UsageError(f"{recorded.path} was recorded {how}: leave out {flag}")
+    _reject_contradictions(other_fields, config, recorded)
     if recorded.is_truncated:
-        words = (
+        note = (
             f"{recorded.path} was cut off after {recorded.event_count} events: "
             "it is replayed up to that point"
         )
-        print(words, file=sys.stderr)
+        print(note, file=sys.stderr)
     if program_digest(config) != recorded.header.program:
         print("The exercise file has changed since the recording.", file=sys.stderr)
     return config
 
 
-def prepare_data(config: RunConfig) -> None:
-    """Let the lecture of a run make the data that its programs need."""
-    current_course().prepare(config.lecture, config.settings)
+def _reject_contradictions(fields: dict[str, Any], config: RunConfig, recorded: Recorded) -> None:
+    """Raise `UsageError` if one of the user's `fields` differs from the recorded `config`."""
+    if "network" in fields and fields["network"] != config.network:
+        raise UsageError(
+            f"{recorded.path} was recorded with a different network: leave out --network, "
+            "--topology, --loss, --duplicate, --crash and --latency"
+        )
+    for name, value in _prefer_recorded_script(fields, config).items():
+        recorded_value = getattr(config, name)
+        if recorded_value == value:
+            continue
+        flag = options_of(RunOptions)[name].flag
+        if recorded_value is None:
+            difference = f"without {flag}"
+        else:
+            difference = f"with {flag.removeprefix('--')} {recorded_value}, not {value}"
+        raise UsageError(f"{recorded.path} was recorded {difference}: leave out {flag}")
+
+
+def _prefer_recorded_script(fields: dict[str, Any], recorded_config: RunConfig) -> dict[str, Any]:
+    """Replace the user's script with the recorded one if they differ only in their comments."""
+    settings = fields.get("settings", {})
+    script = settings.get("SCRIPT")
+    recorded_script = recorded_config.settings.get("SCRIPT")
+    if not (isinstance(script, str) and isinstance(recorded_script, str)):
+        return fields
+    if _list_script_commands(script) != _list_script_commands(recorded_script):
+        return fields
+    new_settings = {**settings, "SCRIPT": recorded_script}
+    return {**fields, "settings": new_settings}

@@ -1,8 +1,11 @@
-"""Check of determinism: two runs with the same seed are compared, event for event."""
+"""Checks that a program is deterministic, by comparing the recordings of two runs with one seed.
+
+Replays, shrinking and explanations all repeat a run, so they depend on this property.
+"""
 
 from __future__ import annotations
 
-import contextlib
+from contextlib import closing
 from dataclasses import replace
 from itertools import zip_longest
 from pathlib import Path
@@ -12,7 +15,7 @@ from emulators.base.outcomes import BAD, GOOD
 from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.result import CommandResult
-from emulators.commands.run import RunListener, go
+from emulators.commands.run import RunListener, run_with_progress
 from emulators.commands.run_request import RunRequest
 from emulators.events.recording import RecordingLine
 from emulators.events.recording_reader import Recorded
@@ -26,7 +29,7 @@ from emulators.stand_ins.output_capture import capture_output
 
 
 def check_determinism(request: RunRequest, listener: RunListener) -> CommandResult:
-    """Run twice with the same seed, and return whether both runs are equal."""
+    """Run twice with the same seed, and return a result that passes if the runs are equal."""
     with request.in_course(), on_stuck_code(print_stuck_code):
         config = build_run_config(request)
         prepare_data(config)
@@ -34,53 +37,57 @@ def check_determinism(request: RunRequest, listener: RunListener) -> CommandResu
             config = replace(config, seed=draw_seed())
         validate_config(config)
         listener.on_begin(config, None)
-        found = first_difference(config)
-    if not found:
-        text = "Deterministic: two runs with this seed are the same, event for event"
-        return CommandResult(text, GOOD)
+        difference = find_nondeterminism(config)
+    if not difference:
+        summary = "Deterministic: two runs with this seed are the same, event for event"
+        return CommandResult(summary, GOOD)
     hint = (
         "look for a dependence on the order of a set of objects, id(), os.urandom or a real clock"
     )
-    return CommandResult("The program is not deterministic", BAD, hint=hint, report=[found])
+    return CommandResult("The program is not deterministic", BAD, hint=hint, report=[difference])
 
 
-def first_difference(config: RunConfig) -> str:
-    """Run twice with the same seed; return in words where the runs differ, or an empty text."""
+def find_nondeterminism(config: RunConfig) -> str:
+    """Run twice with the same seed, and describe where the runs differ, or return "" if nowhere."""
     with temporary_folder() as folder:
-        first, second = folder / "first", folder / "second"
-        _record(config, first)
-        _record(config, second)
+        first_recording = folder / "first"
+        second_recording = folder / "second"
+        _record_run(config, first_recording)
+        _record_run(config, second_recording)
         with Progress("Comparing the two runs"):
-            return difference(first, second)
+            return describe_first_difference(first_recording, second_recording)
 
 
-def _record(config: RunConfig, path: Path) -> None:
-    with (
-        capture_output(),
-        prepared(config, quiet=True, record=path) as made,
-    ):
-        result = go(made)
+def _record_run(config: RunConfig, path: Path) -> None:
+    with capture_output(), prepared(config, quiet=True, record=path) as simulation:
+        result = run_with_progress(simulation)
     if result.ended == "interrupted":
         raise KeyboardInterrupt
 
 
-def difference(first: Path, second: Path) -> str:
-    """Return in words the first event that differs in two recordings, or an empty text."""
-    with contextlib.closing(Recorded(first)) as run, contextlib.closing(Recorded(second)) as again:
-        for number, (one, other) in enumerate(zip_longest(run.lines(), again.lines()), start=1):
-            if one != other:
+def describe_first_difference(first: Path, second: Path) -> str:
+    """Describe the first event in which two recordings differ, or return "" if they are equal."""
+    with closing(Recorded(first)) as first_run, closing(Recorded(second)) as second_run:
+        pairs = zip_longest(first_run.lines(), second_run.lines())
+        for number, (first_event, second_event) in enumerate(pairs, start=1):
+            if first_event != second_event:
                 return (
                     f"Event {number} differs:\n"
-                    f"  first run:  {_said(one, other)}\n"
-                    f"  second run: {_said(other, one)}"
+                    f"  first run:  {_describe_event(first_event, second_event)}\n"
+                    f"  second run: {_describe_event(second_event, first_event)}"
                 )
     return ""
 
 
-def _said(line: RecordingLine | None, other: RecordingLine | None) -> str:
-    if line is None:
+def _describe_event(event: RecordingLine | None, counterpart: RecordingLine | None) -> str:
+    """Describe an event so that it reads differently from its counterpart in the other run.
+
+    None stands for a run that has already ended.
+    """
+    if event is None:
         return "nothing"
-    text = describe_recorded_event(line)
-    if other is not None and text == describe_recorded_event(other):
-        text += f", after the decisions {line.c}"
+    text = describe_recorded_event(event)
+    if counterpart is not None and text == describe_recorded_event(counterpart):
+        decisions = event.c  # the field has this short name in the file format
+        text += f", after the decisions {decisions}"
     return text

@@ -1,9 +1,12 @@
-"""Example command lines for hints: runs that work in this course, and longer searches."""
+"""Builds the example command lines that hints and error messages suggest.
+
+The examples are taken from the current course, so that they work when the user pastes them.
+"""
 
 from __future__ import annotations
 
 import os
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.bootstrap.course_folders import SUITES_FOLDER
 from emulators.bootstrap.file_locations import IN_BROWSER
@@ -15,58 +18,87 @@ if TYPE_CHECKING:
 
     from emulators.course.declaration import Lecture
 
+_SUGGESTED_BUDGET_FACTOR = 3
+
+
+class ExampleRuns(NamedTuple):
+    """The command-line arguments of two runs that a newcomer can start with."""
+
+    first: list[str]
+    """The default algorithm of the course's first lecture."""
+    first_graded: list[str]
+    """The default algorithm of the first lecture that has a test suite."""
+
 
 def suggest_run_options(word: str) -> str:
-    """Return the options that run an exercise file or an algorithm, or an empty text."""
+    """Return the options that run `word`, which may name an algorithm or a Python file.
+
+    The result is empty if the word names neither.
+    """
     name = os.path.basename(word).removesuffix(".py")
-    for lecture, found in _lectures_with_algorithms():
-        chosen = {known.lower(): known for known in found}.get(name.lower(), "")
+    for lecture, algorithms in _iter_lectures_with_algorithms():
         if name == lecture.file:
-            chosen = _usual(lecture)
-        if chosen:
-            return f"--lecture {lecture.number} --algorithm {chosen}"
-    found = _algorithms_in(word) if word.endswith(".py") and word.split() == [word] else []
-    return f"--file {word} --algorithm {found[-1]}" if found else ""
+            algorithm = _find_default_algorithm(lecture)
+        else:
+            by_lowercase_name = {candidate.lower(): candidate for candidate in algorithms}
+            algorithm = by_lowercase_name.get(name.lower(), "")
+        if algorithm:
+            return f"--lecture {lecture.number} --algorithm {algorithm}"
+
+    has_whitespace = any(character.isspace() for character in word)
+    if has_whitespace or not word.endswith(".py"):
+        return ""
+    algorithms = _read_algorithm_names(word)
+    return f"--file {word} --algorithm {algorithms[-1]}" if algorithms else ""
 
 
-def find_example_runs() -> tuple[list[str], list[str]]:
-    """Return the options of two runs to begin with: the course's first, and its first graded."""
-    course, runs = current_course(), []
-    for lecture, _ in _lectures_with_algorithms():
-        runs.append(["--lecture", str(lecture.number), "--algorithm", _usual(lecture)])
+def find_example_runs() -> ExampleRuns:
+    """Return two runs to suggest to a newcomer, with placeholders if the course has none."""
+    course = current_course()
+    runs = []
+    for lecture, _ in _iter_lectures_with_algorithms():
+        run = ["--lecture", str(lecture.number), "--algorithm", _find_default_algorithm(lecture)]
+        runs.append(run)
         suite = course.locate(lecture.number, SUITES_FOLDER, f"test_lecture{lecture.number}.py")
         if os.path.isfile(suite):
-            return runs[0], runs[-1]
-    first = next(iter(runs), ["--lecture", "N", "--algorithm", "NAME"])
-    return first, first
+            return ExampleRuns(first=runs[0], first_graded=run)
+    fallback = runs[0] if runs else ["--lecture", "N", "--algorithm", "NAME"]
+    return ExampleRuns(first=fallback, first_graded=fallback)
 
 
-def _lectures_with_algorithms() -> Iterator[tuple[Lecture, list[str]]]:
-    course = current_course()
-    for lecture in course.valid_lectures():
-        if found := _algorithms_in(
-            course.locate(lecture.number, "exercises", f"{lecture.file}.py")
-        ):
-            yield lecture, found
+def _iter_lectures_with_algorithms() -> Iterator[tuple[Lecture, list[str]]]:
+    """Yield each lecture whose exercise file defines algorithms, along with their names."""
+    for lecture in current_course().valid_lectures():
+        if algorithms := _read_algorithm_names(_locate_exercise_file(lecture)):
+            yield lecture, algorithms
 
 
-def _algorithms_in(file: str) -> list[str]:
+def _locate_exercise_file(lecture: Lecture) -> str:
+    return current_course().locate(lecture.number, "exercises", f"{lecture.file}.py")
+
+
+def _read_algorithm_names(file: str) -> list[str]:
+    """Return the names of the algorithms in a file, or an empty list if it cannot be parsed."""
     try:
         return find_algorithms(file)
     except (OSError, SyntaxError, ValueError):
         return []
 
 
-def _usual(lecture: Lecture) -> str:
+def _find_default_algorithm(lecture: Lecture) -> str:
+    """Return the name of the algorithm that runs if the user names only the lecture."""
     from emulators.course.roles import algorithms_and_parts, default_algorithm
 
-    file = current_course().locate(lecture.number, "exercises", f"{lecture.file}.py")
-    return default_algorithm(
-        lecture, algorithms_and_parts(lecture, file)[0] or _algorithms_in(file)
-    )
+    file = _locate_exercise_file(lecture)
+    algorithms, _ = algorithms_and_parts(lecture, file)
+    if not algorithms:
+        algorithms = _read_algorithm_names(file)
+    return default_algorithm(lecture, algorithms)
 
 
 def format_budget_hint(budget: float) -> str:
-    """Return the hint for a search that has found nothing in so many seconds."""
-    more = f"--budget {3 * budget:g}{' in the command below the log' if IN_BROWSER else ''}"
-    return f"the time limit of {budget:g} s was reached; use {more} to search longer"
+    """Suggest a longer search after one that has found nothing in `budget` seconds."""
+    suggestion = f"--budget {_SUGGESTED_BUDGET_FACTOR * budget:g}"
+    if IN_BROWSER:
+        suggestion += " in the command below the log"
+    return f"the time limit of {budget:g} s was reached; use {suggestion} to search longer"

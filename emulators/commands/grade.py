@@ -1,4 +1,8 @@
-"""Command `grade`: tests one submission by the cases of its lecture, and gives points."""
+"""The command `grade`: runs the test cases of a lecture on one submission, and awards points.
+
+Students grade their own work without a sandbox. For a platform such as Gradescope, the submission
+is isolated in one, as it is when `grade_class` grades a whole class.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +42,7 @@ from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.signal_handlers import handle_signals, suspend_process
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 
-_FAULTS_OF_SUBMISSION = (Outcome.FAILED, Outcome.COULD_NOT_RUN)
+_FAILING_OUTCOMES = (Outcome.FAILED, Outcome.COULD_NOT_RUN)
 
 
 class GradeResult(CommandResult):
@@ -48,40 +52,38 @@ class GradeResult(CommandResult):
     from bonus points.
     """
 
-    def __init__(self, graded: Report, program: Path, note: str = "") -> None:
-        self.grading_report, self.note = graded, note
-        self.points: float = graded.points
+    def __init__(self, report: Report, program: Path, note: str = "") -> None:
+        self.grading_report = report
+        self.note = note
+        self.points: float = report.points
         """The points that the submission has earned."""
-        self.most: float = graded.max_points
+        self.most: float = report.max_points
         """The maximum number of points, without the bonus."""
-        self.cases: dict[str, Verdict] = {verdict.case.name: verdict for verdict in graded.verdicts}
+        self.cases: dict[str, Verdict] = {verdict.case.name: verdict for verdict in report.verdicts}
         """The verdict of each test case, keyed by the name of the case. A verdict has an `outcome`
         and `points`, and says what was `expected` and what `happened`. The verdict of a failed case
         also has a `hint`, and its own explanation in `why`.
         """
-        located = graded.findings.located if graded.findings else ()
-        self.located: list[tuple[str, int]] = [(found.file, found.line) for found in located]
+        suspects = report.findings.located if report.findings else ()
+        self.located: list[tuple[str, int]] = [(suspect.file, suspect.line) for suspect in suspects]
         """The file and the number of each line that `locate=True` has found."""
-        rows = [_row(verdict, program) for verdict in graded.verdicts]
+        rows = [_build_row(verdict, program) for verdict in report.verdicts]
         table = Table(("Case", "Result", "Points", "What happened"), rows)
-        super().__init__(
-            text_report.format_summary(graded),
-            _tone(graded),
-            status=graded.exit_status,
-            table=table,
-        )
-        self._lines = [
-            text_report.format_case_line(verdict, io.StringIO()) for verdict in graded.verdicts
-        ]
-        if note:
-            self._lines.append(note)
-        self._lines += terminal_layout.format_failures_and_total(graded, io.StringIO())
-        leading = [cause.verdict for cause in group_by_cause(graded.verdicts)]
-        failed = (verdict for verdict in leading if verdict.outcome in _FAULTS_OF_SUBMISSION)
-        if first := next(failed, None):
-            self.hint, self.place = first.hint, first.place
-            self.recorded = _recorded(first, program)
-        self.why = next(filter(None, (verdict.why for verdict in leading)), None)
+        summary = text_report.format_summary(report)
+        super().__init__(summary, _choose_tone(report), status=report.exit_status, table=table)
+        self._lines = _format_report(report, note)
+        self._describe_main_cause(program)
+
+    def _describe_main_cause(self, program: Path) -> None:
+        """Take the hint, location, recording and explanation from the most telling failed cases."""
+        verdicts = [cause.verdict for cause in group_by_cause(self.grading_report.verdicts)]
+        failures = [verdict for verdict in verdicts if verdict.outcome in _FAILING_OUTCOMES]
+        if failures:
+            main_failure = failures[0]
+            self.hint = main_failure.hint
+            self.place = main_failure.place
+            self.recorded = _get_recorded_run(main_failure, program)
+        self.why = next((verdict.why for verdict in verdicts if verdict.why), None)
 
     @property
     def report(self) -> Sequence[str]:
@@ -102,48 +104,74 @@ class GradeResult(CommandResult):
 
 
 class GradeListener(Listener):
-    """Hears of the grading of one submission."""
+    """A listener that is notified as the cases of one submission are graded."""
 
-    def on_begin(self, judging: Grader, cases: Sequence[Case]) -> None:
-        """Hear which cases are going to be tested in this process."""
+    def on_begin(self, grader: Grader, cases: Sequence[Case]) -> None:
+        """Receive the cases that are about to run. This is not called for grading in a sandbox."""
 
     def on_verdict(self, verdict: Verdict) -> None:
-        """Hear of a verdict, as soon as it is known."""
+        """Receive the verdict of a case as soon as it is known."""
 
     def on_abort(self) -> None:
-        """Hear that grading ends before it has all verdicts."""
+        """Handle the end of grading before all cases have a verdict."""
 
 
 class NotGraded(RuntimeError):
-    """Raised if an isolated submission has no grade, for a reason that is not its own."""
+    """Raised if a sandboxed submission gets no grade because the machine or the grader failed."""
 
 
 def grade(request: GradeRequest, listener: GradeListener | None = None) -> GradeResult:
     """Grade one submission with the suite of its lecture, and return a `GradeResult`."""
-    listener = listener or GradeListener()
+    if listener is None:
+        listener = GradeListener()
     with request.in_course():
         request.check()
         program = request.program
         if not program.exists():
             raise missing_folder_error(program)
         if request.isolated:
-            with _trusted_course(request.lecture, program):
-                return _isolated(request, program, listener)
+            with _use_trusted_course(request.lecture, program):
+                return _grade_in_sandbox(request, program, listener)
         report_stuck_code = partial(_report_stuck_code, listener)
         with on_stuck_code(report_stuck_code), handle_signals({"SIGTSTP": suspend_process}):
-            return GradeResult(_tested(request, program, listener), program)
+            report = _grade_without_sandbox(request, program, listener)
+            return GradeResult(report, program)
 
 
-def _report_stuck_code(listener: GradeListener, place: SourceLocation) -> None:
+def _report_stuck_code(listener: GradeListener, location: SourceLocation) -> None:
+    """Report an endless loop that cannot be interrupted, just before the process exits."""
     listener.on_abort()
-    print_stuck_code(place)
+    print_stuck_code(location)
 
 
-def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Report:
-    number = request.lecture
-    cases, lecture = load_cases(number, warns=True), current_course()[number]
+def _grade_without_sandbox(request: GradeRequest, program: Path, listener: GradeListener) -> Report:
+    """Run the requested cases on a trusted program, and return the report."""
+    cases = load_cases(request.lecture, warns=True)
+    title = current_course()[request.lecture].title
+    submission, file = _open_submission(request, program, cases)
+    listener.announce(f"Grading lecture {request.lecture}, {title}: {file}")
+    prepare_data(request.lecture)
+
+    grader = Grader(cases, submission, full=request.full or submission.is_user_defined_solution())
+    selected_cases = [case for case in cases if grader.is_asked_for(case)]
+    listener.on_begin(grader, selected_cases)
+    _run_cases(grader, selected_cases, request.jobs, listener)
+    # The grader has stored the verdicts, so this only puts them in the order of the suite.
+    verdicts = tuple(grader.grade(case) for case in selected_cases)
+    report = Report(submission, verdicts, grader.template, request.require_all, grader.note)
+    if request.locate:
+        from emulators.grading.locating.located_report import add_located_lines
+
+        return add_located_lines(report, grader)
+    return report
+
+
+def _open_submission(
+    request: GradeRequest, program: Path, cases: list[Case]
+) -> tuple[Submission, Path]:
+    """Return the submission to grade and its exercise file. Raises `UsageError` if it has none."""
     submission = Submission(
-        number,
+        request.lecture,
         program,
         seeds=request.seeds,
         out=request.record or Path("grading"),
@@ -153,35 +181,34 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
     try:
         file = submission.file
         if request.algorithm:
-            submission = submission.with_class_names(
-                _names(request, cases, submission.list_classes())
-            )
+            class_names = _map_algorithms_to_classes(request, cases, submission.list_classes())
+            submission = submission.with_class_names(class_names)
     except CouldNotRun as error:
         raise UsageError(str(error)) from None
-    listener.announce(f"Grading lecture {number}, {lecture.title}: {file}")
-    prepare_data(number)
-    judging = Grader(cases, submission, full=request.full or submission.is_user_defined_solution())
-    chosen = [case for case in cases if judging.is_asked_for(case)]
-    listener.on_begin(judging, chosen)
-    tests = ParallelGrader(judging, chosen, request.jobs)
-    progress = Progress(
-        "Grading", len(chosen), "cases", details=lambda: _in_words(tests.running_cases)
-    )
-    with progress, contextlib.closing(tests.grade_all()) as verdicts:
+    return submission, file
+
+
+def _run_cases(
+    grader: Grader, cases: list[Case], jobs: int | None, listener: GradeListener
+) -> None:
+    """Grade cases in up to `jobs` processes, and pass each verdict to the listener."""
+    parallel_grader = ParallelGrader(grader, cases, jobs)
+
+    def describe_running_cases() -> str:
+        return _format_case_names(parallel_grader.running_cases)
+
+    with (
+        Progress("Grading", len(cases), "cases", details=describe_running_cases) as progress,
+        contextlib.closing(parallel_grader.grade_all()) as verdicts,
+    ):
         for verdict in verdicts:
             progress.update()
             listener.on_verdict(verdict)
-    final = tuple(map(judging.grade, chosen))
-    report = Report(submission, final, judging.template, request.require_all, judging.note)
-    if request.locate:
-        from emulators.grading.locating.located_report import add_located_lines
-
-        return add_located_lines(report, judging)
-    return report
 
 
-def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
-    from emulators.commands.grade_class import prepare
+def _grade_in_sandbox(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
+    """Grade an untrusted program in an isolated process. Raises `NotGraded` if that fails."""
+    from emulators.commands.grade_class import prepare_isolation
     from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
     from emulators.grading.downloads.paths import read_submission
     from emulators.grading.gradebook.rows import compose_note
@@ -189,86 +216,110 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
     cases = load_cases(request.lecture, warns=True)
     check_suite_imports(request.lecture)
     entry = read_submission(program, current_course().template_path(request.lecture).name)
-    names = _names(request, cases, [])
-    job = GradingJob(
-        request.lecture,
-        entry,
-        request.seeds,
-        request.limits,
-        names=tuple(names.items()),
-        rests_on=request.template,
-        full=request.full,
-    )
-    prepare([entry], listener.tell)
-    chosen = [case for case in cases if not names or case.algorithm in names]
-    with Progress("Grading", len(chosen), "cases") as progress:
+    # The program must not be loaded in this process, so its classes are unknown.
+    class_names = _map_algorithms_to_classes(request, cases, defined_classes=[])
+    if class_names:
+        cases = [case for case in cases if case.algorithm in class_names]
+    prepare_isolation([entry], listener.tell)
+    with Progress("Grading", len(cases), "cases") as progress:
 
-        def watch(done: int, at_work: str) -> None:
-            progress.n, progress.details = done, lambda: _in_words([at_work])
+        def show_progress(finished_count: int, running_case: str) -> None:
+            progress.n = finished_count
+            progress.details = lambda: _format_case_names([running_case])
 
-        record = grade_in_isolation(replace(job, watch=watch))
+        job = GradingJob(
+            request.lecture,
+            entry,
+            request.seeds,
+            request.limits,
+            names=tuple(class_names.items()),
+            rests_on=request.template,
+            full=request.full,
+            watch=show_progress,
+        )
+        record = grade_in_isolation(job)
     if record.trouble:
         raise NotGraded(compose_note(record))
-    report = replace(record.to_report(chosen), require_all=request.require_all)
+
+    report = replace(record.to_report(cases), require_all=request.require_all)
     for verdict in report.verdicts:
         listener.on_verdict(verdict)
-    return GradeResult(
-        report, program, compose_note(replace(record, note=""))
-    )  # the report has that part
+    extra_note = compose_note(replace(record, note=""))  # the report already includes `record.note`
+    return GradeResult(report, program, extra_note)
 
 
-def _trusted_course(lecture: int, program: Path) -> contextlib.AbstractContextManager[object]:
-    """Return a context manager for the course by which to grade for a platform.
+def _use_trusted_course(lecture: int, program: Path) -> contextlib.AbstractContextManager[object]:
+    """Return a context manager that keeps a submission from supplying its own test suite.
 
-    Files that were handed in with the work never replace a lecture of ours.
+    A platform runs the command in the student's folder, which then counts as the current course.
+    Unless the course was chosen explicitly, a built-in lecture is graded by the built-in suite.
     """
-    course, submitted = current_course(), program.resolve()
-    is_handed_in = Path(course.folder).resolve() in (submitted, submitted.parent)
-    is_named = COURSE_VARIABLE in os.environ or len(course.roots) == 1
-    if is_named or not (is_handed_in and lecture in BUILTIN_COURSE):
+    course = current_course()
+    submitted_path = program.resolve()
+    is_part_of_submission = Path(course.folder).resolve() in (submitted_path, submitted_path.parent)
+    is_trusted = COURSE_VARIABLE in os.environ or len(course.roots) == 1
+    if is_trusted or not is_part_of_submission or lecture not in BUILTIN_COURSE:
         return contextlib.nullcontext()
     if defines_lectures(course.folder):
         warn("graded by the framework's own suite; to use the suite in this folder, add --course .")
     return using_course(PROVIDED_COURSE_DIR)
 
 
-def _names(request: GradeRequest, cases: list[Case], file_has: list[str]) -> dict[str, str]:
-    """Return which class stands for each algorithm that a request names."""
-    names: dict[str, str] = {}
-    for algorithm in request.algorithm:
-        names |= parse_algorithm_option(algorithm, cases, file_has)
-    return names
+def _map_algorithms_to_classes(
+    request: GradeRequest, cases: list[Case], defined_classes: list[str]
+) -> dict[str, str]:
+    """Map each algorithm that ``--algorithm`` selects to the name of the class that implements it.
+
+    `defined_classes` are the names of the device classes in the submitted file.
+    """
+    class_names: dict[str, str] = {}
+    for argument in request.algorithm:
+        class_names.update(parse_algorithm_option(argument, cases, defined_classes))
+    return class_names
 
 
-def _in_words(names: Iterable[str]) -> str:
+def _format_case_names(names: Iterable[str]) -> str:
     return ", ".join(names).replace("_", " ")
 
 
-def _tone(report: Report) -> str:
+def _format_report(report: Report, note: str) -> list[str]:
+    """Return the lines that a terminal shows for a report, without colors."""
+    plain_stream = io.StringIO()  # the formatters use color only if the stream is a terminal
+    lines = [text_report.format_case_line(verdict, plain_stream) for verdict in report.verdicts]
+    if note:
+        lines.append(note)
+    lines += terminal_layout.format_failures_and_total(report, plain_stream)
+    return lines
+
+
+def _choose_tone(report: Report) -> str:
+    """Return `GOOD` for full points, `BAD` for a failure, and `OPEN` for unfinished work."""
     if report.exit_status:
         return BAD
-    is_full = all(verdict.has_full_points or verdict.case.bonus for verdict in report.verdicts)
-    return GOOD if is_full and any(verdict.points for verdict in report.verdicts) else OPEN
+    is_complete = all(verdict.has_full_points or verdict.case.bonus for verdict in report.verdicts)
+    has_points = any(verdict.points for verdict in report.verdicts)
+    return GOOD if is_complete and has_points else OPEN
 
 
-def _recorded(verdict: Verdict, program: Path) -> RecordedRun | None:
+def _get_recorded_run(verdict: Verdict, program: Path) -> RecordedRun | None:
+    """Return the recording of the run that made a case fail, or None if there is none."""
     evidence = verdict.evidence
     if evidence is None or evidence.recording is None:
         return None
     return RecordedRun(evidence.recording, program, evidence.checks)
 
 
-def _row(verdict: Verdict, program: Path) -> Row:
-    """Return the row of a case, with the request that replays its failed run."""
-    case, request = verdict.case, None
-    if run := _recorded(verdict, program):
-        named = None if program == current_course().exercises_folder else program
-        request = RunRequest(replay=run.recording, exercises=named, checks=run.checks)
-    points = f"{verdict.points:g} of {case.points:g}"
-    cells = (
-        case.name,
-        verdict.outcome.label,
-        points,
-        verdict.name_devices_in(verdict.gist or verdict.happened),
-    )
-    return Row(cells, verdict.outcome.tone, request)
+def _build_row(verdict: Verdict, program: Path) -> Row:
+    """Return the table row of a case, with a request that replays its failed run, if any."""
+    replay_request = None
+    if recorded_run := _get_recorded_run(verdict, program):
+        is_default_folder = program == current_course().exercises_folder
+        replay_request = RunRequest(
+            replay=recorded_run.recording,
+            exercises=None if is_default_folder else program,
+            checks=recorded_run.checks,
+        )
+    points = f"{verdict.points:g} of {verdict.case.points:g}"
+    description = verdict.name_devices_in(verdict.gist or verdict.happened)
+    cells = (verdict.case.name, verdict.outcome.label, points, description)
+    return Row(cells, verdict.outcome.tone, replay_request)

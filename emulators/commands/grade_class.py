@@ -1,10 +1,15 @@
-"""Command `grade --submissions`: from the download of a class to its gradebook, and back."""
+"""The command `grade --submissions`: grades the download of a whole class in sandboxes.
+
+`class_input` reads the input, this module grades the submissions and writes their pages, and
+`class_output` writes the gradebook. Each result is stored as soon as it is known, so the command
+can resume after an interruption.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -13,10 +18,10 @@ from emulators.base.usage_error import UsageError, write_text
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
 from emulators.commands.class_input import ClassInput
-from emulators.commands.class_output import summary_of, tell_of_copies, write_output
+from emulators.commands.class_output import report_backups, summarize_grades, write_output
 from emulators.commands.grade_request import ClassRequest
 from emulators.commands.listener import Listener
-from emulators.commands.result import CommandResult, Row, Table
+from emulators.commands.result import EXIT_FAILURE, EXIT_SUCCESS, CommandResult, Row, Table
 from emulators.course.catalog import current_course
 from emulators.grading.batch.isolated_process import GradingJob
 from emulators.grading.batch.os_isolation import describe_weak_isolation, find_strongest_isolation
@@ -47,32 +52,34 @@ class ClassResult(CommandResult):
     """The path of the gradebook."""
 
     def __init__(
-        self, given: ClassInput, grades: Sequence[Grade], is_whole: bool, report: Sequence[str]
+        self,
+        class_input: ClassInput,
+        grades: Sequence[Grade],
+        is_complete: bool,
+        report: Sequence[str],
     ) -> None:
-        self.grades, self.gradebook = grades, given.places.gradebook
-        summary = summary_of(grades, given.download.system)
-        rows = [
-            Row(
-                (grade.student.submission, _total(grade), grade.note),
-                OPEN if grade.total is None else GOOD,
-            )
-            for grade in grades
-        ]
+        self.grades = grades
+        self.gradebook = class_input.places.gradebook
+        summary = summarize_grades(grades, class_input.download.system)
+        rows = [_build_row(grade) for grade in grades]
         super().__init__(
             summary,
-            GOOD if is_whole else OPEN,
-            status=int(not is_whole),
+            GOOD if is_complete else OPEN,
+            status=EXIT_SUCCESS if is_complete else EXIT_FAILURE,
             report=[line for line in report if line != summary],
             table=Table(("Submission", "Total", "Note"), rows),
         )
 
 
-def _total(grade: Grade) -> str:
-    return "" if grade.total is None else f"{grade.total:g}"
+def _build_row(grade: Grade) -> Row:
+    """Return the table row of a submission. Its total is blank if it has no grade."""
+    if grade.total is None:
+        return Row((grade.student.submission, "", grade.note), OPEN)
+    return Row((grade.student.submission, f"{grade.total:g}", grade.note), GOOD)
 
 
 class Interrupted(KeyboardInterrupt):
-    """Raised for Ctrl-C while a class is graded. Its text says how to go on."""
+    """Raised for Ctrl-C while a class is being graded. Its message says how to resume."""
 
 
 def grade_class(request: ClassRequest, listener: Listener | None = None) -> ClassResult:
@@ -80,153 +87,214 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
 
     Call it as `grade_class(lecture, submissions=folder)`. Each submission is graded in isolation.
     """
-    hearing, report = listener or Listener(), []
+    if listener is None:
+        listener = Listener()
+    report_lines: list[str] = []
 
-    def tell(line: str) -> None:
-        report.append(line)
-        hearing.tell(line)
+    def show_and_save(line: str) -> None:
+        report_lines.append(line)
+        listener.tell(line)
 
-    with request.in_course(), contextlib.ExitStack() as opened:
+    with request.in_course(), contextlib.ExitStack() as stack:
         request.check()
         with Progress("Reading the download"):
-            given = ClassInput(request, opened, tell)
-        opened.callback(tell_of_copies, given)
-        results = ClassGrader(
-            request.lecture,
-            request.download,
-            given.places.results,
-            request.seeds,
-            request.limits,
-            request.template,
-            {name: decision.file for name, decision in given.decisions.students.items()},
-            given.own_files,
-        )
+            class_input = ClassInput(request, stack, show_and_save)
+        stack.callback(report_backups, class_input)  # even if grading ends with an error
+        store = _open_result_store(request, class_input)
         try:
-            grades = _Grading(request, given, results, hearing).grades()
+            grades = _GradingSession(request, class_input, store, listener).grade_all()
         except KeyboardInterrupt:
-            folder = given.places.results
+            folder = class_input.places.results
             raise Interrupted(f"the same command resumes from the results in {folder}") from None
         with Progress("Writing the grades"):
-            is_whole = write_output(request, given, grades, results.get_page_path)
-    return ClassResult(given, grades, is_whole, report)
+            is_complete = write_output(request, class_input, grades, store.get_page_path)
+    return ClassResult(class_input, grades, is_complete, report_lines)
 
 
-class _Grading:
-    """The grading of one class, which has only a few submissions in memory at a time."""
-
-    def __init__(
-        self, options: ClassRequest, given: ClassInput, results: ClassGrader, listener: Listener
-    ) -> None:
-        self._listener = listener
-        self._options, self._given, self._class = options, given, results
-        self._hand_ins = given.download.hand_ins
-        self._stored_files: list[Path] = []
-
-    def grades(self) -> list[Grade]:
-        """Grade what has no valid result, write the pages, and return all grades."""
-        left = [*self._without_result()]
-        with self._given.written.replacing(*self._stored_files):
-            troubled = self._graded(left)
-        overview = ClassOverview(self._options.lecture, self._given.cases)
-        grades = []
-        for hand_in in with_progress("Writing reports", self._hand_ins):
-            job = self._class.create_job(hand_in)
-            record = troubled.get(job.entry.name) or self._class.load_result(job) or _changed(job)
-            grades.append(self._shown(hand_in, job, record, overview))
-        with self._given.written.replacing(self._given.places.overview):
-            write_text(self._given.places.overview, overview.render())
-        return grades
-
-    def _without_result(self) -> Iterator[HandIn]:
-        for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
-            job = self._class.create_job(hand_in)
-            if not self._options.cluster:
-                _install_for(job.entry)
-            if hand_in.student.submission in self._given.again:
-                self._forget(job)
-            if self._class.load_result(job) is None:
-                folder = self._class.results / job.entry.name
-                self._stored_files += [self._class.get_result_path(job), folder / SUBMISSION_FOLDER]
-                yield hand_in
-
-    def _forget(self, job: GradingJob) -> None:
-        with self._given.written.replacing(
-            self._class.get_result_path(job), self._class.get_page_path(job.entry.name)
-        ):
-            self._class.forget(job)
-
-    def _graded(self, left: Sequence[HandIn]) -> dict[str, GradingRecord]:
-        """Grade submissions; return the results that could not be kept, by their names."""
-        options, size = self._options, len(self._hand_ins)
-        # More processes than cores would only wait for their turn.
-        count = min(options.jobs or available_cores(), available_cores(), len(left))
-        where = f"the cluster at {options.cluster}" if options.cluster else f"{count} at a time"
-        parts = (
-            f"Grading lecture {options.lecture}, {size} submission{'s' * (size != 1)}",
-            f"{size - len(left)} kept from before" if len(left) < size else "",
-            where if left else "",
-        )
-        self._listener.announce(", ".join(filter(None, parts)))
-        if not left:
-            return {}
-        if not options.cluster:
-            self._given.say(describe_weak_isolation(find_strongest_isolation()))
-        graded = self._class.grade_and_store(
-            map(self._class.create_job, left), count, options.cluster or ""
-        )
-        troubled = {}
-        with contextlib.closing(graded), Progress("Grading", len(left), "submissions") as progress:
-            for record in graded:
-                progress.update()
-                if record.trouble.endswith(ISOLATION_HINT) and not record.verdicts:
-                    raise UsageError(record.trouble)  # it would be the same for everybody
-                if record.trouble:
-                    troubled[record.name] = record
-        return troubled
-
-    def _shown(
-        self, hand_in: HandIn, job: GradingJob, record: GradingRecord, overview: ClassOverview
-    ) -> Grade:
-        """Return the grade of a student, write their page, and add them to the instructor's."""
-        report = self._class.build_report(record, self._given.cases)
-        decision = self._given.decisions.students.get(hand_in.student.submission)
-        grade = compute_grade(hand_in.student, record, report, decision)
-        page, link = self._class.get_page_path(record.name), ""
-        if record.trouble:
-            self._forget(job)
-        else:
-            with self._given.written.replacing(page):
-                write_text(
-                    page, render_student_page(report, grade, record.file, job.seeds, job.rests_on)
-                )
-            link = _link(page, self._given.places.overview)
-        files = dict(job.entry.get_version(record.file).files) if record.file else {}
-        program = files.get(current_course().template_path(job.lecture).name, b"")
-        overview.add(grade, report, program, link)
-        return grade
-
-
-def prepare(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> None:
-    """Make this machine ready to grade submissions in isolation; `tell` if that is weak."""
-    for entry in entries:
-        _install_for(entry)
-    if weak := describe_weak_isolation(find_strongest_isolation()):
-        tell(weak)
-
-
-def _install_for(entry: Entry) -> None:
-    """Install the packages that a submission imports, since it cannot do so in isolation."""
-    for module in entry.imports.intersection(AUTO_INSTALLED_PACKAGES):
-        find_spec(module)  # installs it: emulators/bootstrap/dependencies.py
-
-
-def _changed(job: GradingJob) -> GradingRecord:
-    return GradingRecord(
-        job.entry.name, "", job.lecture, "", trouble="its files changed during grading"
+def _open_result_store(request: ClassRequest, class_input: ClassInput) -> ClassGrader:
+    """Return the object that grades the class's submissions and stores their results on disk."""
+    decisions = class_input.decisions.students
+    chosen_files = {name: decision.file for name, decision in decisions.items()}
+    return ClassGrader(
+        request.lecture,
+        request.download,
+        class_input.places.results,
+        request.seeds,
+        request.limits,
+        request.template,
+        chosen_files,
+        class_input.instructor_files,
     )
 
 
-def _link(page: Path, overview: Path) -> str:
+class _GradingSession:
+    """Grades one class, and writes the students' pages and the instructor's overview.
+
+    A job holds the files of a submission. To keep only a few in memory, each phase creates its jobs
+    anew, and reads the results back from the store.
+    """
+
+    def __init__(
+        self, request: ClassRequest, class_input: ClassInput, store: ClassGrader, listener: Listener
+    ) -> None:
+        self._request = request
+        self._input = class_input
+        self._store = store
+        self._listener = listener
+        self._hand_ins = class_input.download.hand_ins
+        self._written_files = class_input.written_files
+
+    def grade_all(self) -> list[Grade]:
+        """Grade the submissions without a stored result, write all pages, and return all grades."""
+        pending_hand_ins, result_paths = self._find_pending_work()
+        with self._written_files.replacing(*result_paths):
+            failed_records = self._grade_pending(pending_hand_ins)
+
+        overview = ClassOverview(self._request.lecture, self._input.cases)
+        grades = []
+        for hand_in in with_progress("Writing reports", self._hand_ins):
+            job = self._store.create_job(hand_in)
+            record = self._get_record(job, failed_records)
+            grades.append(self._publish_grade(hand_in, job, record, overview))
+        with self._written_files.replacing(self._input.places.overview):
+            write_text(self._input.places.overview, overview.render())
+        return grades
+
+    def _find_pending_work(self) -> tuple[list[HandIn], list[Path]]:
+        """Return the submissions that need grading, and the paths that grading them will write.
+
+        This also installs the packages that submissions import, and applies ``--again``.
+        """
+        pending_hand_ins = []
+        result_paths = []
+        for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
+            job = self._store.create_job(hand_in)
+            if not self._request.cluster:
+                _install_imported_packages(job.entry)
+            if hand_in.student.submission in self._input.submissions_to_regrade:
+                self._discard_result(job)
+            if self._store.load_result(job) is None:
+                pending_hand_ins.append(hand_in)
+                result_paths.append(self._store.get_result_path(job))
+                result_paths.append(self._store.results / job.entry.name / SUBMISSION_FOLDER)
+        return pending_hand_ins, result_paths
+
+    def _discard_result(self, job: GradingJob) -> None:
+        """Remove the stored result and the page of a submission, backing up any that was edited."""
+        with self._written_files.replacing(
+            self._store.get_result_path(job), self._store.get_page_path(job.entry.name)
+        ):
+            self._store.forget(job)
+
+    def _grade_pending(self, hand_ins: Sequence[HandIn]) -> dict[str, GradingRecord]:
+        """Grade submissions and store their results.
+
+        If the machine or the grader fails, the record is not stored. Return those records by name.
+        """
+        cluster = self._request.cluster or ""
+        core_count = available_cores()
+        # More processes than cores would only wait for their turn.
+        process_count = min(self._request.jobs or core_count, core_count, len(hand_ins))
+        self._listener.announce(self._format_announcement(len(hand_ins), process_count))
+        if not hand_ins:
+            return {}
+        if not cluster:
+            self._input.show(describe_weak_isolation(find_strongest_isolation()))
+
+        jobs = (self._store.create_job(hand_in) for hand_in in hand_ins)
+        failed_records = {}
+        with (
+            contextlib.closing(
+                self._store.grade_and_store(jobs, process_count, cluster)
+            ) as records,
+            Progress("Grading", len(hand_ins), "submissions") as progress,
+        ):
+            for record in records:
+                progress.update()
+                if record.trouble.endswith(ISOLATION_HINT) and not record.verdicts:
+                    raise UsageError(record.trouble)  # a broken sandbox would affect everybody
+                if record.trouble:
+                    failed_records[record.name] = record
+        return failed_records
+
+    def _format_announcement(self, pending_count: int, process_count: int) -> str:
+        """Say how many submissions there are, how many have a result, and where the rest run."""
+        request = self._request
+        total = len(self._hand_ins)
+        noun = "submission" if total == 1 else "submissions"
+        parts = [f"Grading lecture {request.lecture}, {total} {noun}"]
+        if pending_count < total:
+            parts.append(f"{total - pending_count} kept from before")
+        if pending_count and request.cluster:
+            parts.append(f"the cluster at {request.cluster}")
+        elif pending_count:
+            parts.append(f"{process_count} at a time")
+        return ", ".join(parts)
+
+    def _get_record(
+        self, job: GradingJob, failed_records: dict[str, GradingRecord]
+    ) -> GradingRecord:
+        """Return the result of a submission after grading, or a record of why it has none."""
+        name = job.entry.name
+        if name in failed_records:
+            return failed_records[name]
+        if record := self._store.load_result(job):
+            return record
+        # A stored result is valid only for the files that were graded.
+        return GradingRecord(
+            name,
+            digest="",
+            lecture=job.lecture,
+            wall="",
+            trouble="its files changed during grading",
+        )
+
+    def _publish_grade(
+        self, hand_in: HandIn, job: GradingJob, record: GradingRecord, overview: ClassOverview
+    ) -> Grade:
+        """Compute a student's grade, write their page, add them to the overview, and return it."""
+        report = self._store.build_report(record, self._input.cases)
+        decision = self._input.decisions.students.get(hand_in.student.submission)
+        grade = compute_grade(hand_in.student, record, report, decision)
+        if record.trouble:
+            self._discard_result(job)  # an earlier page would look like a current grade
+            link = ""
+        else:
+            page = self._store.get_page_path(record.name)
+            with self._written_files.replacing(page):
+                write_text(
+                    page, render_student_page(report, grade, record.file, job.seeds, job.rests_on)
+                )
+            link = _make_relative_link(page, self._input.places.overview)
+        overview.add(grade, report, _get_graded_source(job, record), link)
+        return grade
+
+
+def prepare_isolation(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> None:
+    """Install what these submissions import, and warn with `tell` if the sandbox here is weak."""
+    for entry in entries:
+        _install_imported_packages(entry)
+    if warning := describe_weak_isolation(find_strongest_isolation()):
+        tell(warning)
+
+
+def _install_imported_packages(entry: Entry) -> None:
+    """Install the packages that a submission imports, since it cannot do so in isolation."""
+    for module in entry.imports.intersection(AUTO_INSTALLED_PACKAGES):
+        find_spec(module)  # an import hook in `bootstrap.dependencies` installs it
+
+
+def _get_graded_source(job: GradingJob, record: GradingRecord) -> bytes:
+    """Return the contents of the exercise file that was graded, which are empty if none was."""
+    if not record.file:
+        return b""
+    files = dict(job.entry.get_version(record.file).files)
+    exercise_name = current_course().template_path(job.lecture).name
+    return files.get(exercise_name, b"")
+
+
+def _make_relative_link(page: Path, overview: Path) -> str:
+    """Return the link from the overview to a page, or an empty string if there can be none."""
     try:
         return Path(os.path.relpath(page, overview.parent)).as_posix()
     except ValueError:  # on another drive

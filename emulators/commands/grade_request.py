@@ -20,21 +20,22 @@ from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.simulation.memory import install_psutil
 
-SOLUTION_GROUP, CLASS_GROUP, UPLOAD_GROUP = (
-    "grading one solution",
-    "grading a whole class",
-    "uploading grades to a learning management system",
-)
+# The titles of the sections of the help text.
+SOLUTION_GROUP = "grading one solution"
+CLASS_GROUP = "grading a whole class"
+UPLOAD_GROUP = "uploading grades to a learning management system"
 LIMITS_GROUP = "limits for each submission, when grading a class or using an autograder"
 
 
-def _limit(text: object) -> int:
-    """Return a limit; no system takes one beyond a billion."""
+def _parse_limit(text: object) -> int:
+    """Parse a resource limit, and cap it at a value that every operating system accepts."""
     return min(values.positive_number(text), MAX_DURATION)
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class _GradingOptions(Request):
+class _GradingRequest(Request):
+    """The options that apply both to one submission and to a whole class."""
+
     command = "grade"
 
     lecture: int = option(
@@ -66,7 +67,7 @@ class _GradingOptions(Request):
     budget: int = option(
         ProcessLimits.wall,
         f"the wall-clock time limit (default: {ProcessLimits.wall})",
-        _limit,
+        _parse_limit,
         "SECONDS",
         flags="--budget --time",
         group=LIMITS_GROUP,
@@ -74,14 +75,14 @@ class _GradingOptions(Request):
     cpu: int = option(
         ProcessLimits.cpu,
         f"the CPU time limit (default: {ProcessLimits.cpu})",
-        _limit,
+        _parse_limit,
         "SECONDS",
         group=LIMITS_GROUP,
     )
     memory: int = option(
         ProcessLimits.memory,
         f"the memory limit (default: {ProcessLimits.memory})",
-        _limit,
+        _parse_limit,
         "MB",
         group=LIMITS_GROUP,
     )
@@ -95,19 +96,19 @@ class _GradingOptions(Request):
 
     @property
     def limits(self) -> ProcessLimits:
-        """The limits of a submission in isolation."""
-        return ProcessLimits(self.cpu, self.budget, self.memory)
+        """The resource limits for a submission that is graded in a sandbox."""
+        return ProcessLimits(cpu=self.cpu, wall=self.budget, memory=self.memory)
 
     def check(self) -> None:
-        """Raise `UsageError` for what the lecture lacks; warn of options without an effect."""
+        """Raise `UsageError` if the lecture lacks the chosen template, and install psutil."""
         if self.template == ORIGINAL and not has_original_template(self.lecture):
-            current_course().lecture(self.lecture)
+            current_course().lecture(self.lecture)  # an unknown lecture gets its own error
             raise UsageError(f"--template original: lecture {self.lecture} has only one template")
         install_psutil()
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
-class GradeRequest(_GradingOptions):
+class GradeRequest(_GradingRequest):
     """A request to grade one submission."""
 
     algorithm: Sequence[str] = option(
@@ -164,7 +165,7 @@ class GradeRequest(_GradingOptions):
         return self.file or self.exercises or default_exercises_folder()
 
     def check(self) -> None:
-        """Raise `UsageError` for what the lecture lacks; warn of options without an effect."""
+        """Raise `UsageError` for options that cannot be used, and warn of those without effect."""
         super().check()
         if self.locate and not current_course().allows_locate:
             raise UsageError("--locate is turned off in this course")
@@ -179,7 +180,7 @@ class GradeRequest(_GradingOptions):
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
-class ClassRequest(_GradingOptions):
+class ClassRequest(_GradingRequest):
     """A request to grade the submissions of a class."""
 
     submissions: PathOption = option(
@@ -256,9 +257,11 @@ class ClassRequest(_GradingOptions):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        given = self.given_options()
-        for name in () if self.fill else ("to", "grade_column", "comment_column", "scale"):
-            if name in given:
+        if self.fill:
+            return
+        given_options = self.given_options()
+        for name in ("to", "grade_column", "comment_column", "scale"):
+            if name in given_options:
                 raise UsageError(
                     f"--{name.replace('_', '-')} is for a grade sheet: --fill FILE is missing"
                 )
@@ -271,6 +274,7 @@ class ClassRequest(_GradingOptions):
         return self.submissions
 
     def check(self) -> None:
-        """Raise `UsageError` for what the lecture lacks; warn of options without an effect."""
+        """Raise `UsageError` for options that cannot be used, and warn of those without effect."""
         super().check()
-        self.warn_of(["jobs"] if self.cluster else [], "on a cluster")
+        if self.cluster:
+            self.warn_of(["jobs"], "on a cluster")

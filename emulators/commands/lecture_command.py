@@ -1,4 +1,4 @@
-"""Base class for the request of a command that a lecture brings."""
+"""The base class of the commands that lectures add, such as `bank` and `game`."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 from emulators.commands.configuration import build_run_config
 from emulators.commands.listener import Listener
 from emulators.commands.request import ProgramRequest
-from emulators.commands.result import CommandResult
+from emulators.commands.result import EXIT_INTERRUPTED, CommandResult
 from emulators.commands.run import run
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
@@ -43,7 +43,8 @@ class LectureCommand(ProgramRequest):
         """Return the request for one run with the options of the command, overridden by `changes`
         such as `seed=3`.
         """
-        return RunRequest(**self.run_options() | changes)
+        options = self.run_options() | changes
+        return RunRequest(**options)
 
     def run(self, **changes: Any) -> RunResult:
         """Perform `one_run` without any output, and return its result. Ctrl-C ends the whole
@@ -51,7 +52,7 @@ class LectureCommand(ProgramRequest):
         """
         with capture_output():
             result = run(self.one_run(**changes))
-        if result.status == 130:
+        if result.status == EXIT_INTERRUPTED:
             raise KeyboardInterrupt
         return result
 
@@ -62,5 +63,9 @@ class LectureCommand(ProgramRequest):
         config = build_run_config(self)
         validate_config(config)
         with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
-            modules = load(config)[0].modules()
-        return next((vars(module)[name] for module in modules if name in vars(module)), None)
+            loader, _, _ = load(config)
+            modules = loader.modules()
+        for module in modules:
+            if name in vars(module):
+                return vars(module)[name]
+        return None

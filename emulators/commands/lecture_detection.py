@@ -13,22 +13,22 @@ def detect_lecture(file: Path) -> int | None:
 
     The file has to define a device class of the lecture. It also has to be named like the template,
     perhaps with a suffix, or else define all of the template's classes. A user's own program
-    that just happens to share a name with ours belongs to no lecture.
+    that merely shares a name with a template belongs to no lecture.
     """
     try:
         program = SubmittedProgram(PurePosixPath(file.name), file.read_bytes())
     except OSError:  # reported when the file is loaded
         return None
 
-    by_name: list[int] = []
-    by_classes: list[int] = []
+    name_matches: list[int] = []
+    class_matches: list[int] = []
     for lecture in current_course().valid_lectures():
         template = load_template(f"{lecture.file}.py")
         if not program.classes & template.algorithms:
             continue
         if template.is_namesake(file.name):
-            by_name.append(lecture.number)
+            name_matches.append(lecture.number)
         elif len(template.classes) > 1 and template.classes <= program.classes:
-            by_classes.append(lecture.number)
-    candidates = by_name or by_classes
+            class_matches.append(lecture.number)
+    candidates = name_matches or class_matches
     return candidates[0] if len(candidates) == 1 else None

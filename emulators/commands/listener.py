@@ -1,4 +1,8 @@
-"""Listener: whoever has made a request, and wants to hear of it before the result."""
+"""The interface through which a running command reports to its front end.
+
+Commands print no reports themselves. A front end that wants to show something before the result is
+ready passes a subclass of `Listener`.
+"""
 
 from __future__ import annotations
 
@@ -24,17 +28,21 @@ class Listener:
     """
 
     def __init__(self, scratch: Path | None = None, is_confined: bool = False) -> None:
-        self.scratch, self.is_confined = scratch, is_confined
+        self.scratch = scratch
+        self.is_confined = is_confined
 
     def announce(self, line: str) -> None:
         """Say what the command is about to do."""
 
     def on_counterexample(self, result: CommandResult) -> None:
-        """Say that a search has found a failing run, before that run is shrunk or traced."""
+        """Receive a preliminary result for a failing run, before the run is shrunk or traced."""
 
     def tell(self, line: str) -> None:
         """Show a line of the report as soon as it is known."""
 
     def give_up(self, result: CommandResult) -> None:
-        """Deliver the result when code cannot be interrupted. The process then ends."""
+        """Show a last result when the program is stuck in code that cannot be interrupted.
+
+        The process exits afterward, so the command never returns.
+        """
         print(result, flush=True)

@@ -1,4 +1,7 @@
-"""Results of commands: what a terminal would print, as data."""
+"""The base class of the commands' results, and the parts that a result can have.
+
+A result holds as data what a terminal would print. Each front end presents it in its own way.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +16,12 @@ from emulators.commands.request import Request
 if TYPE_CHECKING:
     from emulators.course.declaration import Score
     from emulators.explanation.answer import Why
+
+EXIT_SUCCESS = 0
+EXIT_FAILURE = 1
+EXIT_INCONCLUSIVE = 3
+EXIT_INTERRUPTED = 130
+"""The status with which shells report Ctrl-C: 128 plus the number of SIGINT."""
 
 
 class Row(NamedTuple):
@@ -36,7 +45,7 @@ class Table(NamedTuple):
 
 
 class RecordedRun(NamedTuple):
-    """The recording of a run, where its program is, and the properties to judge it by."""
+    """What it takes to replay a run: its recording, its program, and the properties to check."""
 
     recording: Path
     exercises: Path | None = None
@@ -85,11 +94,18 @@ class CommandResult:
         recorded: RecordedRun | None = None,
         data: Any = None,
     ) -> None:
-        self.summary, self.tone, self.hint, self.place = summary, tone, hint, place
-        self.status = int(tone == BAD) if status is None else status
+        if status is None:
+            status = EXIT_FAILURE if tone == BAD else EXIT_SUCCESS
+        self.summary = summary
+        self.tone = tone
+        self.hint = hint
+        self.place = place
+        self.status = status
         """The exit status of the command."""
-        self.table, self.recorded = table, recorded
-        self._report, self._data = report, data
+        self.table = table
+        self.recorded = recorded
+        self._report = report
+        self._data = data
 
     @property
     def passed(self) -> bool:
@@ -110,9 +126,11 @@ class CommandResult:
         """Return what the command writes with ``--json``."""
         if self._data is not None:
             return self._data
-        columns, rows = self.table or ((), ())
-        records = [dict(zip(columns, row.cells, strict=False)) for row in rows]
-        return {"text": self.summary, "tone": self.tone, **({"rows": records} if records else {})}
+        data: dict[str, Any] = {"text": self.summary, "tone": self.tone}
+        if self.table is not None and self.table.rows:
+            columns = self.table.columns
+            data["rows"] = [dict(zip(columns, row.cells, strict=False)) for row in self.table.rows]
+        return data
 
     def __bool__(self) -> bool:
         return self.passed
@@ -124,9 +142,10 @@ class CommandResult:
         return f"<{self.tone}: {self.summary}>"
 
     def _repr_html_(self) -> str:
-        """Return it for a notebook: the page that plays its run, or else its text."""
+        """Render the result for a notebook: a player for its run, or else its text."""
         from emulators.export.notebook_cell import render_result_html
 
         if self.recorded is None:
             return render_result_html(str(self))
-        return render_result_html(self.summary, *self.recorded)
+        recording, exercises, checks = self.recorded
+        return render_result_html(self.summary, recording, exercises, checks)

@@ -1,4 +1,8 @@
-"""Command `run`: one run of an algorithm, or the replay of a recording."""
+"""The command `run`: one run of an algorithm, or the replay of a recording.
+
+A run takes place in the simulator, unless its type asks for real processes. A replay is always
+simulated. If a run fails, its result gets a function that repeats the run to trace the cause.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +11,7 @@ import signal
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
@@ -44,45 +48,55 @@ if TYPE_CHECKING:
 
 
 class RunListener(Listener):
-    """Hears of a run. Unless it `is_quiet`, the run prints its messages, on a `console`."""
+    """A listener that is notified of the stages of a run, and decides what the run prints."""
 
     is_quiet = True
+    """Whether the run leaves out the messages that the devices exchange."""
     console: ConsolePrinter | None = None
+    """What prints the messages of a simulated run, or None for the default."""
     observers: Sequence[object] = ()
+    """Objects that are notified of every event of a simulated run."""
 
     def on_begin(self, config: RunConfig, recorded: Recorded | None) -> None:
-        """Hear which run it is, before its devices are constructed."""
+        """Receive the final configuration, before the devices are constructed."""
 
     def on_start(self, run: Run) -> None:
-        """Hear of a simulated run that has its devices, and is about to start."""
+        """Receive a simulated run whose devices exist but have not started yet."""
 
     def on_end(self, result: RunResult) -> None:
-        """Hear the result, while the program is still loaded."""
+        """Receive the result while the program is still loaded."""
 
 
 def run(request: RunRequest, listener: RunListener | None = None) -> RunResult:
-    """Run an algorithm, and judge it by what it promises unless `checks` are given.
+    """Run an algorithm, and check the properties that it promises or that the request names.
 
-    Raises `UsageError`, and `ReplayDiverged` if a replay departs before its first event.
+    Raises `UsageError` for invalid input, and `ReplayDiverged` if a replay diverges from its
+    recording before the first event.
     """
-    listener = listener or RunListener()
+    if listener is None:
+        listener = RunListener()
     with request.in_course(), on_stuck_code(print_stuck_code), open_replay(request) as recorded:
         config = build_run_config(request, recorded)
-        config = with_recorded_violation(config, recorded.header) if recorded else config
-        config = config if request.properties else with_default_checks(config)
+        if recorded is not None:
+            config = with_recorded_violation(config, recorded.header)
+        if not request.properties:
+            config = with_default_checks(config)
         prepare_data(config)
-        record = request.record or (None if _kept_replay(request) else listener.scratch)
+
+        record_path = request.record
+        if record_path is None and _get_reusable_replay(request) is None:
+            record_path = listener.scratch
         if config.type in REAL_PROCESS_TYPES and recorded is None:
-            result = _in_processes(request, config, record, listener)
+            result = _run_in_processes(request, config, record_path, listener)
         else:
-            result = _simulated(request, config, record, recorded, listener)
+            result = _run_in_simulator(request, config, record_path, recorded, listener)
         raise_first_mistake(result.run.emulator.properties)
         return result
 
 
 @contextlib.contextmanager
 def open_replay(request: RunRequest) -> Iterator[Recorded | None]:
-    """Context manager: the recording that a request replays, or None."""
+    """Open the recording that a request replays. The `with` block gets None for a new run."""
     if request.replay is None:
         yield None
         return
@@ -92,172 +106,222 @@ def open_replay(request: RunRequest) -> Iterator[Recorded | None]:
         yield recorded
 
 
-def _kept_replay(request: RunRequest) -> Path | None:
-    """Return the recording that is replayed, unless it is a pipe, which can be read only once."""
-    return request.replay if request.replay and request.replay.is_file() else None
+def _get_reusable_replay(request: RunRequest) -> Path | None:
+    """Return the file that is replayed, or None for a new run or a pipe, which is read once."""
+    if request.replay is not None and request.replay.is_file():
+        return request.replay
+    return None
 
 
-def _result(request: RunRequest, result: Result, record: Path | None) -> RunResult:
-    made = RunResult(result, is_replay=request.replay is not None)
-    if file := _kept_replay(request) or record:
-        made.recorded = RecordedRun(file, request.program, request.checks)
-    return made
+def _build_result(request: RunRequest, outcome: Result, record_path: Path | None) -> RunResult:
+    """Wrap the outcome of a run in a `RunResult` that refers to its recording, if there is one."""
+    result = RunResult(outcome, is_replay=request.replay is not None)
+    recording = _get_reusable_replay(request) or record_path
+    if recording is not None:
+        result.recorded = RecordedRun(recording, request.program, request.checks)
+    return result
 
 
-def _explained(
+def _trace_violation(
     request: RunRequest,
     config: RunConfig,
     violation: Violation,
     program: ProgramCode | None = None,
-    messages: int = 0,
+    message_count: int = 0,
 ) -> Why:
-    """Repeat a run, and return the chain of one of its violations."""
+    """Repeat a run in the simulator with tracing, and return the explanation of a violation.
+
+    `program` and `message_count` are the compiled code and the size of the original run, if known.
+    """
     from emulators.explanation.queries import explain
 
-    simulated = replace(config, type="async") if config.type in REAL_PROCESS_TYPES else config
+    if config.type in REAL_PROCESS_TYPES:
+        config = replace(config, type="async")
     with request.in_course(), Progress("Tracing the run"):
-        return explain(simulated, violation, program=program, messages=messages)
+        return explain(config, violation, program=program, messages=message_count)
 
 
-def _again(request: RunRequest, seed: int) -> str:
-    """Return the command that repeats a run, or an empty text if there is none."""
+def _format_repeat_command(request: RunRequest, seed: int) -> str:
+    """Return a command line that repeats a run, or an empty string if that is impossible."""
     # Only a script can pass these, so no command line repeats the run.
     if request.properties or request.adversary or str(request.program) in SCRIPT_BY_TEMP_FILE:
         return ""
-    plain = request.without("record", "log")
+    without_output = request.without("record", "log")
     if request.replay:
-        return plain.command_line() if _kept_replay(request) else ""
+        return without_output.command_line() if _get_reusable_replay(request) else ""
     if request.type not in REAL_PROCESS_TYPES:
-        return replace(plain, seed=seed).command_line()
-    program: dict[str, Any] = {
-        "file": request.file,
-        "exercises": request.exercises,
-        "checks": request.checks,
-    }
-    return RunRequest(replay=request.record, **program).command_line() if request.record else ""
+        return replace(without_output, seed=seed).command_line()
+
+    # A seed does not determine a run in real processes, so only its recording can repeat it.
+    if request.record is None:
+        return ""
+    replay = RunRequest(
+        replay=request.record,
+        file=request.file,
+        exercises=request.exercises,
+        checks=request.checks,
+    )
+    return replay.command_line()
 
 
-def _simulated(
+# -- runs in the simulator
+
+
+def _run_in_simulator(
     request: RunRequest,
     config: RunConfig,
-    record: Path | None,
+    record_path: Path | None,
     recorded: Recorded | None,
     listener: RunListener,
 ) -> RunResult:
-    logs = [LogFileWriter(request.log)] if request.log else []
+    """Simulate a new run, or replay `recorded`, and notify the listener of each stage."""
+    log_writers = [LogFileWriter(request.log)] if request.log else []
+    # Loading fills this cache, so that tracing runs the same code even if the file has changed.
     program: ProgramCode = {}
+
+    def report_stuck_run(partial_outcome: Result) -> None:
+        partial_result = _build_result(request, partial_outcome, record_path)
+        listener.on_end(partial_result)
+        listener.give_up(partial_result)
+
     with prepared(
         config,
-        observers=[*request.observers, *logs, *listener.observers],
+        observers=[*request.observers, *log_writers, *listener.observers],
         quiet=listener.is_quiet,
-        record=record,
+        record=record_path,
         replay=recorded,
-        announce=lambda config: listener.on_begin(config, recorded),
+        announce=lambda final_config: listener.on_begin(final_config, recorded),
         console=listener.console,
         properties=request.properties,
         adversary=request.adversary,
         program=program,
-    ) as made:
-        listener.on_start(made)
-
-        def give_up(so_far: Result) -> None:
-            result = _result(request, so_far, record)
-            listener.on_end(result)
-            listener.give_up(result)
-
-        with interruptible(made), finish_if_stuck(made, give_up):
-            ended = go(made, recorded)
-        if recorded is not None and ended.departure:
+    ) as simulation:
+        listener.on_start(simulation)
+        with interruptible(simulation), finish_if_stuck(simulation, report_stuck_run):
+            outcome = run_with_progress(simulation, recorded)
+        if recorded is not None and outcome.departure:
             raise_if_damaged(config, recorded)
-        result = _result(request, ended, record)
+
+        result = _build_result(request, outcome, record_path)
         if result.failed:
-            same = with_recorded_decisions(ended.config, recorded) if recorded else ended.config
-            sent = ended.statistics.sent
-            result.explain = partial(_explained, request, same, program=program, messages=sent)
-            result.again = _again(request, ended.seed)
+            repeat_config = outcome.config
+            if recorded is not None:
+                repeat_config = with_recorded_decisions(repeat_config, recorded)
+            result.explain = partial(
+                _trace_violation,
+                request,
+                repeat_config,
+                program=program,
+                message_count=outcome.statistics.sent,
+            )
+            result.repeat_command = _format_repeat_command(request, outcome.seed)
         listener.on_end(result)
     return result
 
 
-def go(made: Run, recorded: Recorded | None = None) -> Result:
-    """Do a run, and show how far it is. Only the status line looks, so that costs it nothing."""
-    emulator, limits = made.emulator, made.config.limits
-
-    def how_far() -> str:
-        messages = f"{_of_limit(emulator.statistics.sent, limits.messages)} messages"
-        if emulator.closed:
-            return "checking the final state"
-        if recorded is not None and made.replay is not None:
-            return f"{made.replay.matched_events:,} of {recorded.event_count:,} events"
-        if emulator.in_rounds:
-            return f"round {_of_limit(emulator.number_of_rounds, limits.rounds)}, {messages}"
-        now = seconds(emulator.scheduler.now)
-        return f"{_of_limit(now, limits.time)} virtual s, {messages}"
-
-    with Progress("Running" if recorded is None else "Replaying", details=how_far):
-        return made.go()
+def run_with_progress(simulation: Run, recorded: Recorded | None = None) -> Result:
+    """Execute a prepared run, or the replay of `recorded`, while showing a status line."""
+    title = "Running" if recorded is None else "Replaying"
+    # The status line polls the run, so that the run spends no time on reporting.
+    with Progress(title, details=lambda: _describe_progress(simulation, recorded)):
+        return simulation.go()
 
 
-def _of_limit(count: float, limit: float | None) -> str:
+def _describe_progress(simulation: Run, recorded: Recorded | None) -> str:
+    """Return how far a run has come, for the status line."""
+    emulator = simulation.emulator
+    if emulator.closed:
+        return "checking the final state"
+    if recorded is not None and simulation.replay is not None:
+        return f"{simulation.replay.matched_events:,} of {recorded.event_count:,} events"
+
+    limits = simulation.config.limits
+    messages = f"{_format_count(emulator.statistics.sent, limits.messages)} messages"
+    if emulator.in_rounds:
+        return f"round {_format_count(emulator.number_of_rounds, limits.rounds)}, {messages}"
+    now = seconds(emulator.scheduler.now)
+    return f"{_format_count(now, limits.time)} virtual s, {messages}"
+
+
+def _format_count(count: float, limit: float | None) -> str:
+    """Format a count along with its limit if it has one, as in ``120/1,000``."""
     return f"{count:,.0f}" if limit is None else f"{count:,.0f}/{limit:,.10g}"
 
 
-def _in_processes(
-    request: RunRequest, config: RunConfig, record: Path | None, listener: RunListener
+# -- runs in real processes
+
+
+def _run_in_processes(
+    request: RunRequest, config: RunConfig, record_path: Path | None, listener: RunListener
 ) -> RunResult:
+    """Run each device in its own process, or only this machine's device with ``--hosts``."""
     from emulators.runs import run_in_processes
 
     if request.observers or request.properties or request.adversary:
         raise UsageError("observers, properties and an adversary need a simulated network")
-    config, here = _here(request, config)
+    local_device = _find_local_device(request, config)
+    if local_device is not None:
+        config = replace(config, devices=len(local_device.hosts.addresses))
 
-    def announce(config: RunConfig) -> None:
-        listener.on_begin(config, None)
-        if here is not None:
-            address = here.hosts.addresses[here.index].removeprefix("tcp://")
-            listener.announce(f"Device {here.index} runs here, at {address}")
+    def announce(final_config: RunConfig) -> None:
+        listener.on_begin(final_config, None)
+        if local_device is not None:
+            address = local_device.hosts.addresses[local_device.index].removeprefix("tcp://")
+            listener.announce(f"Device {local_device.index} runs here, at {address}")
 
+    ctrl_c_handlers = dict.fromkeys(TERMINATION_SIGNALS, signal.default_int_handler)
     with (
-        handle_signals(dict.fromkeys(TERMINATION_SIGNALS, signal.default_int_handler)),
+        handle_signals(ctrl_c_handlers),
         run_in_processes.prepared_in_processes(
-            config, here, quiet=listener.is_quiet, record=record, log=request.log, announce=announce
-        ) as made,
+            config,
+            local_device,
+            quiet=listener.is_quiet,
+            record=record_path,
+            log=request.log,
+            announce=announce,
+        ) as real_run,
     ):
-        with Progress("Running", details=lambda: _reported(made)):
-            ended = made.go()
-        result = _result(request, ended, record)
-        if result.failed and made.replay_config is not None:
-            result.explain = partial(_explained, request, made.replay_config)
-            result.again = _again(request, ended.seed)
+        with Progress("Running", details=lambda: _describe_process_progress(real_run)):
+            outcome = real_run.go()
+        result = _build_result(request, outcome, record_path)
+        if result.failed and real_run.replay_config is not None:
+            result.explain = partial(_trace_violation, request, real_run.replay_config)
+            result.repeat_command = _format_repeat_command(request, outcome.seed)
         listener.on_end(result)
     return result
 
 
-def _reported(made: RealRun) -> str:
-    """Return how many messages the processes of a run have reported."""
-    children = [*made.supervisor.children.values()]
-    sent = sum(child.statistics.get("messages", 0) for child in children)
-    return "checking the final state" if made.supervisor.elapsed else f"{sent:,} messages"
+def _describe_process_progress(real_run: RealRun) -> str:
+    """Return how far a run in real processes has come, for the status line."""
+    supervisor = real_run.supervisor
+    if supervisor.elapsed:  # set when the processes have ended
+        return "checking the final state"
+    children = list(supervisor.children.values())  # a copy, as the status line has its own thread
+    message_count = sum(child.statistics.get("messages", 0) for child in children)
+    return f"{message_count:,} messages"
 
 
-def _here(request: RunRequest, config: RunConfig) -> tuple[RunConfig, LocalDevice | None]:
-    """Return the configuration, and the device that ``--hosts`` and ``--index`` name, or None."""
+def _find_local_device(request: RunRequest, config: RunConfig) -> LocalDevice | None:
+    """Return the device that ``--hosts`` and ``--index`` select, or None without those options.
+
+    Raises `UsageError` if they do not fit the other options.
+    """
     from emulators.processes.hosts import Hosts
     from emulators.runs.run_in_processes import LocalDevice
 
     if request.hosts is None or request.index is None:
-        return config, None
+        return None
     if config.checks not in ((DEFAULT_CHECKS,), (NO_CHECKS,)):
         raise UsageError(
             "--check works only for runs on a single machine: record this one with --record, join "
             f"the parts with {command()} join, and check the replay"
         )
     hosts = Hosts.load(request.hosts)
-    many = len(hosts.addresses)
-    if request.devices not in (None, many):
-        raise UsageError(f"{request.hosts} has {many} devices, not {request.devices}")
-    if not 0 <= request.index < many:
+    device_count = len(hosts.addresses)
+    if request.devices not in (None, device_count):
+        raise UsageError(f"{request.hosts} has {device_count} devices, not {request.devices}")
+    if not 0 <= request.index < device_count:
         raise UsageError(
-            f"--index: there is no device {request.index}; the devices are 0 to {many - 1}"
+            f"--index: there is no device {request.index}; the devices are 0 to {device_count - 1}"
         )
-    return replace(config, devices=many), LocalDevice(hosts, request.index)
+    return LocalDevice(hosts, request.index)

@@ -1,4 +1,9 @@
-"""Causes of a failed run: each violation with its chain, the most useful one first."""
+"""Selects and explains the causes of a failed run, with the most useful one first.
+
+A run can go wrong in two ways. A *violation* is a broken property. A *failure* is anything else
+that stops a device or the run, such as an exception. Only violations can be traced back to the
+program, so a failure is expressed as a violation for that purpose.
+"""
 
 from __future__ import annotations
 
@@ -16,38 +21,28 @@ from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict, is_deadlock, untouched_parts, violation_order
 
-_MOST_TRACED = 3
-"""Violations of one run that are traced: each repeats it."""
+_MAX_CAUSES = 3
+"""The limit on traced violations. Each of them costs a repetition of the run."""
 
 
 @dataclass
-class Cause:
-    """A violation with its chain. It stands for a `failure`, if the run has reported one."""
+class FailureCause:
+    """A violation and its explanation. `failure` is set if the violation stands for a failure."""
 
     violation: Violation
     why: Why
     failure: Failure | None = None
 
     def format_report(self, run: Result) -> list[str]:
-        """Return its report: what is wrong, and the chain that leads to it."""
-        names = run.device_names
+        """Return the lines that say what is wrong, and which steps of the program led to it."""
         if self.failure is not None:
-            failures = [self._with_chain(self.failure, run), *run.failures[1:]]
-            lines = [report_with_names(format_grouped_failures(failures)[0], names)]
+            text = self._format_failure(self.failure, run)
         else:
-            shown = replace(
-                self.violation,
-                reason=with_names(self.violation.reason, names),
-                hint=with_names(self.violation.hint, names),
-                events=() if has_chain(self.why) else self.violation.events,
-            )
-            chain = indent_chain(self.why.text())
-            liars = run.emulator.liars
-            lines = list(format_violation(shown, run.source_locations, liars, chain, names))
-        return "\n".join(lines).rstrip().split("\n")
+            text = self._format_violation(run)
+        return text.rstrip().split("\n")
 
-    def summary(self, run: Result) -> str:
-        """Return the one line that reports it after a more useful cause."""
+    def format_summary(self, run: Result) -> str:
+        """Return a single line that mentions this cause after the report on a more useful one."""
         if self.failure is not None:
             text = self.failure.headline
         else:
@@ -55,55 +50,104 @@ class Cause:
             text = f"{describe_violated(self.violation.property)}: {reason}"
         return f"Also: {with_names(text, run.device_names)}"
 
-    def _with_chain(self, failure: Failure, run: Result) -> Failure:
-        """Return a failure with the chain in place of its last message, or of who waits where."""
-        text, details = self.why.text(), failure.details
+    def _format_failure(self, failure: Failure, run: Result) -> str:
+        """Return the report on the run's first failure, including its explanation."""
+        # The later failures are passed too, because one report covers all that are alike.
+        failures = [self._add_explanation(failure, run), *run.failures[1:]]
+        reports = format_grouped_failures(failures)
+        return report_with_names(reports[0], run.device_names)
+
+    def _format_violation(self, run: Result) -> str:
+        """Return the report on the violation. A traced explanation replaces its list of events."""
+        names = run.device_names
+        violation = replace(
+            self.violation,
+            reason=with_names(self.violation.reason, names),
+            hint=with_names(self.violation.hint, names),
+            events=() if has_chain(self.why) else self.violation.events,
+        )
+        chain = indent_chain(self.why.text())
+        lines = format_violation(violation, run.source_locations, run.emulator.liars, chain, names)
+        return "\n".join(lines)
+
+    def _add_explanation(self, failure: Failure, run: Result) -> Failure:
+        """Return a copy of a failure whose details end with the explanation.
+
+        An explanation that quotes the program makes some details redundant: the last message, and
+        where each device of a deadlock waits. These are dropped.
+        """
+        explanation = self.why.text()
+        details = failure.details
         if not self.why.lines:
-            return replace(failure, details=[*details, *text])
+            return replace(failure, details=[*details, *explanation])
         if failure.problem == DEADLOCK_PROBLEM and is_deadlock(run):
             requests = run.emulator.critical_section.requests
-            details = [*requests.describe_waits()] if requests else []
-        return replace(failure, details=[*details, "", *text, ""], last_message="")
+            details = list(requests.describe_waits()) if requests else []
+        return replace(failure, details=[*details, "", *explanation, ""], last_message="")
 
 
-def causes_of(run: Result, verdict: RunVerdict, explain: Callable[[Violation], Why]) -> list[Cause]:
-    """Return the causes of a run: a failure, then a broken rule, then a lack of progress.
+def find_causes(
+    run: Result, verdict: RunVerdict, explain: Callable[[Violation], Why]
+) -> list[FailureCause]:
+    """Choose the most useful causes of a failed run, and trace each of them with `explain`.
 
-    What the end of a run lacks after a failure or a deadlock follows from that, and is not traced.
-    Nor is the run of a program that is not implemented yet.
+    A failure comes first, then a broken safety property, then a lack of progress. A program that is
+    not implemented yet has no causes worth tracing.
     """
     violations = [judgement.violation for judgement in verdict.judgements if judgement.violation]
     if run.has_stored_violation and verdict.judgements[0].violation:
         # A replay must lead with the violation that was recorded, even if another is more useful.
-        recorded, *others = violations
-        violations = [recorded, *sorted(others, key=violation_order)]
-        return [Cause(violation, explain(violation)) for violation in violations[:_MOST_TRACED]]
-    if run.todos or untouched_parts(run.config):
+        recorded_violation, *other_violations = violations
+        violations = [recorded_violation, *sorted(other_violations, key=violation_order)]
+    elif run.todos or untouched_parts(run.config):
         return []
-
-    violations.sort(key=violation_order)
-    if not run.failures and not is_deadlock(run):
-        return [Cause(violation, explain(violation)) for violation in violations[:_MOST_TRACED]]
-
-    failure = next(iter(run.failures), None)
-    ending = _violation_of(failure, violations, run)
-    broken = [other for other in violations if not other.at_end and other is not ending]
-    causes = [Cause(violation, explain(violation)) for violation in broken[: _MOST_TRACED - 1]]
-    if ending is None:
-        return causes
-    cause = Cause(ending, explain(ending), failure)
-    return [*causes, cause] if ending.property == "deadlock" else [cause, *causes]
+    else:
+        violations.sort(key=violation_order)
+        if run.failures or is_deadlock(run):
+            return _find_causes_of_aborted_run(run, violations, explain)
+    return [FailureCause(violation, explain(violation)) for violation in violations[:_MAX_CAUSES]]
 
 
-def _violation_of(
-    failure: Failure | None, violations: Sequence[Violation], run: Result
-) -> Violation | None:
-    """Return the violation that a failure is, or a deadlock without one; None if no line of the
-    program has caused it.
+def _find_causes_of_aborted_run(
+    run: Result, violations: Sequence[Violation], explain: Callable[[Violation], Why]
+) -> list[FailureCause]:
+    """Return the causes of a run that has a failure or ends in a deadlock.
+
+    Violations of the final state are only consequences of that, so they are left out.
     """
+    failure = run.failures[0] if run.failures else None
     if failure is None or failure.problem == DEADLOCK_PROBLEM:
-        named = (violation for violation in violations if violation.property == "deadlock")
-        return next(named, Violation("deadlock", "", DEADLOCK_PROBLEM))
+        fatal_violation: Violation | None = _get_deadlock_violation(violations)
+    else:
+        fatal_violation = _convert_to_violation(failure, run)
+
+    earlier_violations = [
+        violation
+        for violation in violations
+        if not violation.at_end and violation is not fatal_violation
+    ]
+    causes = [
+        FailureCause(violation, explain(violation))
+        for violation in earlier_violations[: _MAX_CAUSES - 1]
+    ]
+    if fatal_violation is None:
+        return causes
+    fatal_cause = FailureCause(fatal_violation, explain(fatal_violation), failure)
+    if fatal_violation.property == "deadlock":  # a lack of progress, which comes last
+        return [*causes, fatal_cause]
+    return [fatal_cause, *causes]
+
+
+def _get_deadlock_violation(violations: Sequence[Violation]) -> Violation:
+    """Return the violation that reports a deadlock, or a new one if no property has reported it."""
+    for violation in violations:
+        if violation.property == "deadlock":
+            return violation
+    return Violation("deadlock", "", DEADLOCK_PROBLEM)
+
+
+def _convert_to_violation(failure: Failure, run: Result) -> Violation | None:
+    """Express a failure as a traceable violation, or return None if the program is not at fault."""
     if failure.ours or failure.device is None:
         return None
     # Without its event, a repetition would not call `print_result`, nor know which loop is endless.

@@ -1,4 +1,7 @@
-"""The options of `run`. The help and the lists need them before any package is installed."""
+"""The options of `run`.
+
+The help text needs this module before any package is installed, so it must stay light on imports.
+"""
 
 from __future__ import annotations
 
@@ -15,33 +18,40 @@ from emulators.options.values import BadValue
 if TYPE_CHECKING:
     from emulators.simulation.faults.adversary import Adversary
 
+# The titles of two sections of the help text.
 OUTPUT_GROUP = "output"
 MACHINES_GROUP = "several machines, with --type zeromq"
+
 RECORD_FLAGS = "--record --save --out"
-"""The flags of the option that says where runs are written."""
+"""The spellings of the option that says where recordings are written."""
 
 
 def declare_record_option() -> Any:
-    """Return the option of a search that says where the run that it finds is written."""
-    what = "write the counterexample to a file, as a recording for --replay"
-    return option(None, what, values.output_path, "FILE", flags=RECORD_FLAGS, group=OUTPUT_GROUP)
+    """Declare the dataclass field for ``--record`` in a command that looks for a counterexample."""
+    help_text = "write the counterexample to a file, as a recording for --replay"
+    return option(
+        None, help_text, values.output_path, "FILE", flags=RECORD_FLAGS, group=OUTPUT_GROUP
+    )
 
 
-def _object(value: object) -> object:
+def _require_instance(value: object) -> object:
+    """Return the value unchanged, or raise `BadValue` if it is a class."""
     if isinstance(value, type):
         raise BadValue(f"{value.__name__} is a class: pass an instance, as in {value.__name__}()")
     return value
 
 
-def _property(value: Any) -> object:
-    """Return a property for one that is given as an object, a class, or a function of devices."""
+def _to_property(value: Any) -> object:
+    """Convert a `Property`, a subclass of it, or a function of the devices to a `Property`."""
     from emulators.properties.factories import factory_of
     from emulators.properties.property import Property
 
     if isinstance(value, str):
         raise BadValue(f"pass a name as checks=[{value!r}]")
-    factory = factory_of(type(value) if isinstance(value, Property) else value)  # names it
-    return value if isinstance(value, Property) else factory.make({})
+    if isinstance(value, Property):
+        factory_of(type(value))  # called for its side effect, which gives the class a name
+        return value
+    return factory_of(value).make({})
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
@@ -86,23 +96,24 @@ class RunRequest(ProgramRequest):
         group=MACHINES_GROUP,
     )
     observers: Sequence[object] = option(
-        (), "objects that are notified of every event", _object, flags=""
+        (), "objects that are notified of every event", _require_instance, flags=""
     )
     properties: Sequence[Any] = option(
         (),
         "property objects that check the run, instead of the properties that the algorithm "
         "promises",
-        _property,
+        _to_property,
         flags="",
     )
     adversary: Adversary | None = option(
-        None, "an object that reacts to events by injecting faults", _object, flags=""
+        None, "an object that reacts to events by injecting faults", _require_instance, flags=""
     )
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        given = (self.hosts is not None) + (self.index is not None)
-        if given and not self.replay and (given < 2 or self.type != "zeromq"):
+        if self.replay or (self.hosts is None and self.index is None):
+            return
+        if self.hosts is None or self.index is None or self.type != "zeromq":
             raise UsageError(
                 "--hosts FILE and --index I must be given together, with --type zeromq"
             )

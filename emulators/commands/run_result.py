@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, format_grouped_failures
 from emulators.base.phrases import devices
-from emulators.commands.result import CommandResult
+from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
 from emulators.course.declaration import NO_LECTURE, Score
 from emulators.Device import Device
 from emulators.events.statistics import Statistics
@@ -23,11 +23,13 @@ from emulators.runs.verdict import RunVerdict, is_deadlock, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 
 if TYPE_CHECKING:  # a run that passes needs neither
-    from emulators.commands.run_causes import Cause
+    from emulators.commands.run_causes import FailureCause
     from emulators.explanation.answer import Why
 
-_MANY = 90
-"""Messages of a device that receives next to nothing, from which on it sends without end."""
+# A device counts as sending endlessly if it has sent more than this many messages, and more than
+# this many times as many as it has received.
+_FLOOD_MESSAGE_COUNT = 90
+_FLOOD_RATIO = 10
 
 
 class RunResult(CommandResult):
@@ -40,17 +42,22 @@ class RunResult(CommandResult):
     """
 
     explain: Callable[[Violation], Why] | None = None
-    again = ""
+    """A function that traces a violation by repeating the run, or None if that is impossible."""
+    repeat_command = ""
+    """The command line that repeats a failed run, or an empty string."""
 
     def __init__(self, run: Result, verdict: RunVerdict | None = None, is_replay: bool = False):
-        self.run, self._is_replay = run, is_replay
-        self._printed = [*capture_results(run.emulator)]
-        self._verdict = verdict = verdict or verdict_of(run)
+        self.run = run
+        self._is_replay = is_replay
+        self._printed_lines = list(capture_results(run.emulator))
+        if verdict is None:
+            verdict = verdict_of(run)
+        self._verdict = verdict
         self.devices: Sequence[Any] = run.devices
         """The devices, with all their attributes as they were at the end."""
         self.seed: int = run.seed
         """The seed that reproduces the run."""
-        self.results: list[str] = [line for line, _ in self._printed]
+        self.results: list[str] = [line for line, _ in self._printed_lines]
         """The lines that the devices printed in `print_result`."""
         self.statistics: Statistics = run.statistics
         """The counts of messages, bytes, rounds and faults."""
@@ -61,11 +68,13 @@ class RunResult(CommandResult):
         """
         self.failures: Sequence[Failure] = run.failures
         """Any other failures, such as exceptions in devices."""
-        self.observers: Sequence[object] = [*run.emulator.observers]
+        self.observers: Sequence[object] = list(run.emulator.observers)
         self.todos: Sequence[str] = run.todos
         """The parts of the exercise that are not implemented yet."""
         hint, place = find_hint_and_location(run.emulator)
-        super().__init__(str(verdict), verdict.tone, status=status_of(run), hint=hint, place=place)
+        super().__init__(
+            str(verdict), verdict.tone, status=compute_exit_status(run), hint=hint, place=place
+        )
 
     @property
     def passed(self) -> bool:
@@ -77,17 +86,18 @@ class RunResult(CommandResult):
         """What the run has achieved, in a lecture that is a game."""
         from emulators.course.layout import LectureLayout
 
-        return LectureLayout(self.run.config.declared_lecture.picture).score(self.run.devices)
+        layout = LectureLayout(self.run.config.declared_lecture.picture)
+        return layout.score(self.run.devices)
 
     @cached_property
-    def causes(self) -> list[Cause]:
-        """What has gone wrong, each with its chain; the most useful cause first."""
+    def causes(self) -> list[FailureCause]:
+        """What went wrong and why, with the most useful cause first. This repeats the run."""
         run = self.run
         if self.explain is None or not self.failed or run.departure or run.ended == "interrupted":
             return []
-        from emulators.commands.run_causes import causes_of
+        from emulators.commands.run_causes import find_causes
 
-        return causes_of(run, self._verdict, self.explain)
+        return find_causes(run, self._verdict, self.explain)
 
     @property
     def why(self) -> Why | None:  # type: ignore[override]
@@ -97,124 +107,138 @@ class RunResult(CommandResult):
     @property
     def report(self) -> Sequence[str]:
         """The lines that come before the verdict."""
-        parts = {
+        sections = {
             "Results": self.format_results(),
             "Statistics": self.format_statistics(),
             "Properties": self.format_properties(),
         }
-        lines = (line for title, lines in parts.items() if lines for line in (title, *lines))
-        return [
-            *lines,
-            *self.format_divergence(),
-            *format_grouped_failures(self.run.emulator.warnings),
-            *self.explain_endless_run(),
-            *self.format_limit_hint(),
-            *self.format_causes(),
-            *self.format_failures(),
-            *self.format_repeat_hint(),
-        ]
-
-    def format_causes(self, show_all: bool = False) -> list[str]:
-        """Return the report on the first of the `causes`, and a line on each of the others."""
-        lines: list[str] = []
-        for cause in self.causes:
-            if lines and not show_all:
-                lines.append(cause.summary(self.run))
-            else:
-                lines += ["", *cause.format_report(self.run)]
+        lines = []
+        for title, body in sections.items():
+            if body:
+                lines.append(title)
+                lines += body
+        lines += self.format_divergence()
+        lines += format_grouped_failures(self.run.emulator.warnings)
+        lines += self.explain_endless_run()
+        lines += self.format_limit_hint()
+        lines += self.format_causes()
+        lines += self.format_failures()
+        lines += self.format_repeat_hint()
         return lines
 
+    def format_results(self) -> list[str]:
+        """Return the lines that the devices printed, with a label on those of Byzantine devices."""
+        return mark_byzantine_lines(self._printed_lines)
+
     def format_statistics(self) -> list[str]:
-        """Return the counts of messages and faults, in all and for each device."""
+        """Return the counts of messages and faults, in total and for each device."""
         lines = list(self.statistics.format_lines())
         if self.failed or _may_have_names(self.devices):
             lines = [self.run.name_devices_in(line) for line in lines]
         return [f"\t{line}" for line in lines]
+
+    def format_properties(self, show_all: bool = False) -> list[str]:
+        """Return the verdicts of the properties that `format_causes` does not report.
+
+        Verdicts with neither a violation nor a hint appear only with `show_all`, or if the user has
+        chosen the checks.
+        """
+        run = self.run
+        explanations = self._get_explanations()
+        verdicts = [verdict for verdict in self.properties if verdict.name not in explanations]
+        if run.config.uses_default_checks and run.failures:
+            # The report of the failure already describes a deadlock.
+            verdicts = [verdict for verdict in verdicts if verdict.name != "deadlock"]
+        if run.config.uses_default_checks and not show_all:
+            verdicts = [verdict for verdict in verdicts if verdict.violation or verdict.hint]
+        lines = format_verdicts(verdicts, run.source_locations, run.emulator.liars)
+        return [f"\t{run.name_devices_in(line)}" for line in lines]
 
     def format_divergence(self) -> list[str]:
         """Return the report on where a replay has diverged from its recording, if it has."""
         departure = self.run.departure
         return [f"Replay: {self.run.name_devices_in(departure)}"] if departure else []
 
-    def format_failures(self, show_all: bool = False) -> list[str]:
-        """Return the reports of the failures, but for the one that is among the `causes`.
+    def explain_endless_run(self) -> list[str]:
+        """If a simulated run hit a limit, return a line that says why, where that is evident.
 
-        After that one, each of the others has only its first line and its place.
+        Either all devices are waiting, or some of them never stop sending.
+        """
+        run = self.run
+        if not run.ended.startswith("limit") or run.config.type in REAL_PROCESS_TYPES:
+            return []
+        if run.emulator.standstill:
+            summary, _, _ = explain_standstill(run.emulator)
+            return [run.name_devices_in(f"Nothing more can happen: {summary}")]
+        if senders := _find_flooding_devices(self.statistics):
+            return [run.name_devices_in(self._describe_flood(senders))]
+        return []
+
+    def _describe_flood(self, senders: Sequence[int]) -> str:
+        """Say that these devices send endlessly, and from which line if that is known."""
+        verb = "sends" if len(senders) == 1 else "send"
+        text = f"{devices(senders).capitalize()} {verb} endlessly"
+        if last_send := self.run.emulator.diagnostics.message_limit_sender:
+            sender, location = last_send
+            if location and sender in senders:
+                text += f" ({location.file}, line {location.line})"
+        return text
+
+    def format_limit_hint(self) -> list[str]:
+        """If the run was meant to stop at its limit, return a line on how to change that limit."""
+        hint = self._verdict.limit_hint
+        return [f"The run has reached its limit ({hint})."] if hint else []
+
+    def format_causes(self, show_all: bool = False) -> list[str]:
+        """Return a report on the first cause and a line on each other one, or all reports."""
+        lines: list[str] = []
+        for position, cause in enumerate(self.causes):
+            if position == 0 or show_all:
+                lines.append("")
+                lines += cause.format_report(self.run)
+            else:
+                lines.append(cause.format_summary(self.run))
+        return lines
+
+    def format_failures(self, show_all: bool = False) -> list[str]:
+        """Return a report on each failure that `format_causes` does not cover.
+
+        If that covers the first failure, the others are abbreviated unless `show_all` is set.
         """
         reports = format_grouped_failures(self.failures)
         if any(cause.failure for cause in self.causes):
-            reports = reports[1:] if show_all else list(map(_shortened, reports[1:]))
+            reports = reports[1:]
+            if not show_all:
+                reports = [_abbreviate_failure_report(report) for report in reports]
         if not reports:
             return []
         from emulators.base.device_names import report_with_names
 
         return [report_with_names(report, self.run.device_names) for report in reports]
 
-    def format_results(self) -> list[str]:
-        """Return what the devices have printed; each line of a byzantine one ends with a mark."""
-        return mark_byzantine_lines(self._printed)
-
-    def format_properties(self, show_all: bool = False) -> list[str]:
-        """Return what the properties have found that are not among the `causes`.
-
-        Unless the user has named the checks or wants to `show_all`, that is only the violations
-        and the hints.
-        """
-        run = self.run
-        traced = self._chains()
-        shown = [judgement for judgement in self.properties if judgement.name not in traced]
-        if run.config.uses_default_checks and run.failures:
-            # The report of the failure already describes a deadlock.
-            shown = [judgement for judgement in shown if judgement.name != "deadlock"]
-        if run.config.uses_default_checks and not show_all:
-            shown = [judgement for judgement in shown if judgement.violation or judgement.hint]
-        lines = format_verdicts(shown, run.source_locations, run.emulator.liars)
-        return [f"\t{run.name_devices_in(line)}" for line in lines]
-
-    def format_limit_hint(self) -> list[str]:
-        """Return a line on how to change the limit at which the run was meant to stop, or none."""
-        hint = self._verdict.limit_hint
-        return [f"The run has reached its limit ({hint})."] if hint else []
-
-    def _chains(self) -> dict[str, Why]:
-        """Return the chain of each property that was traced, by its name."""
-        return {cause.violation.property: cause.why for cause in self.causes}
-
-    def explain_endless_run(self) -> list[str]:
-        """Return in words why a run has hit its limit: all devices wait, or some send for ever."""
-        emulator, counted = self.run.emulator, self.statistics
-        if not self.run.ended.startswith("limit") or self.run.config.type in REAL_PROCESS_TYPES:
-            return []
-        if emulator.standstill:
-            summary, _, _ = explain_standstill(emulator)
-            return [self.run.name_devices_in(f"Nothing more can happen: {summary}")]
-        pairs = enumerate(zip(counted.sent_by, counted.received_by, strict=True))
-        senders = [index for index, (sent, received) in pairs if sent > max(_MANY, 10 * received)]
-        if not senders:
-            return []
-        last, place = emulator.diagnostics.message_limit_sender or (None, None)
-        where = f" ({place.file}, line {place.line})" if place and last in senders else ""
-        ends = "sends" if len(senders) == 1 else "send"
-        return [
-            self.run.name_devices_in(f"{devices(senders).capitalize()} {ends} endlessly{where}")
-        ]
-
     def format_repeat_hint(self) -> list[str]:
-        """Return the line that says how to step through a run that went wrong, or its seed."""
-        run, config = self.run, self.run.config
-        if self.causes and self.again:
+        """If the run went wrong, return a line on how to step through it or to repeat it."""
+        if self.causes and self.repeat_command:
             from emulators.runs.replay_hint import format_stepping_hint
 
-            return [f"  {format_stepping_hint(self.again)}"]
-        is_repeatable = not (self._is_replay or config.actions or config.type in REAL_PROCESS_TYPES)
-        is_wrong = run.failures or (run.violations and not config.uses_default_checks)
-        return [f"Repeat this run with --seed {self.seed}"] if is_repeatable and is_wrong else []
+            return [f"  {format_stepping_hint(self.repeat_command)}"]
+
+        config = self.run.config
+        if self._is_replay or config.actions or config.type in REAL_PROCESS_TYPES:
+            return []  # the seed alone does not determine such a run
+        if self.run.failures or (self.run.violations and not config.uses_default_checks):
+            return [f"Repeat this run with --seed {self.seed}"]
+        return []
+
+    def _get_explanations(self) -> dict[str, Why]:
+        """Return the explanation of each traced violation, by the name of its property."""
+        return {cause.violation.property: cause.why for cause in self.causes}
 
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
-        run, config, liars = self.run, self.run.config, self.run.emulator.liars
-        chains = {name: {"why": why.as_dict()} for name, why in self._chains().items()}
-        return {
+        run = self.run
+        config = run.config
+        data = {
             "lecture": None if config.lecture == NO_LECTURE else config.lecture,
             "algorithm": config.algorithm,
             "type": config.type,
@@ -224,53 +248,89 @@ class RunResult(CommandResult):
             "results": self.results,
             "statistics": self.statistics.as_dict(),
             "todos": self.todos,
-            "failures": [
-                {
-                    "device": failure.device,
-                    "when": failure.when,
-                    "problem": failure.problem,
-                    "file": failure.place.file if failure.place else None,
-                    "line": failure.place.line if failure.place else None,
-                    "hint": failure.hint,
-                }
-                for failure in self.failures
-            ],
-            "properties": [
-                verdict_as_dict(found, run.source_locations, liars) | chains.get(found.name, {})
-                for found in self.properties
-            ],
-            "byzantine": sorted(liars),
+            "failures": [_serialize_failure(failure) for failure in self.failures],
+            "properties": self._serialize_properties(),
+            "byzantine": sorted(run.emulator.liars),
             "verdict": self._verdict.as_dict(),
             "departure": run.departure,
-            **({"why": self._why_as_dict()} if self.failed else {}),
         }
+        if self.failed:
+            data["why"] = self._serialize_explanation()
+        return data
 
-    def _why_as_dict(self) -> dict[str, Any]:
+    def _serialize_properties(self) -> list[dict[str, Any]]:
+        """Return the verdict of each property for JSON, with its explanation if it was traced."""
+        explanations = self._get_explanations()
+        entries = []
+        for verdict in self.properties:
+            entry = verdict_as_dict(verdict, self.run.source_locations, self.run.emulator.liars)
+            if verdict.name in explanations:
+                entry["why"] = explanations[verdict.name].as_dict()
+            entries.append(entry)
+        return entries
+
+    def _serialize_explanation(self) -> dict[str, Any]:
+        """Return `why` for JSON, falling back on the line at which the first failure happened."""
         from emulators.explanation.reporting import add_fallback_line
 
-        return add_fallback_line(
-            self.why, self.failures[0].place if self.failures else None
-        ).as_dict()
+        failure_location = self.failures[0].place if self.failures else None
+        return add_fallback_line(self.why, failure_location).as_dict()
 
 
-def _shortened(report: str) -> str:
+def compute_exit_status(run: Result) -> int:
+    """Return the exit status of a run.
+
+    A violated property counts only if the user has asked for it, or if the recording stores it.
+    """
+    if run.ended == "interrupted":
+        return EXIT_INTERRUPTED
+    if run.failures or run.departure:
+        return EXIT_FAILURE
+    if (run.violations or run.property_errors) and not run.config.uses_default_checks:
+        return EXIT_FAILURE
+    if run.has_stored_violation and run.properties[0].violation:  # the stored one comes first
+        return EXIT_FAILURE
+    if run.emulator.stopped_by == "moves" and is_deadlock(run):  # a search's schedule ends there
+        return EXIT_FAILURE
+    return EXIT_SUCCESS
+
+
+def _serialize_failure(failure: Failure) -> dict[str, Any]:
+    location = failure.place
+    return {
+        "device": failure.device,
+        "when": failure.when,
+        "problem": failure.problem,
+        "file": location.file if location else None,
+        "line": location.line if location else None,
+        "hint": failure.hint,
+    }
+
+
+def _abbreviate_failure_report(report: str) -> str:
+    """Reduce the report on a failure to its headline and its location in the program."""
     headline, *details = report.split("\n")
-    place = [line for line in details[:1] if line.startswith("  at ")]
-    return "\n".join([f"Also: {headline}", *place])
+    lines = [f"Also: {headline}"]
+    if details and details[0].startswith("  at "):
+        lines.append(details[0])
+    return "\n".join(lines)
+
+
+def _find_flooding_devices(statistics: Statistics) -> list[int]:
+    """Return the indices of the devices that have sent a lot, and far more than they received."""
+    counts = zip(statistics.sent_by, statistics.received_by, strict=True)
+    return [
+        index
+        for index, (sent_count, received_count) in enumerate(counts)
+        if sent_count > max(_FLOOD_MESSAGE_COUNT, _FLOOD_RATIO * received_count)
+    ]
 
 
 def _may_have_names(run_devices: Sequence[Device]) -> bool:
-    """Return whether the classes of devices can give them names, without loading what finds out."""
+    """Return whether reports might call the devices by names, such as "Server", not by index.
+
+    Names come from different classes or from a custom `appearance`. This quick test spares most
+    runs the import of the code that works them out.
+    """
     classes = {type(device) for device in run_devices}
     return len(classes) > 1 or any(cls.appearance is not Device.appearance for cls in classes)
-
-
-def status_of(run: Result) -> int:
-    """Return the exit status of a run: only properties that were asked for, or recorded, count."""
-    if run.ended == "interrupted":
-        return 130
-    is_refuted = (run.violations or run.property_errors) and not run.config.uses_default_checks
-    is_as_found = run.has_stored_violation and run.properties[0].violation
-    has_failed = run.failures or run.departure or is_as_found
-    has_deadlocked = run.emulator.stopped_by == "moves" and is_deadlock(run)
-    return 1 if has_failed or is_refuted or has_deadlocked else 0

@@ -1,4 +1,8 @@
-"""Converts the arguments of a script's call, a program and options, into a command's request."""
+"""Wraps a command as a Python function, and converts that function's arguments into a request.
+
+Such a function takes a *program* and keyword options. The program may be a device class, in which
+case `script_classes` finds a file for it. `script_functions` defines the actual functions.
+"""
 
 from __future__ import annotations
 
@@ -6,22 +10,22 @@ import inspect
 import sys
 import tempfile
 from collections.abc import Callable, Mapping
-from contextlib import AbstractContextManager, nullcontext, suppress
+from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from typing import Any, ParamSpec, Protocol, TypeVar
 
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.commands.request import ProgramRequest, Request
-from emulators.commands.result import CommandResult
+from emulators.commands.result import EXIT_INTERRUPTED, CommandResult
 from emulators.commands.script_classes import (
     ScriptProgram,
-    published_name,
-    refuse_stale,
-    scratch_folder,
+    find_template_class_name,
+    get_scratch_folder,
+    reject_stale_references,
 )
 from emulators.course.catalog import default_exercises_folder, using_course
 from emulators.course.roles import algorithms_and_parts, default_algorithm
-from emulators.options.declaration import options_of
+from emulators.options.declaration import Option, options_of
 from emulators.options.values import ensure_list
 from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig, exercise_file
 
@@ -29,149 +33,236 @@ _Options = ParamSpec("_Options")
 _Request = TypeVar("_Request", bound=Request)
 _Result = TypeVar("_Result", bound=CommandResult)
 _Result_co = TypeVar("_Result_co", bound=CommandResult, covariant=True)
-_JUDGES = ("observers", "properties", "adversary", "invariants", "goals", "prunes", "stages")
-"""The options that have code of the script."""
-Program = type | str | int | Request | None
+
+_CALLBACK_OPTIONS = (
+    "observers",
+    "properties",
+    "adversary",
+    "invariants",
+    "goals",
+    "prunes",
+    "stages",
+)
+"""The options through which a script passes its own functions or objects into a run."""
+
+ProgramArgument = type | str | int | Request | None
 """A device class, its name, the number of a lecture, or a whole request."""
 
 
-class Call(Protocol[_Options, _Result_co]):
-    """A command as a function of a program and of the options of its request."""
+class CommandFunction(Protocol[_Options, _Result_co]):
+    """The type of a function that takes a program, followed by the options of a request."""
 
     def __call__(
-        self, program: Program = None, /, *nothing: _Options.args, **options: _Options.kwargs
+        self, program: ProgramArgument = None, /, *args: _Options.args, **options: _Options.kwargs
     ) -> _Result_co:
-        """Do the command. Raises `UsageError` for wrong input."""
+        """Run the command. Raises `UsageError` for invalid input."""
 
 
-def call_of(
-    kind: Callable[_Options, _Request], do: Callable[[_Request], _Result]
-) -> Call[_Options, _Result]:
-    """Return the function that makes a request of some `kind`, and lets `do` answer it."""
+def make_command_function(
+    request_class: Callable[_Options, _Request], handler: Callable[[_Request], _Result]
+) -> CommandFunction[_Options, _Result]:
+    """Return a function that builds a request from its arguments, and passes that to `handler`.
+
+    The function gets the handler's name and docstring, and the request's fields as its keywords.
+    """
 
     def call(
-        program: Program = None, /, *nothing: _Options.args, **given: _Options.kwargs
+        program: ProgramArgument = None, /, *args: _Options.args, **keywords: _Options.kwargs
     ) -> _Result:
-        if nothing:
+        if args:  # `ParamSpec` requires this parameter, but requests take only keywords
             raise UsageError(
                 "after the program, pass each option as a keyword argument, as in seed=1"
             )
+        caller_globals = sys._getframe(1).f_globals
         try:
-            result = do(_request(kind, program, by_field(kind, given), sys._getframe(1).f_globals))
+            options = normalize_keywords(request_class, keywords)
+            result = handler(_build_request(request_class, program, options, caller_globals))
         except UsageError as error:
-            raise error.with_traceback(None) from None  # without the way through the framework
-        if result.status == 130:  # or a loop over many calls could not be ended
+            raise error.with_traceback(None) from None  # hide the framework's frames
+        if result.status == EXIT_INTERRUPTED:  # otherwise Ctrl-C could not end a loop of calls
             raise KeyboardInterrupt
         return result
 
-    first, *_ = inspect.signature(call).parameters.values()
-    others = [
-        known for known in inspect.signature(kind).parameters.values() if known.name != "named"
-    ]
-    vars(call)["__signature__"] = inspect.Signature([first, *others])
-    call.__name__ = call.__qualname__ = do.__name__.lstrip("_")
-    call.__doc__ = documented(do.__doc__, kind)
+    program_parameter = inspect.signature(call).parameters["program"]
+    fields = inspect.signature(request_class).parameters.values()
+    option_parameters = [field for field in fields if field.name != "named"]
+    vars(call)["__signature__"] = inspect.Signature([program_parameter, *option_parameters])
+    call.__name__ = call.__qualname__ = handler.__name__.lstrip("_")
+    call.__doc__ = build_docstring(handler.__doc__, request_class)
     return call
 
 
-def documented(about: str | None, *kinds: Any) -> str:
-    """Return a docstring, with a line for each option of some kinds of request."""
-    declared = {name: known for kind in kinds for name, known in options_of(kind).items()}
-    helps = getattr(kinds[-1], "helps", {})
-    taken = (pair for pair in declared.items() if kinds[-1].command not in pair[1].not_for)
-    lines = (f"{name}: {helps.get(name, known.help)}" for name, known in taken)
-    return "\n".join([inspect.cleandoc(about or ""), "", *lines])
+def build_docstring(introduction: str | None, request_class: Any, *other_classes: Any) -> str:
+    """Return a docstring with an introduction, followed by a line of help for each option.
+
+    The command accepts the options of `other_classes` in addition to those of its request.
+    """
+    help_overrides = getattr(request_class, "helps", {})
+    lines = [inspect.cleandoc(introduction or ""), ""]
+    for name, declaration in _merge_declarations(*other_classes, request_class).items():
+        if request_class.command not in declaration.not_for:
+            lines.append(f"{name}: {help_overrides.get(name, declaration.help)}")
+    return "\n".join(lines)
 
 
-def by_field(kind: Any, given: Mapping[str, Any], *more: Any) -> dict[str, Any]:
-    """Return options by the names of their fields; a script may also name them as their flags."""
-    declared = {name: known for other in (*more, kind) for name, known in options_of(other).items()}
-    names = {flag[2:].replace("-", "_"): name for name in declared for flag in declared[name].flags}
-    names |= {name: name for name in declared}
-    for name in given.keys() - names.keys():
-        meant = closest_match(name, names)
-        hint = f"did you mean {meant}?" if meant else f"choose from {', '.join(declared)}"
-        raise UsageError(f"{kind.command} has no option {name!r}; {hint}")
-    return {names[name]: value for name, value in given.items()}
+def normalize_keywords(
+    request_class: Any, keywords: Mapping[str, Any], *other_classes: Any
+) -> dict[str, Any]:
+    """Rename keyword arguments to the names of their fields. Raises `UsageError` for unknown ones.
 
+    A script may also name an option after one of its flags, as in `check=` for the field `checks`.
+    The command accepts the options of `other_classes` in addition to those of its request.
+    """
+    declarations = _merge_declarations(*other_classes, request_class)
+    field_by_keyword = {}
+    for name, declaration in declarations.items():
+        for flag in declaration.flags:
+            field_by_keyword[flag.removeprefix("--").replace("-", "_")] = name
+    # The name of a field wins over a flag of another field.
+    field_by_keyword.update({name: name for name in declarations})
 
-def _request(kind: Any, program: Program, options: dict[str, Any], caller: dict[str, Any]) -> Any:
-    if isinstance(program, Request):
-        return kind(**program.given_options() | options)
-    copied: list[type] = []
-    with in_course(options):
-        if isinstance(program, type):
-            options, copied = _with_class(kind, options, program, caller.get("__name__", ""))
+    for keyword in keywords:
+        if keyword in field_by_keyword:
+            continue
+        if suggestion := closest_match(keyword, field_by_keyword):
+            hint = f"did you mean {suggestion}?"
         else:
-            options = _with_name(options, program)
-        if issubclass(kind, ProgramRequest) and "replay" not in options:
+            hint = f"choose from {', '.join(declarations)}"
+        raise UsageError(f"{request_class.command} has no option {keyword!r}; {hint}")
+    return {field_by_keyword[keyword]: value for keyword, value in keywords.items()}
+
+
+def _merge_declarations(*option_classes: Any) -> dict[str, Option]:
+    """Return the options of several dataclasses by name. A later class overrides an earlier one."""
+    declarations: dict[str, Option] = {}
+    for option_class in option_classes:
+        declarations.update(options_of(option_class))
+    return declarations
+
+
+def _build_request(
+    request_class: Any,
+    program: ProgramArgument,
+    options: dict[str, Any],
+    caller_globals: dict[str, Any],
+) -> Any:
+    """Return the request for a program and options that a script has passed."""
+    if isinstance(program, Request):
+        merged_options = program.given_options() | options
+        return request_class(**merged_options)
+
+    copied_classes: list[type] = []
+    with use_course_from(options):
+        if isinstance(program, type):
+            caller = caller_globals.get("__name__", "")
+            options, copied_classes = _add_device_class(options, program, request_class, caller)
+        elif program is not None:
+            options = _add_algorithm_or_lecture(options, program)
+        if issubclass(request_class, ProgramRequest) and "replay" not in options:
             options = with_default_algorithm(options)
-        request = kind(**options, named=(*options,))
-    script = caller.get("__file__") or ""
-    is_program = script and Path(script).resolve() == Path(options.get("file") or "").resolve()
-    judges = (
-        judge for name in _JUDGES for judge in ensure_list(getattr(request, name, None) or ())
-    )
-    refuse_stale(judges, copied, "" if is_program else script)
+        request = request_class(**options, named=tuple(options))
+
+    script = caller_globals.get("__file__") or ""
+    program_file = options.get("file")
+    if script and program_file and Path(script).resolve() == Path(program_file).resolve():
+        script = ""  # each run reloads the script too, so its classes get no exemption
+    reject_stale_references(_list_callbacks(request), copied_classes, script)
     return request
 
 
-def _with_class(
-    kind: Any, options: dict[str, Any], program: type, caller: str
+def _list_callbacks(request: Request) -> list[object]:
+    """Return the observers, properties, conditions and the like that a request contains."""
+    callbacks = []
+    for name in _CALLBACK_OPTIONS:
+        if value := getattr(request, name, None):
+            callbacks += ensure_list(value)
+    return callbacks
+
+
+def _add_device_class(
+    options: dict[str, Any], device_class: type, request_class: Any, caller: str
 ) -> tuple[dict[str, Any], list[type]]:
-    """Return the options for a device class, and the classes of the script that are copied."""
-    refuse_files(options)
-    elsewhere = [name for name in ("cluster", "isolated") if options.get(name)]
-    elsewhere += ["type"] * (options.get("type") in REAL_PROCESS_TYPES) + ["jobs"] * (
-        options.get("jobs") not in (None, 1)
-    )
-    given = ScriptProgram([program], caller, kind.command in ("run", "explore") and not elsewhere)
-    if given.is_confined and elsewhere:
-        problem = f"{program.__name__} uses an object that exists only in this process"
-        raise UsageError(f"{problem}: leave out {elsewhere[0]}")
-    name = program.__name__
-    if kind.command == "grade" and (published := published_name(program)) != name:
-        name = f"{published}={name}"
-    alone = {"jobs": 1} if given.is_confined and "jobs" in options_of(kind) else {}
-    return {**given.options(), "algorithm": name, **options, **alone}, given.copied
+    """Return options that select a device class, and the script's classes that had to be copied.
+
+    `caller` is the name of the module that has passed the class.
+    """
+    reject_file_options(options)
+    multiprocess_option = _find_multiprocess_option(options)
+    may_share = request_class.command in ("run", "explore") and multiprocess_option is None
+    program = ScriptProgram([device_class], caller, may_share)
+    algorithm = device_class.__name__
+    if program.is_confined and multiprocess_option is not None:
+        raise UsageError(
+            f"{algorithm} uses an object that exists only in this process: leave out "
+            f"{multiprocess_option}"
+        )
+    if request_class.command == "grade":
+        template_name = find_template_class_name(device_class)
+        if template_name != algorithm:
+            algorithm = f"{template_name}={algorithm}"
+
+    new_options = {**program.to_options(), "algorithm": algorithm, **options}
+    if program.is_confined and "jobs" in options_of(request_class):
+        new_options["jobs"] = 1
+    return new_options, program.copied_classes
 
 
-def in_course(options: Mapping[str, Any]) -> AbstractContextManager[object]:
-    """Return a context manager in which the course that some options name is the current one."""
-    return using_course(options["course"]) if options.get("course") else nullcontext()
+def _find_multiprocess_option(options: Mapping[str, Any]) -> str | None:
+    """Return the name of an option that makes other processes load the program, or None."""
+    for name in ("cluster", "isolated"):
+        if options.get(name):
+            return name
+    if options.get("type") in REAL_PROCESS_TYPES:
+        return "type"
+    if options.get("jobs") not in (None, 1):
+        return "jobs"
+    return None
+
+
+def _add_algorithm_or_lecture(options: dict[str, Any], program: object) -> dict[str, Any]:
+    """Return the options with `program` as the algorithm if it is a name, or else the lecture."""
+    if type(program) is str:
+        name = "algorithm"
+    elif type(program) is int:  # not a bool
+        name = "lecture"
+    else:
+        raise UsageError(f"{program!r} is not a device class, the name of one, or a lecture number")
+    if options.get(name) not in (None, program):
+        raise UsageError(f"the {name} is given twice: as {program!r} and as {options[name]!r}")
+    return {**options, name: program}
+
+
+def use_course_from(options: Mapping[str, Any]) -> AbstractContextManager[object]:
+    """Return a context manager that activates the course in the option `course`, if it is set."""
+    course = options.get("course")
+    return using_course(course) if course else nullcontext()
 
 
 def with_default_algorithm(options: dict[str, Any]) -> dict[str, Any]:
-    """Return some options; if they name only a lecture, with the first algorithm of its file."""
+    """If the options name one lecture but no algorithm, return them with its default algorithm."""
     if type(options.get("lecture")) is not int or options.get("algorithm"):
         return options
-    place = options.get("file") or options.get("exercises") or default_exercises_folder()
-    config = RunConfig(options["lecture"], "", exercises=Path(place))
-    with suppress(SyntaxError):  # the run says where
-        found, _ = algorithms_and_parts(config.declared_lecture, exercise_file(config))
-        return {**options, "algorithm": default_algorithm(config.declared_lecture, found) or None}
-    return {**options, "algorithm": next(iter(config.declared_lecture.algorithms), None)}
+    program_path = options.get("file") or options.get("exercises") or default_exercises_folder()
+    config = RunConfig(options["lecture"], "", exercises=Path(program_path))
+    lecture = config.declared_lecture
+    try:
+        algorithms, _ = algorithms_and_parts(lecture, exercise_file(config))
+        algorithm = default_algorithm(lecture, algorithms) or None
+    except SyntaxError:
+        # Any algorithm will do, because the run is going to report the error and its line.
+        algorithm = next(iter(lecture.algorithms), None)
+    return {**options, "algorithm": algorithm}
 
 
-def _with_name(options: dict[str, Any], program: object) -> dict[str, Any]:
-    """Return the options for the name of an algorithm, or for the number of a lecture."""
-    if name := {str: "algorithm", int: "lecture"}.get(type(program)):
-        if options.get(name) not in (None, program):
-            raise UsageError(f"the {name} is given twice: as {program!r} and as {options[name]!r}")
-        return {**options, name: program}
-    if program is not None:
-        raise UsageError(f"{program!r} is not a device class, the name of one, or a lecture number")
-    return options
-
-
-def refuse_files(options: Mapping[str, Any]) -> None:
-    """Raise `UsageError` if a file is named beside a class."""
-    if not options.keys().isdisjoint(("file", "exercises")):
+def reject_file_options(options: Mapping[str, Any]) -> None:
+    """Raise `UsageError` if the options name a file, although the program is a class."""
+    if "file" in options or "exercises" in options:
         raise UsageError("a class already determines its file: leave out file and exercises")
 
 
-def scratch_recording() -> Path | None:
-    """Return where to record a run so that a notebook can play it; None outside a notebook."""
+def make_notebook_recording_path() -> Path | None:
+    """Return a new path for a recording that a notebook can play, or None outside a notebook."""
     if "ipykernel" not in sys.modules:
         return None
-    return Path(tempfile.mkdtemp(dir=scratch_folder()), "run.jsonl")
+    folder = tempfile.mkdtemp(dir=get_scratch_folder())
+    return Path(folder, "run.jsonl")

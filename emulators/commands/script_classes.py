@@ -1,6 +1,8 @@
-"""Finds the file and the lecture of a class that a script passes to a command.
+"""Finds the file and the lecture of a device class that a script passes to a command.
 
-Each run executes that file anew, so a class gets the same answer as on the command line.
+Commands run files, not classes: each run executes its file anew, so that a class gets the same
+result as on the command line. A class from an importable module already has a file. For a class
+that the script or notebook defines itself, the definitions that it needs are copied to a new one.
 """
 
 from __future__ import annotations
@@ -31,166 +33,240 @@ from emulators.MessageStub import MessageStub, complete_message_classes
 from emulators.stand_ins.loader import Loader
 from emulators.stand_ins.output_capture import capture_output
 
+_FOLDER_NAME_LENGTH = 12
+
 
 class ScriptProgram:
-    """Some classes that the module `caller` has given, and the `file` from which runs load them.
+    """The file from which runs load the device classes that a script has passed.
 
-    That is their own file, or else one with the `copied` classes. If it `is_confined`, only this
-    process can load it; where it `may_share`, that is accepted, so that the script can compare
-    messages and enums with its own classes. Raises `UsageError`.
+    `caller` is the name of the script's module. With `may_share`, a copied file uses the script's
+    own enums and message classes, so that the script can compare them. The constructor raises
+    `UsageError` if no file reproduces the classes.
     """
 
     def __init__(self, classes: Sequence[type], caller: str = "", may_share: bool = False) -> None:
-        for kind in classes:
-            if issubclass(kind, MessageStub):
-                raise UsageError(f"{kind.__name__} is a message, not a device")
-        self.lecture = lecture_of(classes[0])
-        self.copied: list[type] = []
+        for cls in classes:
+            if issubclass(cls, MessageStub):
+                raise UsageError(f"{cls.__name__} is a message, not a device")
+        self.lecture = _find_lecture(classes[0])
+        self.copied_classes: list[type] = []
+        """The script's classes of which `file` defines a copy."""
         self.is_confined = False
-        own = None if classes[0].__module__ == caller else own_file(classes)
-        is_provided = own is not None and (is_framework_file(str(own)) or is_per_run_file(str(own)))
-        if is_provided and self.lecture is not None:
-            course = current_course()
-            self.file = course.exercise_file(course[self.lecture], course.exercises_folder)
-            return
-        self.file = own or self._copy_of(classes, may_share, in_full=False)
-        found = _differences(classes, self.file, "" if own else classes[0].__module__)
-        if found and not own:
-            self.file = self._copy_of(classes, may_share, in_full=True)
-            found = _differences(classes, self.file, classes[0].__module__)
-        _report(found, classes[0].__name__, is_copy=not own)
+        """Whether `file` refers to the script's objects, so that only this process can load it."""
+        self.file = self._choose_file(classes, caller, may_share)
 
-    def options(self) -> dict[str, Any]:
-        """Return the options `lecture` and `file` that name the program."""
+    def to_options(self) -> dict[str, Any]:
+        """Return the options `lecture` and `file` that select the program, omitting defaults."""
         if self.lecture is None:
             return {"file": self.file}
-        course = current_course()
-        is_usual = self.file == course.exercise_file(course[self.lecture], course.exercises_folder)
-        return {"lecture": self.lecture} | ({} if is_usual else {"file": self.file})
+        if self.file == _get_exercise_file(self.lecture):
+            return {"lecture": self.lecture}
+        return {"lecture": self.lecture, "file": self.file}
 
-    def _copy_of(self, classes: Sequence[type], may_share: bool, in_full: bool) -> Path:
-        """Return a file with the definitions that some classes of a script need."""
-        script, names = _file_of(classes[0]), ", ".join(kind.__name__ for kind in classes)
-        if {kind.__module__ for kind in classes} != {classes[0].__module__} & sys.modules.keys():
-            raise UsageError(f"put {names} into one file")
+    def _choose_file(self, classes: Sequence[type], caller: str, may_share: bool) -> Path:
+        """Return the classes' own file if it can be reloaded, and otherwise a new one."""
+        is_from_caller = classes[0].__module__ == caller
+        file = None if is_from_caller else find_reloadable_file(classes)
+        if file is None:
+            return self._create_faithful_copy(classes, may_share)
+        is_provided_code = is_framework_file(str(file)) or is_per_run_file(str(file))
+        if is_provided_code and self.lecture is not None:
+            return _get_exercise_file(self.lecture)  # which imports the provided classes
+        differences = _compare_with_file(classes, file, script_module="")
+        _report_differences(differences, classes[0].__name__, advice="change it in its file")
+        return file
+
+    def _create_faithful_copy(self, classes: Sequence[type], may_share: bool) -> Path:
+        """Copy a script's classes to a file, and verify that loading it gives equal classes."""
+        script_module = classes[0].__module__
+        file = self._write_copy(classes, may_share, in_full=False)
+        differences = _compare_with_file(classes, file, script_module)
+        if differences:  # try again with the statements that modify the definitions
+            file = self._write_copy(classes, may_share, in_full=True)
+            differences = _compare_with_file(classes, file, script_module)
+        advice = "move the class to its own file"
+        _report_differences(differences, classes[0].__name__, advice)
+        return file
+
+    def _write_copy(self, classes: Sequence[type], may_share: bool, *, in_full: bool) -> Path:
+        """Write a file with the definitions that a script's classes need, and note what it has."""
+        module_names = {cls.__module__ for cls in classes}
+        if len(module_names) > 1 or classes[0].__module__ not in sys.modules:
+            class_names = ", ".join(cls.__name__ for cls in classes)
+            raise UsageError(f"put {class_names} into one file")
         try:
-            source, self.copied, self.is_confined = extract_definitions(classes, may_share, in_full)
-        except DefinitionNotFound as missing:
+            extract = extract_definitions(classes, may_share, in_full)
+        except DefinitionNotFound as error:
             raise UsageError(
-                f"each run reloads its program, but the definition of {missing} cannot be found: "
+                f"each run reloads its program, but the definition of {error} cannot be found: "
                 "define it with `class`, in a file or in a plain cell of a notebook"
             ) from None
-        file = _written(f"{Path(script).stem or 'notebook'}.py", source)
+        self.copied_classes = extract.copied_classes
+        self.is_confined = extract.shares_objects
+
+        script = _get_source_file(classes[0])
+        stem = Path(script).stem if script else "notebook"
+        file = _write_scratch_file(f"{stem}.py", extract.source)
         if script:
-            SCRIPT_BY_TEMP_FILE[str(file)] = script
+            SCRIPT_BY_TEMP_FILE[str(file)] = script  # so that reports name the script
         return file
 
 
-def _differences(classes: Sequence[type], file: Path, script: str) -> list[CopyDifference]:
-    """Return where the classes that a file defines are not those that were given."""
+def _get_exercise_file(lecture: int) -> Path:
+    course = current_course()
+    return course.exercise_file(course[lecture], course.exercises_folder)
+
+
+def _compare_with_file(
+    classes: Sequence[type], file: Path, script_module: str
+) -> list[CopyDifference]:
+    """Load a file as a run would, and return how its classes differ from those of the same names.
+
+    `script_module` is the module from which the file was copied, or empty if it is not a copy.
+    """
     scheduler = Scheduler(Seeded(0))
     scheduler.attach()
     try:
         with capture_output(), activate_scheduler(scheduler):
             module = Loader(file.parent).load(file.stem)
-    except Exception as error:  # of a file of its own, the run says why
-        return [CopyDifference(describe(error), False)] if script else []
+    except Exception as error:
+        if not script_module:
+            return []  # the file itself is broken, and the run will report that
+        return [CopyDifference(describe(error), is_imported_data=False)]
     # A dataclass message gets its final constructor on first use, which only one copy may have had.
     complete_message_classes()
-    copies = (getattr(module, kind.__name__, None) for kind in classes)
-    pairs = zip(classes, copies, strict=True)
-    return [found for kind, copy in pairs for found in find_copy_differences(kind, copy, script)]
+    differences: list[CopyDifference] = []
+    for cls in classes:
+        reloaded_class = getattr(module, cls.__name__, None)
+        differences.extend(find_copy_differences(cls, reloaded_class, script_module))
+    return differences
 
 
-def _report(found: Sequence[CopyDifference], name: str, is_copy: bool) -> None:
-    """Warn of variables that runs take from their files; raise `UsageError` for all else."""
-    for difference in (difference for difference in found if not difference.is_imported_data):
-        advice = "move the class to its own file" if is_copy else "change it in its file"
-        raise UsageError(
-            f"each run reloads {name}, and cannot reproduce its current state (it differs in "
-            f"{difference.name}): {advice}"
-        )
-    for difference in found[:1]:
+def _report_differences(
+    differences: Sequence[CopyDifference], class_name: str, advice: str
+) -> None:
+    """Raise `UsageError` if a reloaded class differs, or just warn if only imported data does."""
+    for difference in differences:
+        if not difference.is_imported_data:
+            raise UsageError(
+                f"each run reloads {class_name}, and cannot reproduce its current state (it "
+                f"differs in {difference.name}): {advice}"
+            )
+    if differences:
         warn(
-            f"each run takes {difference.name} from its file, not its current value: use "
+            f"each run takes {differences[0].name} from its file, not its current value: use "
             "settings= to change it"
         )
 
 
-def refuse_stale(judges: Iterable[object], copied: Collection[type], script: str) -> None:
-    """Raise `UsageError` if one of the `judges` compares with a class that each run defines anew.
+def reject_stale_references(
+    callbacks: Iterable[object], copied_classes: Collection[type], script: str
+) -> None:
+    """Raise `UsageError` if an observer, property or the like uses a class that runs redefine.
 
-    Those are the `copied` ones, and the devices, messages and enums of files other than `script`.
+    Comparisons with such a class would silently be false. Runs redefine the `copied_classes`, and
+    the devices, messages and enums in the user's files other than `script`.
     """
-    for judge in judges:
-        for kind in classes_used_by(judge):
-            file = _file_of(kind)
-            is_own = file not in ("", script) and not (
-                is_library_file(file) or is_framework_file(file)
-            )
-            if kind in copied or (is_own and issubclass(kind, (Device, MessageStub, Enum))):
-                who = getattr(judge, "__name__", type(judge).__name__)
+    for callback in callbacks:
+        for cls in classes_used_by(callback):
+            if cls in copied_classes or _is_reloaded_from_file(cls, script):
+                name = getattr(callback, "__name__", type(callback).__name__)
                 raise UsageError(
-                    f"{who} uses {kind.__name__}, but each run has its own copy of that class: "
+                    f"{name} uses {cls.__name__}, but each run has its own copy of that class: "
                     'compare names, as in event.envelope.is_a("Vote") or role.name == "LEADER"'
                 )
 
 
-def published_name(kind: type) -> str:
-    """Return the name of the nearest class of an exercise file that a class is or extends."""
-    return next(
-        (base for base in kind.__mro__ if lecture_of(base, False) is not None), kind
-    ).__name__
+def _is_reloaded_from_file(cls: type, script: str) -> bool:
+    """Return whether a class is a device, message or enum from a user's file besides `script`."""
+    file = _get_source_file(cls)
+    if not file or file == script or is_library_file(file) or is_framework_file(file):
+        return False
+    return issubclass(cls, (Device, MessageStub, Enum))
 
 
-def lecture_of(kind: type, or_base: bool = True) -> int | None:
-    """Return the lecture whose exercise file has a class, `or_base` class of it."""
-    course = current_course()
-    for base in kind.__mro__ if or_base else [kind]:
-        for lecture in course.valid_lectures():
-            package = course.package_name(lecture.number)
-            is_given = "." in package and f"{base.__module__}.".startswith(f"{package}.")
-            if is_given or Path(_file_of(base)).name == f"{lecture.file}.py":
-                return lecture.number
+def find_template_class_name(cls: type) -> str:
+    """Return the name of the nearest class in the MRO that a lecture defines, or else its own."""
+    for base in cls.__mro__:
+        if _find_defining_lecture(base) is not None:
+            return base.__name__
+    return cls.__name__
+
+
+def _find_lecture(cls: type) -> int | None:
+    """Return the number of the lecture that defines a class or one of its bases, or None."""
+    for base in cls.__mro__:
+        lecture = _find_defining_lecture(base)
+        if lecture is not None:
+            return lecture
     return None
 
 
-def own_file(classes: Sequence[type]) -> Path | None:
-    """Return the one file with some classes, if executing it does not start a script again."""
-    homes = {kind.__module__ for kind in classes}
-    module = vars(sys.modules[classes[0].__module__]) if homes <= sys.modules.keys() else {}
-    is_loading = getattr(module.get("__spec__"), "_initializing", False)
-    is_imported = homes != {"__main__"} and module.get("__builtins__") is vars(builtins)
-    if len(homes) > 1 or is_loading or not is_imported or not all(map(is_at_top_level, classes)):
+def _find_defining_lecture(cls: type) -> int | None:
+    """Return the number of the lecture whose exercise file or package defines a class, or None."""
+    course = current_course()
+    file_name = Path(_get_source_file(cls)).name
+    for lecture in course.valid_lectures():
+        package = course.package_name(lecture.number)
+        has_own_package = "." in package  # as in "lectures.lecture01_gossip"
+        is_in_package = cls.__module__ == package or cls.__module__.startswith(f"{package}.")
+        if (has_own_package and is_in_package) or file_name == f"{lecture.file}.py":
+            return lecture.number
+    return None
+
+
+def find_reloadable_file(classes: Sequence[type]) -> Path | None:
+    """Return the Python file that defines all these classes at its top level, or None.
+
+    The file must be an ordinary, fully imported module. Executing any other file might start the
+    calling script again.
+    """
+    module_name = classes[0].__module__
+    if module_name == "__main__" or module_name not in sys.modules:
         return None
-    return Path(file) if (file := _file_of(classes[0])).endswith(".py") else None
+    if not all(cls.__module__ == module_name and is_importable(cls) for cls in classes):
+        return None
+    namespace = vars(sys.modules[module_name])
+    is_being_imported = getattr(namespace.get("__spec__"), "_initializing", False)
+    # An import provides the dictionary of built-ins. Notebooks and our own loader do not.
+    is_ordinary_module = namespace.get("__builtins__") is vars(builtins)
+    if is_being_imported or not is_ordinary_module:
+        return None
+    file = _get_source_file(classes[0])
+    return Path(file) if file.endswith(".py") else None
 
 
-def is_at_top_level(kind: type) -> bool:
-    """Return whether a class can be imported from its module."""
-    return getattr(sys.modules.get(kind.__module__), kind.__name__, None) is kind
+def is_importable(cls: type) -> bool:
+    """Return whether importing the class's name from its module gives this very class."""
+    module = sys.modules.get(cls.__module__)
+    return getattr(module, cls.__name__, None) is cls
 
 
-def importing_file(classes: Sequence[type]) -> Path:
-    """Return a file that imports some classes as they are, with their variables and modules."""
-    lines = (f"from {kind.__module__} import {kind.__name__}\n" for kind in classes)
-    return _written("classes.py", "".join(lines))
+def write_importing_file(classes: Sequence[type]) -> Path:
+    """Write a program that merely imports these classes, so that runs use them as they are."""
+    lines = [f"from {cls.__module__} import {cls.__name__}\n" for cls in classes]
+    return _write_scratch_file("classes.py", "".join(lines))
 
 
-def _file_of(kind: type) -> str:
-    return getattr(sys.modules.get(kind.__module__), "__file__", None) or ""
+def _get_source_file(cls: type) -> str:
+    """Return the path of the module that defines a class, or "" for a notebook, which has none."""
+    module = sys.modules.get(cls.__module__)
+    return getattr(module, "__file__", None) or ""
 
 
-def _written(name: str, source: str) -> Path:
-    file = scratch_folder() / hashlib.sha256(source.encode()).hexdigest()[:12] / name
-    file.parent.mkdir(exist_ok=True)
+def _write_scratch_file(name: str, source: str) -> Path:
+    """Write a temporary file, in a folder named after its contents so that versions coexist."""
+    digest = hashlib.sha256(source.encode()).hexdigest()
+    folder = get_scratch_folder() / digest[:_FOLDER_NAME_LENGTH]
+    folder.mkdir(exist_ok=True)
+    file = folder / name
     file.write_text(source, encoding="utf-8")
     return file
 
 
 @cache
-def scratch_folder() -> Path:
-    """Return a folder that is removed when this process ends."""
+def get_scratch_folder() -> Path:
+    """Return a temporary folder, which is created on first use and removed at exit."""
     folder = tempfile.TemporaryDirectory(prefix="script-", ignore_cleanup_errors=True)
     atexit.register(folder.cleanup)
     return Path(folder.name).resolve()

@@ -21,7 +21,7 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.stand_ins.output_capture import suppress_output
 
 
-def current_situation(config: RunConfig, stepper: Stepper) -> Situation:
+def get_current_situation(config: RunConfig, stepper: Stepper) -> Situation:
     """Return the situation at the current step of a stepper. Raises `UsageError` at its end."""
     if stepper.ended:
         raise UsageError("the run is over; go back before you search")
@@ -29,7 +29,7 @@ def current_situation(config: RunConfig, stepper: Stepper) -> Situation:
     return Situation.at_step(branch, stepper.position)
 
 
-def recorded_situation(
+def load_recorded_situation(
     request: ProgramRequest, recording: Path, step: int | None
 ) -> tuple[Situation, tuple[str, ...]]:
     """Return the situation at a step of a recording, and the checks that the recording names.
@@ -47,13 +47,13 @@ def recorded_situation(
         with closing(stepper):
             # This refuses contradicting options. `type` is about the search, not about the run.
             build_run_config(request.without("type"), recorded)
-            step = _chosen_step(stepper, recording, step)
+            step = _choose_start_step(stepper, recording, step)
             with suppress_output():
                 stepper.go_to(step)
-            return current_situation(config, stepper), config.checks
+            return get_current_situation(config, stepper), config.checks
 
 
-def _chosen_step(stepper: Stepper, recording: Path, step: int | None) -> int:
+def _choose_start_step(stepper: Stepper, recording: Path, step: int | None) -> int:
     """Return the step at which to start, given a stepper at the end of the recording."""
     last_step = stepper.emulator.steps
     if step is None and stepper.ended:

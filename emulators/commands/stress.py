@@ -1,4 +1,8 @@
-"""Command `stress`: an adversary looks for a run that breaks a promise, and shrinks it."""
+"""The command `stress`: an adversary looks for a run that violates a property, and shrinks it.
+
+The search and the shrinker are in `emulators.stress`. This module drives them, handles Ctrl-C, and
+turns a counterexample into a narrative, an explanation and a recording.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +21,14 @@ from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.example_commands import format_budget_hint
 from emulators.commands.listener import Listener
-from emulators.commands.result import CommandResult, RecordedRun
+from emulators.commands.result import (
+    EXIT_FAILURE,
+    EXIT_INCONCLUSIVE,
+    EXIT_INTERRUPTED,
+    EXIT_SUCCESS,
+    CommandResult,
+    RecordedRun,
+)
 from emulators.commands.stress_request import StressRequest
 from emulators.events.header_schema import StoredViolation
 from emulators.explanation.answer import Why
@@ -43,9 +54,13 @@ from emulators.stress.repetition import truncate_at_repetition
 from emulators.stress.search import StressOutcome
 from emulators.stress.series_runner import SeriesRunner
 
-_SHRINKING = "Shrinking the counterexample"
-_STATUSES = {report.NOT_BROKEN: 0, report.BROKEN: 1, report.UNKNOWN: 3}
-_NOT_DETERMINISTIC = (
+_SHRINKING_TITLE = "Shrinking the counterexample"
+_EXIT_STATUS_BY_VERDICT = {
+    report.NOT_BROKEN: EXIT_SUCCESS,
+    report.BROKEN: EXIT_FAILURE,
+    report.UNKNOWN: EXIT_INCONCLUSIVE,
+}
+_NONDETERMINISM_HINT = (
     "look for a dependence on the order of a set of objects, id(), os.urandom, a real clock, or a "
     "file"
 )
@@ -62,15 +77,18 @@ class StressResult(CommandResult):
     """Why the recording could not be written, or an empty string."""
 
     def __init__(self, verdict: str, summary: str, tone: str) -> None:
-        super().__init__(summary, tone, status=_STATUSES[verdict])
-        self.verdict, self.scope, self.save_error, self.is_interrupted = verdict, "", "", False
+        super().__init__(summary, tone, status=_EXIT_STATUS_BY_VERDICT[verdict])
+        self.verdict = verdict
+        self.scope = ""
+        self.save_error = ""
+        self.is_interrupted = False
         self.answer: StressOutcome | None = None
         """What was tried: the `seed` of the search, and a `tally` of its runs."""
         self.counterexample: StressCounterexample | None = None
         """The failing run after shrinking, or None if no run failed. Its `run.size` counts the
         `messages`, `faults` and `devices` that are left.
         """
-        self.story: RunNarrative | None = None
+        self.narrative: RunNarrative | None = None
         self.recording: Path | None = None
         """The file to which the counterexample was written, or None."""
         self.advice: list[str] = []
@@ -81,234 +99,299 @@ class StressResult(CommandResult):
         return self.format_lines()
 
     def format_lines(self, is_brief: bool = False, in_full: bool = False) -> list[str]:
-        """Return the run that was found, and what to do next; in brief, only what is violated."""
-        find, story = self.counterexample, None if is_brief else self.story
-        found = (
-            report.describe_counterexample(find, story, in_full, None if is_brief else self.why)
-            if find
-            else ()
-        )
-        return [*found, *(() if is_brief else self.advice)]
+        """Return the report on the counterexample, followed by advice on what to do next.
+
+        With `is_brief`, it names only the violation. With `in_full`, it has every step of the run.
+        """
+        example = self.counterexample
+        if example is None:
+            return [] if is_brief else list(self.advice)
+        if is_brief:
+            return list(report.describe_counterexample(example, story=None, in_full=in_full))
+        description = report.describe_counterexample(example, self.narrative, in_full, self.why)
+        return [*description, *self.advice]
 
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
-        find = None
-        if self.counterexample and self.story:
-            recording = str(self.recording) if self.recording else None
-            find = {
-                **report.counterexample_to_json(self.counterexample, self.story),
-                "recording": recording,
-            }
-            find["why"] = (self.why or Why()).as_dict()
+        search_data = report.outcome_to_json(self.answer) if self.answer else {}
         return {
             "verdict": self.verdict,
-            **(report.outcome_to_json(self.answer) if self.answer else {}),
-            "find": find,
+            **search_data,
+            "find": self._serialize_counterexample(),
             "interrupted": self.is_interrupted,
             "text": self.summary,
             "tone": self.tone,
         }
 
+    def _serialize_counterexample(self) -> dict[str, Any] | None:
+        if self.counterexample is None or self.narrative is None:
+            return None
+        why = Why() if self.why is None else self.why
+        return {
+            **report.counterexample_to_json(self.counterexample, self.narrative),
+            "recording": str(self.recording) if self.recording else None,
+            "why": why.as_dict(),
+        }
+
 
 def stress(request: StressRequest, listener: Listener | None = None) -> StressResult:
-    """Let an adversary cause the faults that an algorithm must survive; shrink a run that fails.
+    """Inject the faults that an algorithm must survive, and shrink the first run that fails.
 
-    Raises `UsageError`.
+    Raises `UsageError` for invalid input.
     """
     request.check()
-    work = _Stress(request, listener or Listener())
+    job = _StressJob(request, listener or Listener())
     with (
         request.in_course(),
-        on_stuck_code(work.give_up),
+        on_stuck_code(job.report_stuck_code),
         handle_signals({"SIGTSTP": suspend_process}),
     ):
-        result = work.shrink() if request.is_of_one_run else work.search()
-    result.is_interrupted = work.is_interrupted
+        result = job.shrink_single_run() if request.shrinks_single_run else job.search()
+    result.is_interrupted = job.is_interrupted
     return result
 
 
-class _Stress:
-    """The work on one request. Ctrl-C ends it after the present run; a second one at once."""
+class _StressJob:
+    """Carries out one request.
+
+    The first Ctrl-C lets the current run finish, and keeps the result so far. A second one aborts.
+    """
 
     def __init__(self, request: StressRequest, listener: Listener) -> None:
-        self._request, self._listener = request, listener
+        self._request = request
+        self._listener = listener
         self.is_interrupted = False
 
-    def give_up(self, place: SourceLocation) -> None:
-        """Tell the listener of code that catches even what ends an endless loop."""
-        self._listener.give_up(StressResult(report.BROKEN, report.format_endless_loop(place), BAD))
+    def report_stuck_code(self, location: SourceLocation) -> None:
+        """Give the listener a final result for an endless loop that cannot be interrupted."""
+        summary = report.format_endless_loop(location)
+        self._listener.give_up(StressResult(report.BROKEN, summary, BAD))
 
     def search(self) -> StressResult:
         """Search for a failing run, and shrink it."""
-        request, models = self._request, _models(self._request)
-        for line in _heading(models, request):
+        models = _build_failure_models(self._request)
+        for line in _format_announcement(models, self._request):
             self._listener.announce(line)
-        answer = self._answer(models)
-        if self.is_interrupted and not answer.tally.runs:
+        outcome = self._search_and_shrink(models)
+        if self.is_interrupted and not outcome.tally.runs:
             raise KeyboardInterrupt
-        result = StressResult(
-            report.verdict_of(answer), report.format_summary(answer), report.severity_of(answer)
-        )
-        result.answer, result.scope = answer, _scope(models)
-        runs = answer.found.run_number if answer.found else answer.tally.runs
-        others = request.without("budget", "jobs", "cluster", "seed", "runs")
-        limits = ("--seed", str(answer.seed), "--runs", str(runs))
-        again = command(*others.to_arguments(), *limits)
-        if answer.find is not None:
-            self._show(
-                result, answer.find, command(*others.without("record").to_arguments(), *limits)
-            )
-        elif answer.found is not None:
-            result.hint, result.advice = _NOT_DETERMINISTIC, [f"  try: {_NOT_DETERMINISTIC}"]
-        elif not (answer.tally.todos or answer.lost_worker):
-            same = ["To repeat these runs:", f"  {again}"] if runs else []
-            result.advice = [*report.describe_coverage(answer), *same]
-            if request.seconds is not None and runs != request.runs:
-                result.hint = format_budget_hint(request.seconds)
-        if self.is_interrupted and answer.found is None:
-            result.status = 130
+
+        summary = report.format_summary(outcome)
+        result = StressResult(report.verdict_of(outcome), summary, report.severity_of(outcome))
+        result.answer = outcome
+        result.scope = _describe_scope(models)
+        if outcome.find is not None:
+            repeat_command = _format_repeat_command(self._request.without("record"), outcome)
+            self._add_counterexample(result, outcome.find, repeat_command)
+        elif outcome.found is not None:  # a run failed, but not when the shrinker repeated it
+            result.hint = _NONDETERMINISM_HINT
+            result.advice = [f"  try: {_NONDETERMINISM_HINT}"]
+        elif not outcome.tally.todos and not outcome.lost_worker:
+            self._add_coverage(result, outcome)
+        if self.is_interrupted and outcome.found is None:
+            result.status = EXIT_INTERRUPTED
         return result
 
-    def _answer(self, models: Sequence[FailureModel]) -> StressOutcome:
+    def shrink_single_run(self) -> StressResult:
+        """Shrink the run that the request's seed or recording selects."""
         request = self._request
-        with self._counting("Searching", request.runs, request.seconds) as go_on:
-            answer = search.stress(
+        config, stored_violation = _load_run_to_shrink(request)
+        prepare_data(config)
+        self._listener.announce(f"{config.heading}: shrinking a run of {config.devices} devices")
+        with self._track_runs(_SHRINKING_TITLE) as should_continue:
+            example = shrink_run(config, go_on=should_continue, **request.get_fault_model_options())
+            if example is None:
+                return _build_unshrinkable_result(config, stored_violation)
+            example = truncate_at_repetition(example)
+        result = StressResult(report.BROKEN, report.summarize_counterexample(example), BAD)
+        self._add_counterexample(result, example, request.without("record").command_line())
+        return result
+
+    def _search_and_shrink(self, models: Sequence[FailureModel]) -> StressOutcome:
+        """Search the models. If a run fails, store its shrunk version as the outcome's `find`."""
+        request = self._request
+        with self._track_runs("Searching", request.runs, request.time_limit) as should_continue:
+            outcome = search.stress(
                 models,
                 seed=request.seed or 0,
                 runs=request.runs,
-                seconds=request.seconds,
-                effort=0,
+                seconds=request.time_limit,
+                effort=0,  # shrinking follows below, after the listener has been notified
                 jobs=request.jobs or available_cores(),
                 cluster=request.cluster or "",
-                go_on=go_on,
+                go_on=should_continue,
             )
-        if answer.found is not None:
-            self._listener.on_counterexample(
-                StressResult(report.BROKEN, report.format_unshrunk_failure(answer.found), BAD)
-            )
-            with self._counting(_SHRINKING) as go_on:
-                find = shrink_failure(answer.found, SeriesRunner(models), go_on=go_on)
-                answer.find = find and truncate_at_repetition(find)
-        return answer
+        failing_run = outcome.found
+        if failing_run is None:
+            return outcome
 
-    def shrink(self) -> StressResult:
-        """Shrink the run of a seed or of a recording."""
-        config, stored_violation = _given_run(self._request)
-        prepare_data(config)
-        self._listener.announce(f"{config.heading}: shrinking a run of {config.devices} devices")
-        with self._counting(_SHRINKING) as go_on:
-            find = shrink_run(config, go_on=go_on, **self._request.bounds())
-            find = find and truncate_at_repetition(find)
-        if find is None:
-            return _nothing_to_shrink(config, stored_violation)
-        result = StressResult(report.BROKEN, report.summarize_counterexample(find), BAD)
-        self._show(result, find, self._request.without("record").command_line())
-        return result
+        summary = report.format_unshrunk_failure(failing_run)
+        self._listener.on_counterexample(StressResult(report.BROKEN, summary, BAD))
+        with self._track_runs(_SHRINKING_TITLE) as should_continue:
+            example = shrink_failure(failing_run, SeriesRunner(models), go_on=should_continue)
+            outcome.find = None if example is None else truncate_at_repetition(example)
+        return outcome
 
-    def _show(self, result: StressResult, find: StressCounterexample, again: str) -> None:
-        """Add a counterexample to a result, and record it. `again` finds it once more."""
-        request, config = self._request, find.run.config
-        record = request.record or self._listener.scratch
-        result.counterexample, result.hint = find, find.run.defect.violation.hint
+    def _add_coverage(self, result: StressResult, outcome: StressOutcome) -> None:
+        """Add to the result of a search that found nothing what it tried, and how to try more."""
+        request = self._request
+        run_count = outcome.tally.runs
+        result.advice = list(report.describe_coverage(outcome))
+        if run_count:
+            repeat_command = _format_repeat_command(request, outcome)
+            result.advice += ["To repeat these runs:", f"  {repeat_command}"]
+        if request.time_limit is not None and run_count != request.runs:
+            result.hint = format_budget_hint(request.time_limit)
+
+    def _add_counterexample(
+        self, result: StressResult, example: StressCounterexample, repeat_command: str
+    ) -> None:
+        """Add a counterexample to a result, with its narrative, explanation and recording.
+
+        `repeat_command` is a command line that finds the same counterexample again.
+        """
+        config = example.run.config
+        defect = example.run.defect
+        result.counterexample = example
+        result.hint = defect.violation.hint
         self._listener.on_counterexample(result)
-        with Progress("Repeating the counterexample"), self._deferring():
-            result.story = narrate_run(config)
-            result.summary = with_names(result.summary, result.story.names)
-            defect = find.run.defect
+        with Progress("Repeating the counterexample"), self._defer_first_interrupt():
+            result.narrative = narrate_run(config)
+            result.summary = with_names(result.summary, result.narrative.names)
             # The explanation of an endless loop ends after a few turns, so it costs little.
             if not defect.is_costly or defect.endless_line is not None:
-                result.why = find.explain_failure()
-            try:
-                if record is not None:
-                    record_to_file(replace(config, checks=find.checks, records_checks=True), record)
-                    result.recorded = RecordedRun(record, request.program, find.checks)
-                    result.recording = request.record
-            except UsageError as error:
-                result.save_error = str(error)
-        if result.recording is not None:
-            result.advice = [*replay_hint_lines(result.recording, config.exercises, find.checks)]
+                result.why = example.explain_failure()
+            self._record_counterexample(result, example)
+
+        if result.recording is None:
+            result.advice = ["To keep it as a recording:", f"  {repeat_command} --record run.jsonl"]
         else:
-            result.advice = ["To keep it as a recording:", f"  {again} --record run.jsonl"]
+            hints = replay_hint_lines(result.recording, config.exercises, example.checks)
+            result.advice = list(hints)
 
-    def _deferring(self) -> contextlib.AbstractContextManager[None]:
-        """Return a context manager in which the first Ctrl-C is only noted."""
+    def _record_counterexample(self, result: StressResult, example: StressCounterexample) -> None:
+        """Write the recording if the user or the listener wants it, and note that in the result."""
+        path = self._request.record or self._listener.scratch
+        if path is None:
+            return
+        try:
+            config = replace(example.run.config, checks=example.checks, records_checks=True)
+            record_to_file(config, path)
+        except UsageError as error:
+            result.save_error = str(error)
+        else:
+            result.recorded = RecordedRun(path, self._request.program, example.checks)
+            result.recording = self._request.record  # a scratch file is not shown to the user
 
-        def interrupt(number: int, frame: object) -> None:
+    def _defer_first_interrupt(self) -> contextlib.AbstractContextManager[None]:
+        """Return a context manager in which the first Ctrl-C only sets `is_interrupted`."""
+
+        def on_signal(signal_number: int, frame: object) -> None:
             if self.is_interrupted:
                 raise KeyboardInterrupt
             self.is_interrupted = True
 
-        return handle_signals(dict.fromkeys(TERMINATION_SIGNALS, interrupt))
+        return handle_signals(dict.fromkeys(TERMINATION_SIGNALS, on_signal))
 
     @contextlib.contextmanager
-    def _counting(
+    def _track_runs(
         self, title: str, total: int | None = None, budget: float | None = None
     ) -> Iterator[Callable[..., bool]]:
-        """Context manager: yield what counts runs (or one more), and says whether to go on."""
+        """Show a status line that counts runs, and yield the callback that updates it.
+
+        The search passes the callback its number of runs so far. The shrinker passes nothing, and
+        calls it once per run. It returns False after Ctrl-C, which makes either of them stop.
+        """
         progress = Progress(title, total, "runs", budget=budget)
 
-        def go_on(runs: int | None = None) -> bool:
-            progress.n = progress.n + 1 if runs is None else min(runs, total or runs)
+        def should_continue(run_count: int | None = None) -> bool:
+            if run_count is None:
+                progress.n += 1
+            elif total:
+                progress.n = min(run_count, total)
+            else:
+                progress.n = run_count
             return not self.is_interrupted
 
-        with progress, self._deferring():
-            yield go_on
+        with progress, self._defer_first_interrupt():
+            yield should_continue
 
 
-def _given_run(request: StressRequest) -> tuple[RunConfig, StoredViolation | None]:
+def _format_repeat_command(request: StressRequest, outcome: StressOutcome) -> str:
+    """Return a command line that repeats the runs of a search, however fast the machine is."""
+    run_count = outcome.found.run_number if outcome.found else outcome.tally.runs
+    arguments = request.without("budget", "jobs", "cluster", "seed", "runs").to_arguments()
+    return command(*arguments, "--seed", str(outcome.seed), "--runs", str(run_count))
+
+
+def _load_run_to_shrink(request: StressRequest) -> tuple[RunConfig, StoredViolation | None]:
     """Return the run to shrink, and the violation that its recording stores, if any."""
     if request.replay is None:
         return build_run_config(request), None
     with contextlib.closing(read_recording(request.replay, request.program)) as recorded:
         config = with_recorded_decisions(build_run_config(request, recorded), recorded)
-        return config, with_recorded_violation(config, recorded.header).finding
+        stored_violation = with_recorded_violation(config, recorded.header).finding
+        return config, stored_violation
 
 
-def _nothing_to_shrink(config: RunConfig, stored_violation: StoredViolation | None) -> StressResult:
+def _build_unshrinkable_result(
+    config: RunConfig, stored_violation: StoredViolation | None
+) -> StressResult:
     """Return the result for a run in which the shrinker has found no defect."""
     if stored_violation is not None and stored_violation.program == program_digest(config):
-        text = (
+        summary = (
             "That run fails, but cannot be shrunk: only the test case or the search that found it "
             "can check whether a shorter run fails too."
         )
-        return StressResult(report.UNKNOWN, text, OPEN)
-    text = "That run does not fail, so there is nothing to shrink."
+        return StressResult(report.UNKNOWN, summary, OPEN)
+    summary = "That run does not fail, so there is nothing to shrink."
     if not config.checks:
-        text += " Use --check to name a property that the algorithm does not promise."
-    return StressResult(report.NOT_BROKEN, text, OPEN)
+        summary += " Use --check to name a property that the algorithm does not promise."
+    return StressResult(report.NOT_BROKEN, summary, OPEN)
 
 
-def _models(request: StressRequest) -> list[FailureModel]:
-    """Return the models in which to attack the algorithm. Raises `UsageError`."""
-    config = build_run_config(
-        request.with_detected_lecture(),
-        timing=lambda run: "sync" if run.declared_algorithm.in_rounds else "async",
-    )
+def _build_failure_models(request: StressRequest) -> list[FailureModel]:
+    """Return the failure models to search, shortest runs first. Raises `UsageError`."""
+    config = build_run_config(request.with_detected_lecture(), default_type=_choose_network_type)
     prepare_data(config)
-    models = models_of(config, devices=request.sizes, types=[config.type], **request.bounds())
-    most, last = models[-1].config.devices, max(request.victims or [0])
-    if last >= most:
-        raise UsageError(f"--victims: there is no device {last}; the devices are 0 to {most - 1}")
+    models = models_of(
+        config, devices=request.sizes, types=[config.type], **request.get_fault_model_options()
+    )
+    max_devices = models[-1].config.devices
+    highest_victim = max(request.victims) if request.victims else 0
+    if highest_victim >= max_devices:
+        raise UsageError(
+            f"--victims: there is no device {highest_victim}; the devices are 0 to "
+            f"{max_devices - 1}"
+        )
     if "byzantine" in models[0].faults and not any(model.most_liars for model in models):
         warn("no device may lie with so few victims: use --most-liars to allow it")
     return models
 
 
-def _heading(models: Sequence[FailureModel], request: StressRequest) -> Iterator[str]:
-    """Return what is going to be tried, and what is missing for that."""
+def _choose_network_type(config: RunConfig) -> str:
+    """Use rounds only if the algorithm needs them, because they restrict the adversary."""
+    return "sync" if config.declared_algorithm.in_rounds else "async"
+
+
+def _format_announcement(models: Sequence[FailureModel], request: StressRequest) -> Iterator[str]:
+    """Yield what is going to be tried, and a note if there are no faults or no properties."""
     config = models[0].config
-    yield f"{config.heading}: {_scope(models)}"
+    yield f"{config.heading}: {_describe_scope(models)}"
     if not models[0].faults and request.faults is None:
         yield f"{config.algorithm} is not declared to survive any fault; choose some with --faults"
     if not config.checks:
         yield f"{config.algorithm} promises nothing; choose properties with --check"
 
 
-def _scope(models: Sequence[FailureModel]) -> str:
-    """Return in words how many devices are tried, and against which faults."""
-    config, allowed = models[0].config, models[0].faults
-    sizes = report.format_range(model.config.devices for model in models)
-    rounds = " in rounds" * (config.type == "sync")
-    faults = ", ".join(fault for fault in MODEL_FAULTS if fault in allowed)
-    against = f"against {faults}" if faults else "without faults"
-    return f"{sizes} devices{rounds}, {against}"
+def _describe_scope(models: Sequence[FailureModel]) -> str:
+    """Say how many devices are tried, and against which faults."""
+    first_model = models[0]  # all models have the same network type and the same faults
+    device_counts = report.format_range(model.config.devices for model in models)
+    system = f"{device_counts} devices"
+    if first_model.config.type == "sync":
+        system += " in rounds"
+    faults = [fault for fault in MODEL_FAULTS if fault in first_model.faults]
+    if not faults:
+        return f"{system}, without faults"
+    return f"{system}, against {', '.join(faults)}"

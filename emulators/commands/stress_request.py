@@ -18,36 +18,54 @@ from emulators.options.values import BadValue
 from emulators.runs.prepared_run import open_recording_for_writing
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
 
-_BUDGET = 30.0
+_DEFAULT_BUDGET_SECONDS = 30.0
+_MIN_DEVICES = 2
+_FAULT_MODEL_OPTIONS = (
+    "faults",
+    "victims",
+    "cut_clients",
+    "most_crashes",
+    "most_liars",
+    "longest_delay",
+    "longest_outage",
+)
 
 
-def _sizes(text: object) -> range:
-    numbers = values.ensure_list(text)
-    low, colon, high = values.format_option_value(numbers[:1] + numbers[1:][-1:], True).partition(
-        ":"
-    )
-    first, last = map(values.whole_number, (low, high if colon else low))
-    if first > last:
-        raise BadValue(f"{text!r}: the lower value must come first, as in 3:5")
-    if first < 2:
-        raise BadValue(f"a network needs at least 2 devices, not {first}")
-    if last > input_limits.MAX_SEARCH_DEVICES:
+def _parse_device_counts(value: object) -> range:
+    """Convert a number, a text ``LOW:HIGH``, or a sequence to a range that includes both ends."""
+    bounds = values.ensure_list(value)
+    if len(bounds) > 1:
+        bounds = [bounds[0], bounds[-1]]
+    text = values.format_option_value(bounds, is_interval=True)
+    low_text, colon, high_text = text.partition(":")
+    low = values.whole_number(low_text)
+    high = values.whole_number(high_text) if colon else low
+    if low > high:
+        raise BadValue(f"{value!r}: the lower value must come first, as in 3:5")
+    if low < _MIN_DEVICES:
+        raise BadValue(f"a network needs at least {_MIN_DEVICES} devices, not {low}")
+    if high > input_limits.MAX_SEARCH_DEVICES:
         raise BadValue(f"at most {input_limits.MAX_SEARCH_DEVICES:,} devices")
-    return range(first, last + 1)
+    return range(low, high + 1)
 
 
-def _faults(text: object) -> tuple[str, ...]:
-    names = tuple(
-        name.strip() for name in values.format_option_value(values.ensure_list(text)).split(",")
-    )
-    if "none" in names and len(names) > 1:
+def _parse_fault_names(value: object) -> tuple[str, ...]:
+    """Convert a comma-separated text or a sequence to names of faults. "none" means no faults."""
+    text = values.format_option_value(values.ensure_list(value))
+    names = tuple(name.strip() for name in text.split(","))
+    if "none" not in names:
+        return names
+    if len(names) > 1:
         raise BadValue("none cannot be combined with a fault")
-    return () if "none" in names else names
+    return ()
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
 class StressRequest(ProgramRequest):
-    """A request for runs against an adversary. `sizes` are several numbers of `devices`."""
+    """A request for runs against an adversary.
+
+    A search tries several numbers of devices, so `sizes` takes the place of the option `devices`.
+    """
 
     command = "stress"
     helps = {  # noqa: RUF012
@@ -67,7 +85,7 @@ class StressRequest(ProgramRequest):
         None,
         "the number of devices, or a range LOW:HIGH (default: the smallest system sizes that the "
         "algorithm is designed for)",
-        _sizes,
+        _parse_device_counts,
         "N",
         flags="--devices",
     )
@@ -75,7 +93,7 @@ class StressRequest(ProgramRequest):
         None,
         f"the faults that may happen: {', '.join(MODEL_FAULTS)}, or none "
         "(default: the faults that the algorithm must tolerate)",
-        _faults,
+        _parse_fault_names,
         "NAME,NAME…",
     )
     victims: Sequence[int] | None = option(
@@ -121,7 +139,8 @@ class StressRequest(ProgramRequest):
     budget: float | None = option(
         None,
         "stop the search after this many seconds of wall-clock time; shrinking takes extra time "
-        f"(default: {_BUDGET:g}, or 20 on the course website; no limit with --runs)",
+        f"(default: {_DEFAULT_BUDGET_SECONDS:g}, or 20 on the course website; no limit with "
+        "--runs)",
         values.seconds,
         "SECONDS",
         flags="--budget --time",
@@ -157,33 +176,35 @@ class StressRequest(ProgramRequest):
             raise UsageError(
                 "--shorten needs the --seed of a failing run, or --replay with its recording"
             )
-        if self.is_of_one_run and len(self.sizes or ()) > 1:
+        if self.shrinks_single_run and self.sizes is not None and len(self.sizes) > 1:
             raise UsageError("--devices: shrinking a run needs a single number of devices")
 
     @property
-    def is_of_one_run(self) -> bool:
-        """Whether a given run is to be shrunk, without a search."""
+    def shrinks_single_run(self) -> bool:
+        """Whether to shrink the run of a seed or a recording instead of searching for one."""
         return self.shorten or self.replay is not None
 
     @property
-    def seconds(self) -> float | None:
-        """The real time of the search, or None if only its runs are limited."""
-        return _BUDGET if self.runs is None and self.budget is None else self.budget
+    def time_limit(self) -> float | None:
+        """The wall-clock seconds that the search may take, or None if only its runs are limited."""
+        if self.runs is None and self.budget is None:
+            return _DEFAULT_BUDGET_SECONDS
+        return self.budget
 
     def run_options(self) -> dict[str, Any]:
-        """Return the options of a run that it has; the number of devices only for a given run."""
-        devices = self.sizes[0] if self.sizes and self.is_of_one_run else None
-        return super().run_options() | {"devices": devices}
+        """Return the options shared with `run`. Only a single run has a fixed number of devices."""
+        options = super().run_options()
+        options["devices"] = self.sizes[0] if self.sizes and self.shrinks_single_run else None
+        return options
 
-    def bounds(self) -> dict[str, Any]:
-        """Return the faults and bounds that are given, as `models_of` takes them."""
-        names = {"faults", "victims", "cut_clients", "most_crashes", "most_liars"}
-        names |= {"longest_delay", "longest_outage"}
-        return {name: value for name, value in self.given_options().items() if name in names}
+    def get_fault_model_options(self) -> dict[str, Any]:
+        """Return the given options that restrict the adversary, as keywords for `models_of`."""
+        options = self.given_options()
+        return {name: value for name, value in options.items() if name in _FAULT_MODEL_OPTIONS}
 
     def check(self) -> None:
-        """Warn of options without an effect. Raises `UsageError` if it could not be recorded."""
-        if self.is_of_one_run:
+        """Warn of options that have no effect, and make sure that the recording can be written."""
+        if self.shrinks_single_run:
             self.warn_of(("runs", "budget", "jobs", "cluster"), "when shrinking a single run")
         elif self.cluster:
             self.warn_of(["jobs"], "with --cluster")
@@ -192,18 +213,19 @@ class StressRequest(ProgramRequest):
 
 
 def check_writable(path: Path, is_recording: bool = False) -> None:
-    """Raise `UsageError` now for a file that could not be written after the search."""
+    """Raise `UsageError` if a file cannot be written, so that a long search is not wasted.
+
+    A recording may replace only certain files, so `is_recording` applies that rule too.
+    """
     if path.is_dir():
         raise UsageError(f"cannot write {path}: it is a folder")
     if not path.parent.is_dir():
         raise UsageError(f"cannot write {path}: there is no folder {path.parent}")
     try:
-        if path.is_file() or not path.exists():  # else it is a pipe, which is opened once
-            with (
-                open_recording_for_writing(path)
-                if is_recording and path.exists()
-                else AtomicWriter(path)
-            ):
-                pass
+        if path.exists() and not path.is_file():
+            return  # a pipe, which can be opened only once
+        open_file = open_recording_for_writing if is_recording and path.exists() else AtomicWriter
+        with open_file(path):
+            pass  # without a commit, an existing file stays as it is
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None

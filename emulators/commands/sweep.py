@@ -1,9 +1,12 @@
-"""Command `sweep`: measures many runs, and answers with a table, a law and a figure."""
+"""The command `sweep`: measures many runs, and reports a table, growth rates and a figure.
+
+`sweep_plan` turns the request into a plan, and `emulators.experiments` executes and evaluates it.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, NoReturn
+from typing import NoReturn
 
 from emulators.base import input_limits
 from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, describe_violated
@@ -12,7 +15,7 @@ from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.bootstrap.required_packages import SetupError
 from emulators.commands.listener import Listener
-from emulators.commands.result import CommandResult, Row, Table
+from emulators.commands.result import EXIT_INTERRUPTED, CommandResult, Row, Table
 from emulators.commands.run_request import RunRequest
 from emulators.commands.sweep_plan import plan_sweep
 from emulators.commands.sweep_request import SweepRequest
@@ -20,7 +23,7 @@ from emulators.experiments import report
 from emulators.experiments.execution import ExecutionOptions, run_experiment
 from emulators.experiments.experiment import Experiment, ensure_matplotlib
 from emulators.experiments.findings import needs_fit
-from emulators.experiments.plan import ExperimentPlan, distinct
+from emulators.experiments.plan import ExperimentPlan, SweepPoint, distinct
 from emulators.experiments.results import BadRun, ExperimentResults
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
@@ -36,45 +39,40 @@ class SweepResult(Experiment, CommandResult):
 
     def __init__(self, results: ExperimentResults, fits: bool) -> None:
         Experiment.__init__(self, results, fits)
-        rows, failed = results.rows, sum(row.failed_count for row in results.rows)
-        violated = {
-            name: None for row in rows for name, tally in row.tallies.items() if tally.is_bad
-        }
-        notes = [
-            f"Measured {len(rows) * len(results.plan.seeds):,} runs",
-            *([f"{failed:,} of them failed"] if failed else []),
-            *(describe_violated(name) for name in violated),
-            *(f"{NOT_IMPLEMENTED}: {text}" for text in results.todos),
-        ]
-        is_bad = any(row.is_bad for row in rows)
+        has_bad_row = any(row.is_bad for row in results.rows)
         CommandResult.__init__(
             self,
-            "; ".join(notes),
-            BAD if is_bad else OPEN,
-            status=int(is_bad) if results.is_complete else 130,
-            hint=self._theories(),
-            table=_table(results),
+            _summarize(results),
+            BAD if has_bad_row else OPEN,
+            hint=self._describe_theory(),
+            table=_build_table(results),
         )
+        if not results.is_complete:
+            self.status = EXIT_INTERRUPTED
 
-    def _theories(self) -> str:
-        """Return what the lecture says about the curves."""
-        first, are_several = self.results.rows[0].point.config, len(self.results.measures) > 1
-        return " ".join(
-            f"{law.curve.name or first.algorithm}"
-            f"{f', {law.curve.measure}' * are_several}: {law.theory}."
-            for law in self.laws
-            if law.theory
-        )
+    def _describe_theory(self) -> str:
+        """Return a sentence for each curve about whose growth the lecture makes a prediction."""
+        default_name = self.results.rows[0].point.config.algorithm
+        has_several_measures = len(self.results.measures) > 1
+        sentences = []
+        for law in self.laws:
+            if not law.theory:
+                continue
+            subject = law.curve.name or default_name
+            if has_several_measures:
+                subject += f", {law.curve.measure}"
+            sentences.append(f"{subject}: {law.theory}.")
+        return " ".join(sentences)
 
     @property
     def report(self) -> Sequence[str]:
-        """The lines of its table and its laws."""
+        """The lines of the table and of the growth rates."""
         return self.text().splitlines()
 
     @property
     def warnings(self) -> list[str]:
-        """What its user has to know about the measurements."""
-        return [*report.warning_lines(self.results)]
+        """The lines that warn of problems with the measurements, such as failed runs."""
+        return list(report.warning_lines(self.results))
 
     def __bool__(self) -> bool:
         return True
@@ -84,41 +82,48 @@ class SweepResult(Experiment, CommandResult):
 
 
 class NothingMeasured(KeyboardInterrupt):
-    """Raised for Ctrl-C before the first row is finished. Its text says how to go on."""
+    """Raised for Ctrl-C before the first row is finished. Its message says how to resume."""
 
 
 def sweep(
-    request: SweepRequest, listener: Listener | None = None, has_files: bool = True
+    request: SweepRequest, listener: Listener | None = None, is_reloadable: bool = True
 ) -> SweepResult:
-    """Measure many runs of an algorithm, or of several. Raises `UsageError`.
+    """Measure many runs of one or more algorithms. Raises `UsageError` for invalid input.
 
-    After Ctrl-C, the result has the rows that are finished. It has not written its files yet.
-    Without `has_files` its classes are those of this process, and no command can play a run.
+    After Ctrl-C, the result has the rows that were finished. Call `write_files` to save it.
+
+    `is_reloadable` is false for classes that exist only in this process. Their runs cannot be
+    passed to workers, and no command line can repeat them.
     """
-    is_here = not has_files or (listener is not None and listener.is_confined)
+    is_confined = listener is not None and listener.is_confined
     with (
         request.in_course(),
         on_stuck_code(print_stuck_code),
-        handle_signals(dict.fromkeys(TERMINATION_SIGNALS, _interrupt)),
+        handle_signals(dict.fromkeys(TERMINATION_SIGNALS, _raise_keyboard_interrupt)),
     ):
         request.check()
-        plan = plan_sweep(request, has_files)
+        plan = plan_sweep(request, is_playable=is_reloadable)
         if request.plot:
             _check_figure(plan)
-        fits = needs_fit(plan) and request.fit and _can_fit()
-        results = run_experiment(
-            plan, ExecutionOptions(request.jobs, request.cluster or "", is_here, request.again)
+        should_fit = needs_fit(plan) and request.fit and _try_install_curve_fitting()
+        execution = ExecutionOptions(
+            processes=request.jobs,
+            cluster=request.cluster or "",
+            in_process=is_confined or not is_reloadable,
+            start_over=request.again,
         )
+        results = run_experiment(plan, execution)
         if not results.rows:
             raise NothingMeasured(describe_interruption(results))
-        return SweepResult(results, fits)
+        return SweepResult(results, should_fit)
 
 
 def write_files(request: SweepRequest, result: SweepResult) -> None:
-    """Write the files that a request names."""
-    for path, kind in ((request.json, "json"), (request.csv, "csv")):
-        if path is not None:
-            result.save(path, kind)
+    """Write the JSON file, the CSV file and the figures that a request asks for."""
+    if request.json is not None:
+        result.save(request.json, "json")
+    if request.csv is not None:
+        result.save(request.csv, "csv")
     for path in request.plot:
         if result.results.curves:
             result.save(path)
@@ -127,25 +132,32 @@ def write_files(request: SweepRequest, result: SweepResult) -> None:
 
 
 def describe_interruption(results: ExperimentResults) -> str:
-    """Return in words how far an interrupted experiment has come."""
-    count = f"{len(results.rows):,} of {len(results.plan.points):,} rows"
-    return f"Interrupted after {count}" + "; the same command resumes" * results.is_resumable
+    """Say how far an interrupted experiment has come, and whether it can be resumed."""
+    text = f"Interrupted after {len(results.rows):,} of {len(results.plan.points):,} rows"
+    if results.is_resumable:
+        text += "; the same command resumes"
+    return text
 
 
-def _interrupt(number: int, frame: Any) -> NoReturn:
+def _raise_keyboard_interrupt(signal_number: int, frame: object) -> NoReturn:
     raise KeyboardInterrupt
 
 
 def _check_figure(plan: ExperimentPlan) -> None:
-    """Raise `UsageError` before anything runs if there can be no figure."""
-    others = [name for name in plan.varied_options if name != plan.axis]
-    curves = distinct([point.values[name] for name in others] for point in plan.points)
-    input_limits.check_limit(len(curves), input_limits.MAX_FIGURE_CURVES, "curves for a figure")
+    """Raise `UsageError` before anything runs if the figure could not be drawn afterward."""
+    # Each combination of the options that are not on the x-axis is one curve.
+    legend_options = [name for name in plan.varied_options if name != plan.axis]
+
+    def get_legend_values(point: SweepPoint) -> list[object]:
+        return [point.values[name] for name in legend_options]
+
+    curve_count = len(distinct(get_legend_values(point) for point in plan.points))
+    input_limits.check_limit(curve_count, input_limits.MAX_FIGURE_CURVES, "curves for a figure")
     ensure_matplotlib()
 
 
-def _can_fit() -> bool:
-    """Install what a fit needs; return False, with a warning, where that cannot be done."""
+def _try_install_curve_fitting() -> bool:
+    """Install the packages that fit growth rates. If that fails, warn and return False."""
     try:
         if IN_BROWSER:
             raise SetupError("that needs Exercise Runner installed on your computer")
@@ -156,17 +168,33 @@ def _can_fit() -> bool:
     return True
 
 
-def _table(results: ExperimentResults) -> Table:
-    """Return the table; a row with a bad run has the request for the first."""
-    columns, *cells = report.table_cells(results)
-    rows = (
-        Row(texts, BAD if row.is_bad else OPEN, next(map(_request_for, row.bad_runs), None))
-        for texts, row in zip(cells, results.rows, strict=False)
-    )
-    return Table(columns, [*rows])
+def _summarize(results: ExperimentResults) -> str:
+    """Return one line with the number of runs and everything that went wrong in them."""
+    run_count = len(results.rows) * len(results.plan.seeds)
+    parts = [f"Measured {run_count:,} runs"]
+    if failed_count := sum(row.failed_count for row in results.rows):
+        parts.append(f"{failed_count:,} of them failed")
+    violated_names = []
+    for row in results.rows:
+        violated_names += [name for name, tally in row.tallies.items() if tally.is_bad]
+    parts += [describe_violated(name) for name in distinct(violated_names)]
+    parts += [f"{NOT_IMPLEMENTED}: {todo}" for todo in results.todos]
+    return "; ".join(parts)
 
 
-def _request_for(run: BadRun) -> RunRequest:
+def _build_table(results: ExperimentResults) -> Table:
+    """Return the table of results. A row with bad runs has a request that repeats the first one."""
+    headings, *cells_by_row = report.table_cells(results)
+    rows = []
+    for cells, row in zip(cells_by_row, results.rows, strict=False):
+        first_bad_run = next(iter(row.bad_runs), None)
+        request = None if first_bad_run is None else _build_repeat_request(first_bad_run)
+        rows.append(Row(cells, BAD if row.is_bad else OPEN, request))
+    return Table(headings, rows)
+
+
+def _build_repeat_request(run: BadRun) -> RunRequest:
+    """Return the request for `run` that repeats one run of a sweep."""
     config = run.point.config
-    chosen = {"seed": run.seed, "checks": config.checks, "load": config.load}
-    return RunRequest(**{**run.point.run_options, **chosen})
+    options = dict(run.point.run_options, seed=run.seed, checks=config.checks, load=config.load)
+    return RunRequest(**options)

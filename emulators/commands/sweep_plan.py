@@ -1,4 +1,8 @@
-"""The plan of a sweep: a point for each combination of the values in its request."""
+"""Builds the plan of a sweep, which has one point for each combination of the request's values.
+
+Every point's program is loaded here once, so that mistakes are reported before any run starts.
+`emulators.experiments` then executes the plan.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +22,13 @@ from emulators.base.usage_error import UsageError, closest_match, warn
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
-from emulators.commands.sweep_request import Choice, PointRequest, SweepRequest
+from emulators.commands.sweep_request import (
+    PointRequest,
+    SweepChoice,
+    SweepRequest,
+    check_row_count,
+)
+from emulators.course.declaration import Measure
 from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_PER_ENTRY, ROUNDS, TIME
 from emulators.experiments.plan import (
     DEVICES,
@@ -40,194 +50,302 @@ from emulators.runs.program import constant_of, load
 from emulators.runs.validation import validate_config
 from emulators.stand_ins.output_capture import capture_output
 
-Axes = Sequence[Sequence[Choice]]
-"""The values of each option."""
+Axes = Sequence[Sequence[SweepChoice]]
+"""For each option or constant that a sweep varies, the values to try."""
+
+_DEFAULT_FIRST_SEED = 1
+_MAX_PRINTABLE_COUNT = 10**100
+"""A cap on the number of rows in an error message. Python refuses to format huge integers."""
+_MAX_LISTED_DEVICE_COUNTS = 6
 
 
 def plan_sweep(request: SweepRequest, is_playable: bool = True) -> ExperimentPlan:
-    """Return the plan of a sweep whose runs can all begin. Raises `UsageError`."""
-    maker = _Points(request.checks)
-    axes: Axes = request.axes
-    with _warning_once():
-        first = maker.point([axis[0] for axis in axes]).config
-        axes = [*axes, *_constants(request.settings, first, {axis[0].name for axis in axes})]
-        count = math.prod(map(len, axes))
-        input_limits.check_limit(
-            min(count, 10**100), input_limits.MAX_SWEEP_ROWS, "rows in the table"
-        )
-        sizes = (choice.value for axis in axes for choice in axis if choice.name == DEVICES)
-        input_limits.check_limit(max(sizes, default=0), input_limits.MAX_DEVICES, "devices")
-        with Progress("Preparing", count, "rows") as progress:
-            points = maker.all(axes, progress)
-    measures = request.measures or _usual_measures(points, maker.modules)
+    """Return the plan of a sweep, with only those points that can run. Raises `UsageError`.
+
+    If `is_playable` is set, each point gets the command line that repeats its runs.
+    """
+    builder = _PointBuilder(request.checks)
+    points = _build_points(request, builder)
+    columns = request.measures or _get_default_measures(points, builder.modules)
     configs = [point.config for point in first_point_per_program(points).values()]
-    own = {
-        name: read for config in configs for name, read in config.declared_lecture.measures.items()
-    }
-    names = [*dict.fromkeys(map(str.strip, measures))]
-    checks = _properties_among([name for name in names if name not in own], configs)
+    lecture_measures: dict[str, Measure] = {}
+    for config in configs:
+        lecture_measures.update(config.declared_lecture.measures)
+
+    # A column is either a measure or a property. The lecture's measures take precedence.
+    names = distinct(name.strip() for name in columns)
+    checks = _select_properties([name for name in names if name not in lecture_measures], configs)
     measures = [name for name in names if name not in checks]
-    points = [_as_measured(point, measures, checks) for point in points]
+    points = [_adapt_to_columns(point, measures, checks) for point in points]
     if is_playable:
         points = [point._replace(command=command(*point.arguments)) for point in points]
-    for point in {
-        repr((point.config.lecture, point.config.settings)): point for point in points
-    }.values():
-        prepare_data(point.config)
-    seed = 1 if request.seed is None else request.seed
-    plan = ExperimentPlan(points, range(seed, seed + request.seeds), measures, own)
-    return replace(plan, requested_axis=_axis(request.by, plan))
+    _prepare_all_data(points)
+
+    first_seed = _DEFAULT_FIRST_SEED if request.seed is None else request.seed
+    seeds = range(first_seed, first_seed + request.seeds)
+    plan = ExperimentPlan(points, seeds, measures, lecture_measures)
+    return replace(plan, requested_axis=_resolve_x_axis(request.by, plan))
 
 
-class _Points:
-    """Makes points, and loads the program of each. `modules` has one for each lecture."""
+# -- points
+
+
+def _build_points(request: SweepRequest, builder: _PointBuilder) -> list[SweepPoint]:
+    """Return a point for each combination of the request's options and constants that can run."""
+    option_axes = request.axes
+    with _deduplicate_warnings():
+        # Parsing the constants requires a program, and any point provides one.
+        first_point = builder.build_point([axis[0] for axis in option_axes])
+        option_columns = {axis[0].name for axis in option_axes}
+        constant_axes = _build_constant_axes(request.settings, first_point.config, option_columns)
+        axes = [*option_axes, *constant_axes]
+
+        point_count = math.prod(len(axis) for axis in axes)
+        check_row_count(min(point_count, _MAX_PRINTABLE_COUNT))
+        _check_device_counts(axes)
+        with Progress("Preparing", point_count, "rows") as progress:
+            return builder.build_runnable_points(axes, progress)
+
+
+def _check_device_counts(axes: Axes) -> None:
+    """Raise `UsageError` if the sweep includes a system with too many devices."""
+    for axis in axes:
+        device_counts = [choice.value for choice in axis if choice.name == DEVICES]
+        input_limits.check_limit(max(device_counts, default=0), input_limits.MAX_DEVICES, "devices")
+
+
+class _PointBuilder:
+    """Builds the points of a sweep, and loads the program of each to see whether it can run."""
 
     def __init__(self, checks: Sequence[str]) -> None:
         self._checks = checks
         self.modules: dict[int, ModuleType] = {}
+        """The first exercise module that was loaded for each lecture, by the lecture's number."""
 
-    def point(self, choices: Sequence[Choice]) -> SweepPoint:
-        """Return the point of some choices, with the number of devices in any case."""
-        request = PointRequest.of(choices, self._checks)
+    def build_point(self, choices: Sequence[SweepChoice]) -> SweepPoint:
+        """Return the point for one choice per axis. It always names its number of devices."""
+        request = PointRequest.from_choices(choices, self._checks)
         config = build_run_config(request)
         if config.type in ("stepping", "process", "zeromq"):
             raise UsageError("a sweep runs unattended in the simulator: use --type sync or async")
-        devices = Choice(DEVICES, config.devices, ("--devices", str(config.devices)))
-        given = [choice for choice in choices if choice.option != "settings"]
-        choices = [*given, devices, *choices[len(given) :]]
-        values = {choice.name: choice.value for choice in choices}
-        declared = config.declared_algorithm
-        figures = declared.published or (lambda *_: {})
-        published = figures(config.devices, config.limits.rounds, config.settings)
-        words = {choice.name: choice.words for choice in choices}
+
+        option_choices = [choice for choice in choices if choice.option != "settings"]
+        constant_choices = [choice for choice in choices if choice.option == "settings"]
+        device_choice = SweepChoice(DEVICES, config.devices, ("--devices", str(config.devices)))
+        columns = [*option_choices, device_choice, *constant_choices]
+
+        algorithm = config.declared_algorithm
+        published_values: Mapping[str, float] = {}
+        if algorithm.published:
+            published_values = algorithm.published(
+                config.devices, config.limits.rounds, config.settings
+            )
         return SweepPoint(
-            config, values, words, declared, published, run_options=request.given_options()
+            config,
+            values={choice.name: choice.value for choice in columns},
+            options={choice.name: choice.arguments for choice in columns},
+            declared=algorithm,
+            published_values=published_values,
+            run_options=request.given_options(),
         )
 
-    def all(self, axes: Axes, progress: Progress) -> list[SweepPoint]:
-        """Return the points of all combinations that can run; warn of the others."""
+    def build_runnable_points(self, axes: Axes, progress: Progress) -> list[SweepPoint]:
+        """Return the points of all combinations that can run, and warn of unsuitable system sizes.
+
+        Raises `UsageError` if no point can run, or if none of the programs defines an algorithm.
+        """
         points: list[SweepPoint] = []
+        # The errors for unsuitable numbers of devices, by requirement and then by that number.
         misfits: defaultdict[str, dict[int, Misfit]] = defaultdict(dict)
-        unknown: dict[str, UnknownAlgorithm] = {}
-        for point in map(self.point, product(*axes)):
+        errors_by_algorithm: dict[str, UnknownAlgorithm] = {}
+        for choices in product(*axes):
+            point = self.build_point(choices)
             try:
-                self._load(point.config)
-                points.append(point)
+                self._load_program(point.config)
             except Misfit as misfit:
                 misfits[misfit.requirement][point.config.devices] = misfit
             except UnknownAlgorithm as error:  # another of the lectures or files may have it
-                unknown.setdefault(point.config.algorithm, error)
+                errors_by_algorithm.setdefault(point.config.algorithm, error)
+            else:
+                points.append(point)
             progress.update()
-        for name in unknown.keys() - {point.config.algorithm for point in points}:
-            raise unknown[name]
-        for need, by_size in misfits.items():
+
+        runnable_algorithms = {point.config.algorithm for point in points}
+        for algorithm, unknown_algorithm_error in errors_by_algorithm.items():
+            if algorithm not in runnable_algorithms:
+                raise unknown_algorithm_error
+        for requirement, misfits_by_size in misfits.items():
             if not points:
-                raise next(iter(by_size.values()))
-            sizes = [*map(str, by_size)]
-            sizes[5:-1] = ["…"] * (len(sizes) > 6)
-            warn(f"{need}, so these numbers of devices are left out: {', '.join(sizes)}")
+                raise next(iter(misfits_by_size.values()))
+            sizes = _format_device_counts(list(misfits_by_size))
+            warn(f"{requirement}, so these numbers of devices are left out: {sizes}")
         return points
 
-    def _load(self, config: RunConfig) -> None:
+    def _load_program(self, config: RunConfig) -> None:
+        """Load a point's program without running it. Raises `UsageError` if it cannot run."""
         validate_config(config)
         with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
             _, module, _ = load(config)
         self.modules.setdefault(config.lecture, module)
 
 
+def _format_device_counts(counts: Sequence[int]) -> str:
+    """Join numbers with commas. A long list keeps only its start and its last number."""
+    texts = [str(count) for count in counts]
+    if len(texts) > _MAX_LISTED_DEVICE_COUNTS:
+        start = texts[: _MAX_LISTED_DEVICE_COUNTS - 1]
+        texts = [*start, "…", texts[-1]]
+    return ", ".join(texts)
+
+
 @contextlib.contextmanager
-def _warning_once() -> Iterator[None]:
-    """Context manager: print each warning once, and none if there is an error."""
+def _deduplicate_warnings() -> Iterator[None]:
+    """Hold back standard error, then print each distinct line once, unless the block raises."""
     with contextlib.redirect_stderr(io.StringIO()) as warnings:
         yield
     for line in dict.fromkeys(warnings.getvalue().splitlines()):
         print(line, file=sys.stderr)
 
 
-def _constants(
-    settings: Mapping[str, Any] | Sequence[str], config: RunConfig, taken: set[str]
+def _prepare_all_data(points: Sequence[SweepPoint]) -> None:
+    """Let the lectures generate their input data, once for each distinct set of constants."""
+    configs = {}
+    for point in points:
+        key = repr((point.config.lecture, point.config.settings))  # settings are not hashable
+        configs[key] = point.config
+    for config in configs.values():
+        prepare_data(config)
+
+
+# -- constants
+
+
+def _build_constant_axes(
+    settings: Mapping[str, Any] | Sequence[str], config: RunConfig, option_columns: set[str]
 ) -> Axes:
-    """Return the values of each constant. Of several texts for one, the last counts."""
+    """Return an axis for each constant. If ``--set`` names one twice, the last argument counts.
+
+    A constant whose name is also the heading of an option's column gets the heading "set NAME".
+    """
     if isinstance(settings, Mapping):
-        listed = {name: _values_of_constant(given) for name, given in settings.items()}
+        values_by_name = {name: _list_constant_values(value) for name, value in settings.items()}
     else:
-        listed = dict(_typed_constant(text, config) for text in option_values.ensure_list(settings))
+        arguments = option_values.ensure_list(settings)
+        values_by_name = dict(_parse_set_argument(argument, config) for argument in arguments)
+
+    reserved_columns = {*option_columns, *PROGRAM_OPTIONS, DEVICES, "load"}
     axes = []
-    for name, values in listed.items():
+    for name, values in values_by_name.items():
         if not values:
             raise UsageError(f"the constant {name} has no values")
-        label = f"set {name}" if name in (*taken, *PROGRAM_OPTIONS, DEVICES, "load") else name
-        axes.append(
-            [
-                Choice(label, value, ("--set", f"{name}={value!r}"), "settings", (name, value))
-                for value in distinct(values)
-            ]
-        )
+        column = f"set {name}" if name in reserved_columns else name
+        axis = []
+        for value in distinct(values):
+            set_arguments = ("--set", f"{name}={value!r}")
+            axis.append(
+                SweepChoice(
+                    column, value, set_arguments, option="settings", option_value=(name, value)
+                )
+            )
+        axes.append(axis)
     return axes
 
 
-def _values_of_constant(given: object) -> list[Any]:
-    """Return the values that a script gives: a tuple or a dictionary is a single one."""
-    values = [given] if isinstance(given, (tuple, Mapping)) else option_values.ensure_list(given)
-    return [*map(option_values.unwrap_numpy_scalar, values)]
+def _list_constant_values(argument: object) -> list[Any]:
+    """Return the values that a script passes for a constant. A tuple or a mapping is one value."""
+    if isinstance(argument, (tuple, Mapping)):
+        values: list[Any] = [argument]
+    else:
+        values = option_values.ensure_list(argument)
+    return [option_values.unwrap_numpy_scalar(value) for value in values]
 
 
-def _typed_constant(text: str, config: RunConfig) -> tuple[str, list[Any]]:
-    """Return the name and the values in a text of ``--set``."""
-    name, equals, typed = text.partition("=")
-    if not equals or not name.isidentifier() or not typed:
-        raise UsageError(f"--set {text}: expected NAME=VALUE or NAME=VALUE,VALUE")
-    if ":" in typed and is_list_of_numbers(typed):
-        typed = _without_ranges(typed, name, constant_of(config, name))
-    return name, [*input_limits.parse_literal(f"({typed},)", typed.split(","), f"--set {name}")]
+def _parse_set_argument(argument: str, config: RunConfig) -> tuple[str, list[Any]]:
+    """Return the name and the values in an argument of ``--set``, such as ``K=1:8``."""
+    name, equals_sign, values_text = argument.partition("=")
+    if not equals_sign or not name.isidentifier() or not values_text:
+        raise UsageError(f"--set {argument}: expected NAME=VALUE or NAME=VALUE,VALUE")
+    may_have_ranges = ":" in values_text and is_list_of_numbers(values_text)
+    # For a constant that holds a string, "1:8" is a value and not a range.
+    if may_have_ranges and not isinstance(constant_of(config, name), str):
+        values_text = _expand_ranges(values_text, name)
+    values = input_limits.parse_literal(
+        f"({values_text},)", otherwise=values_text.split(","), where=f"--set {name}"
+    )
+    return name, list(values)
 
 
-def _without_ranges(typed: str, name: str, before: object) -> str:
-    """Return a list with the values of its ranges, unless the constant was a text `before`."""
-    if isinstance(before, str):
-        return typed
-    try:
-        return ",".join(value for part in typed.split(",") for value in expand_range(part))
-    except BadValue as error:
-        raise UsageError(f"--set {name}: {error}") from None
+def _expand_ranges(values_text: str, constant_name: str) -> str:
+    """Write out the ranges in a comma-separated list, so that ``1:3,8`` becomes ``1,2,3,8``."""
+    values = []
+    for part in values_text.split(","):
+        try:
+            values += expand_range(part)
+        except BadValue as error:
+            raise UsageError(f"--set {constant_name}: {error}") from None
+    return ",".join(values)
 
 
-def _usual_measures(points: Sequence[SweepPoint], modules: dict[int, ModuleType]) -> Sequence[str]:
+# -- columns
+
+
+def _get_default_measures(
+    points: Sequence[SweepPoint], modules: dict[int, ModuleType]
+) -> Sequence[str]:
+    """Return the `MEASURES` of the first point's exercise file, or else messages and duration."""
     has_rounds = all(point.config.type == "sync" for point in points)
-    usual = ("messages", ROUNDS if has_rounds else TIME)
-    named = getattr(modules[points[0].config.lecture], "MEASURES", usual)
-    if not isinstance(named, (tuple, list)) or not all(isinstance(name, str) for name in named):
+    fallback = ("messages", ROUNDS if has_rounds else TIME)
+    first_module = modules[points[0].config.lecture]
+    names = getattr(first_module, "MEASURES", fallback)
+    if not isinstance(names, (tuple, list)) or not all(isinstance(name, str) for name in names):
         raise UsageError('MEASURES must be a tuple of names, as in MEASURES = ("messages",)')
-    return named
+    return names
 
 
-def _properties_among(names: Sequence[str], configs: Sequence[RunConfig]) -> list[str]:
-    """Return the names of ``--measures`` that mean properties."""
+def _select_properties(names: Sequence[str], configs: Sequence[RunConfig]) -> list[str]:
+    """Return those names from ``--measures`` that denote properties rather than measures."""
     if "" in names:
         raise UsageError("--measures has an empty name; write a list such as messages,rounds")
-    others = [name for name in names if name not in BUILTIN_MEASURES]
-    known = {name for config in configs for name in config.known_properties()} if others else ()
-    return [name for name in others if name.partition("=")[0] in known or parse_reference(name)]
+    candidates = [name for name in names if name not in BUILTIN_MEASURES]
+    if not candidates:
+        return []  # which avoids loading the properties
+    known_properties: set[str] = set()
+    for config in configs:
+        known_properties.update(config.known_properties())
+
+    properties = []
+    for candidate in candidates:
+        name, _, _ = candidate.partition("=")
+        if name in known_properties or parse_reference(candidate):  # the latter is FILE.py:NAME
+            properties.append(candidate)
+    return properties
 
 
-def _as_measured(point: SweepPoint, measures: Sequence[str], checks: Sequence[str]) -> SweepPoint:
-    """Return a point with the load and the properties that some measures need."""
-    config, values, options, *_ = point
-    if MESSAGES_PER_ENTRY in measures and "load" not in values:
-        config, options = replace(config, load="low"), {**options, "load": ("--load", "low")}
+def _adapt_to_columns(
+    point: SweepPoint, measures: Sequence[str], checks: Sequence[str]
+) -> SweepPoint:
+    """Return a copy of a point whose runs have the load that `measures` need, and run `checks`."""
+    config = point.config
+    arguments = point.options
+    if MESSAGES_PER_ENTRY in measures and "load" not in point.values:
+        # The textbook figures for this measure assume one request at a time.
+        config = replace(config, load="low")
+        arguments = {**arguments, "load": ("--load", "low")}
     if checks:
-        asked = (name for name in (*config.checks, *checks) if name != NO_CHECKS)
-        config = replace(config, checks=(*dict.fromkeys(asked),))
-    return point._replace(config=config, options=options)
+        all_checks = [name for name in (*config.checks, *checks) if name != NO_CHECKS]
+        config = replace(config, checks=tuple(distinct(all_checks)))
+    return point._replace(config=config, options=arguments)
 
 
-def _axis(typed: str, plan: ExperimentPlan) -> str:
-    """Return the name of the option that ``--by`` means. Raises `UsageError`."""
-    name = typed if typed in plan.values else typed.lstrip("-").replace("_", "-")
-    if typed and name not in plan.values:
-        hint = closest_match(typed, plan.values)
-        known = ", ".join(plan.varied_options or [DEVICES])
-        raise UsageError(
-            f"--by {typed}: this sweep has {known}" + (f"; did you mean {hint}?" if hint else "")
-        )
-    return name
+def _resolve_x_axis(argument: str, plan: ExperimentPlan) -> str:
+    """Return the column that ``--by`` names, in any of its spellings. Raises `UsageError`."""
+    if not argument or argument in plan.values:
+        return argument
+    column = argument.lstrip("-").replace("_", "-")
+    if column in plan.values:
+        return column
+    alternatives = ", ".join(plan.varied_options or [DEVICES])
+    message = f"--by {argument}: this sweep has {alternatives}"
+    if suggestion := closest_match(argument, plan.values):
+        message += f"; did you mean {suggestion}?"
+    raise UsageError(message)

@@ -1,11 +1,16 @@
-"""The options of `sweep`: those of a run, each with several values, and its own."""
+"""The options of `sweep`, and the parser for their lists and ranges of values.
+
+A sweep takes the options of a run, but each of them can have several values. The values of one
+option form an *axis*, and one value from every axis forms a *point*, which is a row of the table.
+"""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from operator import attrgetter
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -18,109 +23,164 @@ from emulators.options.run_options import PROGRAM_GROUP, RunOptions
 from emulators.options.value_lists import expand_range
 from emulators.options.values import BadValue
 
-_SEEDS = 10
-_TEXTS = (None, values.scenario, values.path, values.python_file)
-"""The kinds of options whose values have no ranges."""
+_DEFAULT_SEED_COUNT = 10
+_CONVERTERS_WITHOUT_RANGES = (None, values.scenario, values.path, values.python_file)
+"""The converters of options that take names or paths, in which a colon does not mean a range."""
 
 
-class Choice(NamedTuple):
-    """One value in the column with a `name`, and the `words` that somebody would type for it.
-
-    A run gets it as the value `given` of an `option`.
-    """
+class SweepChoice(NamedTuple):
+    """One of the values that a sweep tries for an option or a constant."""
 
     name: str
+    """The heading of its column in the table."""
     value: Any
-    words: tuple[str, ...]
+    """The value as the table shows it."""
+    arguments: tuple[str, ...]
+    """The command-line arguments that select it in a single run."""
     option: str = ""
-    given: Any = None
+    """The field of a request that it sets, or an empty string if it sets none."""
+    option_value: Any = None
+    """The value for that field."""
 
 
 def list_variable_options() -> dict[str, Option]:
-    """Return the options of a run that take several values, in the order of the columns."""
-    varied = (known for known in options_of(RunOptions).values() if known.column is not None)
-    return {known.name: known for known in sorted(varied, key=lambda known: known.column or 0)}
+    """Return the options of a run that a sweep can vary, by name, in the order of their columns."""
+    declarations = options_of(RunOptions).values()
+    with_column = [declaration for declaration in declarations if declaration.column is not None]
+    with_column.sort(key=attrgetter("column"))
+    return {declaration.name: declaration for declaration in with_column}
 
 
-def parse_choices(known: Option, given: object) -> list[Choice]:
-    """Return the values of an option in a text with commas and ranges, or in a collection."""
-    is_interval = known.convert is values.time_range and type(given) is tuple
-    texts: dict[str, None] = {}
-    for part in [given] if is_interval else values.ensure_list(given):
-        texts |= dict.fromkeys(_texts(known, _text_of(values.unwrap_numpy_scalar(part))))
-        input_limits.check_limit(len(texts), input_limits.MAX_SWEEP_ROWS, "rows in the table")
+def parse_choices(declaration: Option, argument: object) -> list[SweepChoice]:
+    """Return the distinct values of an option. Raises `BadValue` if one of them is invalid.
+
+    `argument` is a text with commas and ranges, a single value, or a collection of these.
+    """
+    is_single_interval = declaration.convert is values.time_range and type(argument) is tuple
+    items = [argument] if is_single_interval else values.ensure_list(argument)
+    texts: dict[str, None] = {}  # an ordered set
+    for item in items:
+        item_text = _format_item(values.unwrap_numpy_scalar(item))
+        texts.update(dict.fromkeys(_expand_list(declaration, item_text)))
+        check_row_count(len(texts))
     if not texts:
         raise BadValue("there are no values")
-    choices = (_choice(known, text) for text in texts)
-    return list({repr(choice.value): choice for choice in choices}.values())
+
+    # Different texts, such as "1" and "1.0", may denote the same value.
+    choices = [_parse_choice(declaration, text) for text in texts]
+    choices_by_value = {repr(choice.value): choice for choice in choices}
+    return list(choices_by_value.values())
 
 
-def _text_of(value: object) -> str:
+def check_row_count(count: int) -> None:
+    """Raise `UsageError` if a table with this many rows would be too large."""
+    input_limits.check_limit(count, input_limits.MAX_SWEEP_ROWS, "rows in the table")
+
+
+def _format_item(value: object) -> str:
+    """Format a value from a script as a user would type it on the command line."""
+    if value is None:
+        return "none"
     if isinstance(value, bool):
         return "yes" if value else "no"
     if isinstance(value, Path):
         return str(value)
-    return "none" if value is None else values.format_option_value(value, is_interval=True)
+    return values.format_option_value(value, is_interval=True)
 
 
-def _texts(known: Option, text: str) -> Iterable[str]:
-    listed = text.removesuffix(",").split(",")  # what follows after a space is refused later
-    parts = [text] if os.path.exists(text) else [part.strip() for part in listed]
+def _expand_list(declaration: Option, text: str) -> Iterator[str]:
+    """Yield the individual values in a comma-separated list, with its ranges written out."""
+    if os.path.exists(text):  # the name of a file may contain a comma
+        parts = [text]
+    else:
+        # In "1, 2", the shell passes "2" separately, and the error about that is more helpful.
+        parts = [part.strip() for part in text.removesuffix(",").split(",")]
     if "" in parts:
         raise BadValue(f"{text!r} has an empty value")
-    count = 0
+    value_count = 0
     for part in parts:
-        is_interval = known.convert is values.time_range and part.count(":") < 2
-        is_single = is_interval or known.convert in _TEXTS
-        found = [part] if is_single else expand_range(part, known.convert is values.probability)
-        input_limits.check_limit(
-            count := count + len(found), input_limits.MAX_SWEEP_ROWS, "rows in the table"
-        )
-        yield from found
+        value_texts = _expand_part(declaration, part)
+        value_count += len(value_texts)
+        check_row_count(value_count)
+        yield from value_texts
 
 
-def _choice(known: Option, text: str) -> Choice:
-    name = known.flag.removeprefix("--")
-    if known.is_switch:
-        is_on = values.one_of("no", "yes")(text) == "yes"
-        return Choice(name, text, (*known.to_arguments(is_on),), known.name, is_on)
-    if text == "none" and known.default in (None, ()) and known.group != PROGRAM_GROUP:
-        return Choice(name, text, ())
-    value = given = (known.convert or str)(text)
+def _expand_part(declaration: Option, part: str) -> list[str]:
+    """Return the values of a range such as ``3:5``, or the part itself if it is a single value."""
+    convert = declaration.convert
+    if convert in _CONVERTERS_WITHOUT_RANGES:
+        return [part]
+    if convert is values.time_range and part.count(":") <= 1:
+        return [part]  # LOW:HIGH is one interval here, and only LOW:HIGH:STEP is a range
+    return expand_range(part, are_fractions=convert is values.probability)
+
+
+def _parse_choice(declaration: Option, text: str) -> SweepChoice:
+    """Parse a single value of an option. "none" leaves out an option that is off by default."""
+    column = declaration.flag.removeprefix("--")
+    if declaration.is_switch:
+        parse_switch = values.one_of("no", "yes")
+        is_on = parse_switch(text) == "yes"
+        arguments = tuple(declaration.to_arguments(is_on))
+        return SweepChoice(column, text, arguments, option=declaration.name, option_value=is_on)
+    if text == "none" and declaration.default in (None, ()) and declaration.group != PROGRAM_GROUP:
+        return SweepChoice(column, text, arguments=())
+
+    value = declaration.convert(text) if declaration.convert else text
+    cell = _simplify_for_table(value, text)
+    arguments = declaration.arguments_for_text(text)
+    return SweepChoice(column, cell, arguments, option=declaration.name, option_value=value)
+
+
+def _simplify_for_table(value: Any, text: str) -> Any:
+    """Return what the table shows for a value that was typed as `text`, preferring a number."""
+    if isinstance(value, Path):
+        return text
     if isinstance(value, tuple):  # an interval
-        value = value[0] if value[0] == value[1] else text
-    value = int(value) if isinstance(value, float) and value.is_integer() else value
-    shown = text if isinstance(value, Path) else value
-    return Choice(name, shown, known.arguments_for_text(text), known.name, given)
+        low, high = value
+        if low != high:
+            return text
+        value = low
+    if isinstance(value, float) and value.is_integer():
+        return int(value)
+    return value
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
 class PointRequest(ProgramRequest):
-    """The options of the runs of one combination."""
+    """The options for the runs of one point of a sweep."""
 
     command = "sweep"
 
     @classmethod
-    def of(cls, choices: Iterable[Choice], checks: Sequence[str]) -> PointRequest:
-        """Return the options that some choices give."""
-        given: dict[str, Any] = {}
-        for choice in (choice for choice in choices if choice.option):
-            is_repeated = options_of(cls)[choice.option].is_repeated
-            before = given.get(choice.option, ())
-            given[choice.option] = (*before, choice.given) if is_repeated else choice.given
-        return cls(**given, checks=checks, named=(*given,))
+    def from_choices(cls, choices: Iterable[SweepChoice], checks: Sequence[str]) -> PointRequest:
+        """Build the request from one choice per axis. A repeatable option collects its choices."""
+        options: dict[str, Any] = {}
+        for choice in choices:
+            if not choice.option:
+                continue
+            if options_of(cls)[choice.option].is_repeated:
+                earlier_values = options.get(choice.option, ())
+                options[choice.option] = (*earlier_values, choice.option_value)
+            else:
+                options[choice.option] = choice.option_value
+        return cls(**options, checks=checks, named=tuple(options))
 
 
-def _names(text: object) -> tuple[str, ...]:
-    return tuple(",".join(map(str, values.ensure_list(text))).split(","))
+def _parse_names(value: object) -> tuple[str, ...]:
+    """Convert a comma-separated text, or a sequence of such texts, to a tuple of names."""
+    names = values.ensure_list(value)
+    text = ",".join(str(name) for name in names)
+    return tuple(text.split(","))
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
 class SweepRequest(Request):
-    """A request for many runs, of every combination of some values.
+    """A request to measure runs for every combination of some values.
 
-    `vary` has the values of options of a run, by their names; a further one that may be repeated
-    is called as in ``crashes 2``. `settings` has those of constants, or the texts of ``--set``.
+    `vary` maps the names of run options to their values. An option that may be repeated can have
+    further axes, under keys such as ``"crashes 2"``. `settings` either maps the names of constants
+    to their values, or lists the arguments of ``--set``.
     """
 
     command = "sweep"
@@ -144,8 +204,8 @@ class SweepRequest(Request):
         group=PROGRAM_GROUP,
     )
     seeds: int = option(
-        _SEEDS,
-        f"the number of runs per combination (default: {_SEEDS})",
+        _DEFAULT_SEED_COUNT,
+        f"the number of runs per combination (default: {_DEFAULT_SEED_COUNT})",
         values.number_of_seeds,
         "N",
     )
@@ -156,7 +216,7 @@ class SweepRequest(Request):
         "score or failure_rate; the name of a property; a numeric attribute of the devices (its "
         "sum, or mean:NAME, min:NAME or max:NAME); or a ratio A/B (default: MEASURES in the "
         "exercise file, or else messages and either rounds or time)",
-        _names,
+        _parse_names,
         "NAME,…",
     )
     by: str = option(
@@ -188,39 +248,60 @@ class SweepRequest(Request):
     fit: bool = option(True, "whether to fit growth rates to the curves", flags="")
 
     @cached_property
-    def axes(self) -> list[list[Choice]]:
-        """The values of each option that is given. Raises `UsageError`."""
-        known, found = list_variable_options(), []
+    def axes(self) -> list[list[SweepChoice]]:
+        """The values of each option in `vary`, in the order of the columns. Raises `UsageError`."""
+        declarations = list_variable_options()
+        keys_by_option: dict[str, list[str]] = {name: [] for name in declarations}
         for key in self.vary:
-            if key.partition(" ")[0] not in known:
+            name, _, _ = key.partition(" ")  # without the number of a further axis
+            if name not in declarations:
                 raise UsageError(f"a sweep has no option {key}")
-        for key in sorted(self.vary, key=lambda key: [*known].index(key.partition(" ")[0])):
-            name, space, number = key.partition(" ")
-            try:
-                choices = parse_choices(known[name], self.vary[key])
-            except BadValue as error:
-                raise BadValue(f"argument {known[name].flag}: {error}") from None
-            found.append([choice._replace(name=choice.name + space + number) for choice in choices])
-        return found
+            keys_by_option[name].append(key)
+
+        axes = []
+        for name, keys in keys_by_option.items():
+            axes += [self._parse_axis(declarations[name], key) for key in keys]
+        return axes
+
+    def _parse_axis(self, declaration: Option, key: str) -> list[SweepChoice]:
+        """Parse one entry of `vary`. A number at the end of its key is added to its heading."""
+        try:
+            choices = parse_choices(declaration, self.vary[key])
+        except BadValue as error:
+            raise BadValue(f"argument {declaration.flag}: {error}") from None
+        number_suffix = key.removeprefix(declaration.name)
+        return [choice._replace(name=choice.name + number_suffix) for choice in choices]
 
     def check(self) -> None:
-        """Warn of options without an effect. Raises `UsageError` for a file it must not write."""
+        """Warn of options that have no effect, and raise `UsageError` for a bad output file."""
         if self.cluster:
             self.warn_of(["jobs"], "with --cluster")
-        words = (word for axis in self.axes for choice in axis for word in choice.words)
-        taken = {os.path.realpath(word) for word in words if os.path.isfile(word)}
-        for path in filter(None, [*self.plot, self.csv, self.json]):
-            if os.path.realpath(path) in taken or path.suffix == ".py":
+        reserved_paths = self._find_input_files()
+        for path in [*self.plot, self.csv, self.json]:
+            if path is None:
+                continue
+            real_path = os.path.realpath(path)
+            if real_path in reserved_paths or path.suffix == ".py":
                 raise UsageError(
                     f"{path} is a program or is named twice: choose a different output file"
                 )
-            taken.add(os.path.realpath(path))
+            reserved_paths.add(real_path)
             _check_writable(path)
+
+    def _find_input_files(self) -> set[str]:
+        """Return the real paths of the existing files that the varied options name."""
+        arguments: list[str] = []
+        for axis in self.axes:
+            for choice in axis:
+                arguments.extend(choice.arguments)
+        return {os.path.realpath(argument) for argument in arguments if os.path.isfile(argument)}
 
 
 def _check_writable(path: Path) -> None:
-    folder = next(folder for folder in path.absolute().parents if os.path.exists(folder))
+    """Raise `UsageError` unless a file can be written once its missing folders are created."""
     if os.path.isdir(path):
         raise UsageError(f"cannot write {path}: it is a folder")
-    if not folder.is_dir() or not os.access(path if os.path.exists(path) else folder, os.W_OK):
+    nearest_ancestor = next(parent for parent in path.absolute().parents if os.path.exists(parent))
+    write_target = path if os.path.exists(path) else nearest_ancestor
+    if not nearest_ancestor.is_dir() or not os.access(write_target, os.W_OK):
         raise UsageError(f"cannot write {path}: choose a folder that you can write to")

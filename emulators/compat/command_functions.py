@@ -1,4 +1,8 @@
-"""Each command as a function of its words, and a run's result in the forms of the terminal."""
+"""Functions that earlier releases had in the modules of the commands.
+
+Each command had a `main` that took its arguments, and `run` had functions that print the `Result`
+of a run. Here they are thin wrappers around today's commands.
+"""
 
 from __future__ import annotations
 
@@ -12,34 +16,40 @@ from emulators.cli.host import Host
 from emulators.cli.main import perform, status_of
 from emulators.cli.options.parser import write_json
 from emulators.cli.terminal.presenter import print_last
-from emulators.commands import run_result
-from emulators.commands.run_result import RunResult
+from emulators.commands.run_result import RunResult, compute_exit_status
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict
 
 
-def _main_of(command: str) -> Callable[[list[str]], int]:
+def _make_main(command: str) -> Callable[[list[str]], int]:
+    """Return a function that runs this command with a list of command-line arguments."""
+
     def main(arguments: list[str]) -> int:
         """Run the command, and return the exit status. Raises `UsageError`."""
-        return status_of(perform([command, *arguments], Host(), {}))
+        return status_of(perform([command, *arguments], Host(), options={}))
 
     return main
 
 
-bank_main, explore_main, game_main, grade_main, stress_main, sweep_main, watch_main = map(
-    _main_of, ("bank", "explore", "game", "grade", "stress", "sweep", "watch")
-)
+bank_main = _make_main("bank")
+explore_main = _make_main("explore")
+game_main = _make_main("game")
+grade_main = _make_main("grade")
+stress_main = _make_main("stress")
+sweep_main = _make_main("sweep")
+watch_main = _make_main("watch")
 
 
 def print_all(
     result: Result, options: argparse.Namespace, verdict: RunVerdict | None = None
 ) -> None:
-    """Print the results, statistics and failures of a run, and at last its verdict."""
-    print_report(ended := RunResult(result, verdict, bool(options.replay)))
-    print_last(ended.summary, ended.tone)
+    """Print the results, statistics and failures of a run, and finally its verdict."""
+    run_result = RunResult(result, verdict, is_replay=bool(options.replay))
+    print_report(run_result)
+    print_last(run_result.summary, run_result.tone)
     if options.json_file is not None:
-        write_json(options, ended.as_dict())
+        write_json(options, run_result.as_dict())
 
 
 def print_json(result: Result, stdout: TextIO) -> None:
@@ -48,11 +58,11 @@ def print_json(result: Result, stdout: TextIO) -> None:
 
 
 def as_dict(result: Result, results: list[str]) -> dict[str, Any]:
-    """Return the result of a run as a dictionary for JSON."""
+    """Return the result of a run as a dictionary for JSON, with `results` as its output."""
     return {**RunResult(result).as_dict(), "results": results}
 
 
 def status(result: Result) -> int:
-    """Return the exit status of a run. Raises `PropertyMistake`."""
+    """Return the exit status of a run. Raises `PropertyMistake` if a property has a bug."""
     raise_first_mistake(result.emulator.properties)
-    return run_result.status_of(result)
+    return compute_exit_status(result)

@@ -1,4 +1,8 @@
-"""For a lecture's command that has a function ``main(arguments)`` and reads its own options."""
+"""Support for lecture commands in the style of earlier releases.
+
+Such a command is a function ``main(arguments)`` that parses its own options with `argparse`. New
+commands extend `LectureCommand` instead.
+"""
 
 from __future__ import annotations
 
@@ -23,19 +27,21 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
-class _AnyRequest(ProgramRequest):
+class _ParsedRunOptions(ProgramRequest):
+    """A request that has only the options which all commands share with `run`."""
+
     command = "run"
 
 
 def config_from(
     options: argparse.Namespace, recorded: Recorded | None, called: str = ""
 ) -> RunConfig:
-    """Return the configuration of a run, from the options that a parser has read."""
-    return build_run_config(request_from(options, _AnyRequest), recorded)
+    """Return the configuration of a run from parsed options. `called` is ignored."""
+    return build_run_config(request_from(options, _ParsedRunOptions), recorded)
 
 
 def run(options: argparse.Namespace) -> int:
-    """Run an algorithm with the options that were typed; return the exit status."""
+    """Run an algorithm with the parsed options, and return the exit status."""
     from emulators.cli.handlers.run import show
     from emulators.cli.main import status_of
 
@@ -43,46 +49,46 @@ def run(options: argparse.Namespace) -> int:
 
 
 def add_record(group: Options, what: str, metavar: str = "FILE", **more: Any) -> None:
-    """Add ``--record``: where runs are written."""
+    """Add ``--record`` with the help text `what`. Other keywords go to `add_argument`."""
     add_spelled(group, *RECORD_FLAGS.split(), type=output_path, metavar=metavar, help=what, **more)
 
 
 def add_budget(group: Options, what: str, **more: Any) -> None:
-    """Add ``--budget``: the real time that something may take."""
+    """Add the time limit ``--budget`` with the help text `what`, as `add_record` does."""
     add_spelled(group, "--budget", "--time", metavar="SECONDS", help=what, **more)
 
 
 class TableRow(NamedTuple):
-    """A row of a table, with the words of the command that shows a run of it."""
+    """A row of a table, with the arguments of a command that demonstrates its result."""
 
     cells: Sequence[str]
     tone: str
     command: Sequence[str] = ()
 
 
-# The site shows what such a command prints. A `LectureCommand` also gives it a verdict and a table.
+# These functions used to pass results to the website, which now shows what such a command prints.
 
 
 def hand_over_verdict(
     text: str, tone: str, hint: str = "", place: SourceLocation | None = None
 ) -> None:
-    """Do nothing."""
+    """Ignore the verdict. This function exists only so that older commands still run."""
 
 
 def hand_over_score(text: str, tone: str) -> None:
-    """Do nothing."""
+    """Ignore the score. This function exists only so that older commands still run."""
 
 
 def hand_over_table(columns: Sequence[str], rows: Iterable[TableRow]) -> None:
-    """Do nothing."""
+    """Ignore the table. This function exists only so that older commands still run."""
 
 
 def hand_over_run(
     recording: Path | None, exercises: Path | None = None, checks: Sequence[str] = ()
 ) -> None:
-    """Do nothing."""
+    """Ignore the recording. This function exists only so that older commands still run."""
 
 
 def has_caller() -> bool:
-    """Return False, so that the command prints all that it has found."""
+    """Return False, which tells the command to print its results instead of handing them over."""
     return False

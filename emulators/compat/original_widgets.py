@@ -1,4 +1,4 @@
-"""The two classes for windows that programs of the original course import."""
+"""Replacements for the two GUI classes that programs of the original course import."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ from emulators.base.errors import UsageError
 
 
 class Table:
-    """Table of texts and widgets in a window, as `emulators.table` has it: a list for each row."""
+    """Replaces `emulators.table.Table`, a window with a grid of texts and widgets."""
 
     def __new__(cls, content: Iterable[Iterable[Any]], title: str = "table") -> Any:
-        """Return the widget; Qt is needed from now on only."""
+        """Return a Qt widget with one row per item of `content`. Only this call imports Qt."""
         from emulators.window.widgets.containers import build_grid_window
 
         return build_grid_window(content, title)
 
 
 class Window:
-    """Name that `emulators.exercise_overlay` has for the window in which one steps through a run.
+    """A placeholder for `emulators.exercise_overlay.Window`, the window for stepping.
 
-    The runner opens that window, so a program that only imports the name runs as it is.
+    The runner opens that window itself. A program may import this name, but cannot instantiate it.
     """
 
     def __init__(self, *_: Any) -> None:

@@ -5,24 +5,30 @@ from __future__ import annotations
 from emulators.bootstrap.progress import Progress
 
 
-class _Bar(Progress):
+class _TqdmProgress(Progress):
+    """A `Progress` with the methods of tqdm that older programs call."""
+
     def set_postfix(self, refresh: bool = True, **values: object) -> None:
-        """Show some values behind the count."""
+        """Show named values after the count. `refresh` is ignored."""
         self.details = lambda: ", ".join(f"{name} {value}" for name, value in values.items())
 
     def close(self) -> None:
-        """Show it no more."""
+        """Remove the progress bar."""
         self.__exit__()
 
-    def __enter__(self) -> _Bar:  # noqa: PYI034  (Self is younger than Python 3.10)
+    def __enter__(self) -> _TqdmProgress:  # noqa: PYI034  (Python 3.10 has no Self)
+        """Do nothing, because a tqdm bar is visible from the moment it is created."""
         return self
 
 
 def progress_bar(
     shown: bool = True, desc: str = "", total: int | None = None, unit: str = "", **looks: object
-) -> _Bar:
-    """Return a `Progress` that is `shown` from now on, until it is closed. All look alike."""
-    bar = _Bar(desc or "Working", total, unit.strip())
+) -> _TqdmProgress:
+    """Return a progress bar that is visible until it is closed, unless `shown` is false.
+
+    `desc`, `total` and `unit` are as in tqdm. Its styling options, `looks`, are ignored.
+    """
+    bar = _TqdmProgress(desc or "Working", total, unit.strip())
     if shown:
         Progress.__enter__(bar)
     return bar

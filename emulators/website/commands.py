@@ -96,7 +96,7 @@ def _perform_with_options(
 def _import_request_class(command: str) -> type[ProgramRequest]:
     """Return the request class of a command. The searches are slow to import, so that is lazy."""
     if command == "explore":
-        from emulators.commands.explore import ExploreRequest
+        from emulators.commands.explore_request import ExploreRequest
 
         return ExploreRequest
     if command == "stress":

@@ -36,32 +36,34 @@ def attribute(owner: object, name: str, kind: type | tuple[type, ...] = object) 
     """Return the attribute `_name` or `name` of an object if it has the type `kind`, and otherwise
     None.
     """
-    own = variables_of(owner)
-    found = own.get(f"_{name}", own.get(name))
-    return found if isinstance(found, kind) else None
+    variables = variables_of(owner)
+    value = variables.get(f"_{name}", variables.get(name))
+    return value if isinstance(value, kind) else None
 
 
 def has(owner: object, name: str) -> bool:
     """Return whether an object has the attribute `_name` or `name`, even if it is None."""
-    own = variables_of(owner)
-    return f"_{name}" in own or name in own
+    variables = variables_of(owner)
+    return f"_{name}" in variables or name in variables
 
 
 def own_attributes(owner: object) -> Mapping[str, Any]:
     """Return the attributes of an object by name, except those that the framework keeps in it."""
-    return _reader(type(owner))(owner)  # type: ignore[arg-type]
+    read_attributes = _get_attribute_reader(type(owner))  # type: ignore[arg-type]
+    return read_attributes(owner)
 
 
 @lru_cache(maxsize=256)
-def _reader(kind: type) -> Callable[[object], Mapping[str, Any]]:
+def _get_attribute_reader(cls: type) -> Callable[[object], Mapping[str, Any]]:
+    """Return a function that reads the user-defined attributes of an instance of a class."""
     from emulators.inspection.own_attributes import OwnAttributes
 
-    return OwnAttributes(kind).of
+    return OwnAttributes(cls).of
 
 
 def is_a(owner: object, name: str) -> bool:
     """Return whether the class of an object, or one of its base classes, has this name."""
-    return any(kind.__name__ == name for kind in type(owner).__mro__)
+    return any(cls.__name__ == name for cls in type(owner).__mro__)
 
 
 def is_of_student(kind: type) -> bool:
@@ -81,19 +83,26 @@ def number_of_devices(device: object) -> int:
 
 def ring_neighbors(device: object) -> tuple[int, int] | None:
     """Return the two neighbors of a device on a ring that is ordered by index."""
-    own, size = index(device), number_of_devices(device)
-    return None if own is None or not size else ((own - 1) % size, (own + 1) % size)
+    position = index(device)
+    ring_size = number_of_devices(device)
+    if position is None or ring_size == 0:
+        return None
+    return (position - 1) % ring_size, (position + 1) % ring_size
 
 
 def whole(value: object) -> int | None:
     """Return a value if it is a non-negative integer, such as an index or a count, and otherwise
     None.
     """
-    return int(value) if isinstance(value, int) and type(value) is not bool and value >= 0 else None
+    if isinstance(value, int) and type(value) is not bool and value >= 0:
+        return int(value)
+    return None
 
 
 def constant(device: object, method: str, name: str) -> int | None:
     """Return a non-negative integer constant from the file that defines a method of a device, or
     None.
     """
-    return whole(getattr(getattr(type(device), method, None), "__globals__", {}).get(name))
+    function = getattr(type(device), method, None)
+    module_globals = getattr(function, "__globals__", {})
+    return whole(module_globals.get(name))

@@ -14,7 +14,8 @@ from emulators.cli.options.run_options import (
     check_options_of_many,
 )
 from emulators.cli.terminal.presenter import Printer, conclude, scratch_for_page
-from emulators.commands.explore import ExploreRequest, ExploreResult, explore
+from emulators.commands.explore import ExploreResult, explore
+from emulators.commands.explore_request import ExploreRequest
 
 _REFUSED = tuple(name for name in OF_ONE_RUN if name != "replay")
 _IGNORED = tuple(name for name in UNUSED_BY_MANY if name != "show_all")

@@ -88,7 +88,7 @@ def request_of(options: argparse.Namespace) -> SweepRequest:
         given = getattr(options, name, None) or []
         for number, (known, text) in enumerate(given if isinstance(given, list) else [given], 1):
             vary[known.name + f" {number}" * (number > 1)] = text
-            setattr(options, name, parse_choices(known, text)[0].given)
+            setattr(options, name, parse_choices(known, text)[0].option_value)
     has_laws = not options.quiet or options.plot or options.json or options.json_file
     own = argparse.Namespace(**{**vars(options), "json": options.json_file})
     request = request_from(own, SweepRequest)

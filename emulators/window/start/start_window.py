@@ -339,7 +339,7 @@ class StartWindow(WindowLayout):
 
     def explore(self) -> RunView | None:
         """Try all orders of the messages of the selected algorithm."""
-        from emulators.commands.explore import ExploreRequest
+        from emulators.commands.explore_request import ExploreRequest
 
         return self._start_from_form(
             "explore", lambda: ExploreRequest(**self.form.collect_options(always_with_type=False))
