@@ -118,8 +118,7 @@ class OfferRule(Property):
 
     def looked_at(self) -> str:
         """Return how many tables were checked."""
-        noun = "tables" if self._table_count > 1 else "table"
-        return f"{self._table_count:,} {noun}"
+        return words.plural(self._table_count, "table")
 
 
 class _Merge(NamedTuple):

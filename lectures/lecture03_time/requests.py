@@ -60,5 +60,4 @@ class NewNumbers(Property):
 
     def looked_at(self) -> str:
         """Return how many requests there were."""
-        noun = "requests" if self._request_count > 1 else "request"
-        return f"{self._request_count:,} {noun}"
+        return words.plural(self._request_count, "request")

@@ -20,7 +20,8 @@ def _load_election_properties() -> Sequence[Declared]:
     from emulators.api.lectures import configured, election
 
     property_classes = (election.EveryoneKnows, election.OneLeader, election.RightLeader)
-    failed_devices = ()  # So a device that ends silently does not count as failed.
+    # By default, these properties take a device that ends without sending for a failed one.
+    failed_devices = ()
     return [configured(cls, election.leader_of, failed_devices) for cls in property_classes]
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.api.lectures import ROUND, Event, Property, about
+from emulators.api.lectures import ROUND, Event, Property, about, words
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -133,8 +133,7 @@ class ElectionRules(Property):
 
     def looked_at(self) -> str:
         """Return how many votes were checked."""
-        noun = "votes" if self._vote_count > 1 else "vote"
-        return f"{self._vote_count:,} {noun}"
+        return words.plural(self._vote_count, "vote")
 
     def _observe_message(self, event: Event) -> None:
         """Check the deadlines up to a send or receipt, and notice a message of an unknown class."""

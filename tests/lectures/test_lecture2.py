@@ -28,10 +28,10 @@ from tests.lectures.lecture02.runs import (
     build_ring_runs,
     build_runs,
     require_far_delivery,
-    require_far_messages,
     require_learning,
     require_routes_over_the_link,
     satisfy_despite_early_routing,
+    stress_far_messages,
 )
 
 # The methods that a student must have written for tasks 1, 2 and 4.
@@ -159,9 +159,7 @@ def test_all_stop_and_no_message_is_stranded(submission):
     seeds = 8 if submission.is_original else 2  # Original files do not face the adversary below.
     runs = build_runs(submission, devices=(3, 4, 10), seeds=seeds, limits=LONG)
     runs.satisfy(tables_go_around_the_ring, *checks)
-    if not submission.is_original:
-        require_far_messages(submission)
-        submission.stress(runs=40, devices=(3, 4, 5)).satisfy(*checks)
+    stress_far_messages(submission, *checks, runs=40, devices=(3, 4, 5))
 
 
 # -- task 8 (bonus): a link fails

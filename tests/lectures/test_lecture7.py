@@ -12,12 +12,12 @@ from tests.lectures.lecture07.checks import (
     the_living_agree,
 )
 from tests.lectures.lecture07.runs import (
-    choose_settings,
     crash_two_largest_devices,
     excusing_original_files,
     require_election_despite_crashes,
     require_election_without_starter,
     require_that_answers_count,
+    stress_election,
     use_async_network,
     use_sync_network,
 )
@@ -76,11 +76,8 @@ def test_a_leader_that_fails_in_the_election(submission):
     runs = submission.runs(devices=(3, 5), seeds=12, network=crash_two_largest_devices)
     runs.satisfy(the_living_agree, *list_election_checks(submission), rules=["election_rules"])
     require_that_answers_count(submission)
-    if not submission.is_original:
-        require_election_without_starter(submission)
-        settings = choose_settings(submission)
-        stress = submission.stress(runs=20, types=("sync",), devices=(3, 4), settings=settings)
-        stress.satisfy(rules=ALL_RULES)
+    require_election_without_starter(submission)
+    stress_election(submission, runs=20, devices=(3, 4), rules=ALL_RULES)
 
 
 @case(

@@ -42,12 +42,15 @@ def build_runs(submission, devices, seeds, limits, repair=None, **options):
     """
     if submission.is_original:
         devices = original.choose_ring_sizes(submission, devices)
-    else:
+    else:  # A report may show one of these runs instead of a long one.
         options["smaller"] = [{"devices": (3, 4, 5), "seeds": 6}]
-    pilot_runs = submission.runs(types=("sync",), devices=(4,), seeds=1, limits=SHORT)
+    pilot_runs = submission.runs(
+        types=("sync",), devices=(SMALLEST_PROPER_RING,), seeds=1, limits=SHORT
+    )
     if replace(pilot_runs, repair=repair).floods(the_tables_come_to_rest):
         seeds = 2
-        limits = limits._replace(messages=min(limits.messages // 4, MAX_FLOOD_MESSAGES))
+        quarter_of_messages = limits.messages // 4
+        limits = limits._replace(messages=min(quarter_of_messages, MAX_FLOOD_MESSAGES))
     runs = submission.runs(devices=devices, seeds=seeds, limits=limits, **options)
     return replace(runs, repair=repair)
 
@@ -145,6 +148,16 @@ def require_far_delivery(submission, runs):
     if submission.is_original or submission.is_unfinished():
         raise NotYetImplemented(reason)
     raise runs.blame(run, SAME_IN_ALL_RUNS, run.wrong(reason, about=NO_ROUTABLE_MESSAGE))
+
+
+def stress_far_messages(submission, *checks, runs, devices):
+    """Require messages that have to be forwarded, and apply the checks against the adversary.
+
+    The original course asks for neither, so its files are spared.
+    """
+    if not submission.is_original:
+        require_far_messages(submission)
+        submission.stress(runs=runs, devices=devices).satisfy(*checks)
 
 
 def require_far_messages(submission):

@@ -18,9 +18,9 @@ from tests.lectures.lecture03.scenarios import (
     ANY_ORDER,
     FAST,
     SLOW,
-    fix_latency,
-    fix_unequal_delays,
     maximize_drift,
+    use_constant_delay,
+    use_unequal_delays,
 )
 
 MAX_MESSAGES = 3_000
@@ -82,7 +82,7 @@ def require_first_correction(submission):
     default_runs = build_async_runs(submission, BRIEF_SECONDS, devices=(2, 4), seeds=2)
     default_runs.satisfy("bounded_error", close_to_the_true_time, each=True)
     for delay in STEADY_DELAYS:
-        build_brief_run(submission, fix_latency(delay)).satisfy("bounded_error")
+        build_brief_run(submission, use_constant_delay(delay)).satisfy("bounded_error")
     require_time_from_messages(submission, "bounded_error")
 
 
@@ -102,15 +102,16 @@ def require_time_from_messages(submission, *checks):
     An honest client cannot tell a slow request from a slow answer, so it must have a different
     error in these two situations. Both runs must also satisfy `checks`.
     """
-    slow_answer_runs = build_brief_run(submission, fix_unequal_delays(FAST, SLOW))
-    slow_answer_error = measure_mean_error(perform_run(submission, slow_answer_runs, checks))
-    slow_request_runs = build_brief_run(submission, fix_unequal_delays(SLOW, FAST))
-    run = perform_run(submission, slow_request_runs, checks)
-    slow_request_error = measure_mean_error(run)
+    slow_answer_runs = build_brief_run(submission, use_unequal_delays(FAST, SLOW))
+    slow_answer_run = check_first_run(submission, slow_answer_runs, checks)
+    slow_answer_error = measure_mean_error(slow_answer_run)
+    slow_request_runs = build_brief_run(submission, use_unequal_delays(SLOW, FAST))
+    slow_request_run = check_first_run(submission, slow_request_runs, checks)
+    slow_request_error = measure_mean_error(slow_request_run)
 
     expected_difference = SLOW - FAST
     if slow_request_error - slow_answer_error < expected_difference / 2:
-        violation = run.wrong(
+        violation = slow_request_run.wrong(
             f"device 1 is {slow_request_error:+.3f} s off when requests are slow, and "
             f"{slow_answer_error:+.3f} s when answers are: it knows more than its messages can "
             "tell it",
@@ -118,7 +119,7 @@ def require_time_from_messages(submission, *checks):
             "anything that devices share",
             about=about.value(1, "correction"),
         )
-        raise slow_request_runs.blame(run, violation=violation)
+        raise slow_request_runs.blame(slow_request_run, violation=violation)
 
 
 def build_brief_run(submission, network):
@@ -126,8 +127,11 @@ def build_brief_run(submission, network):
     return build_async_runs(submission, BRIEF_SECONDS, devices=(2,), seeds=1, network=network)
 
 
-def perform_run(submission, runs, checks):
-    """Apply any `checks` to `runs`, and return the first run. For Ntp, its server must be busy."""
+def check_first_run(submission, runs, checks):
+    """Apply any `checks` to `runs`, and return the first run.
+
+    This also fails an `Ntp` whose server answers at once, which would make its task too easy.
+    """
     if checks:
         runs.satisfy(*checks)
     run = runs.first_run()

@@ -6,8 +6,9 @@ The grader calls a function with the parameters `devices` and `seed` once for ea
 from lectures.lecture03_time import DRIFT
 
 FAST = 0.02
+"""The seconds that a fast message takes."""
 SLOW = 0.18
-"""Two delays of a message, in seconds."""
+"""The seconds that a slow message takes."""
 OFFSET_RANGE = [-3, 3]
 """How many seconds a client's clock may be off at the start."""
 
@@ -15,12 +16,12 @@ ANY_ORDER = {"latency": "0s:0.5s"}
 """Delays vary so much that messages overtake each other."""
 
 
-def fix_latency(seconds):
+def use_constant_delay(seconds):
     """Return a scenario in which every message takes the same time."""
     return {"latency": f"{seconds}s"}
 
 
-def fix_unequal_delays(request_delay, answer_delay):
+def use_unequal_delays(request_delay, answer_delay):
     """Return a scenario without drift, in which requests and answers take different times."""
     return {
         "latency": f"{request_delay}s",

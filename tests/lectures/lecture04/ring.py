@@ -138,7 +138,7 @@ def require_heartbeats(submission):
     except Failed:
         if not survives_failures(submission):
             raise
-        with submission.only_a_rule():
+        with submission.only_a_rule():  # This records the failure, and the case goes on.
             raise
 
 

@@ -175,7 +175,7 @@ def require_worker_thread(submission):
         return
     if not is_responsive(watcher):
         raise blame_missing_thread(submission, watcher)
-    with submission.only_a_rule():
+    with submission.only_a_rule():  # This records the failure, and the case goes on.
         raise blame_missing_thread(submission, watcher)
     # Quorum algorithms are responsive without a thread too, so make sure that this is none of them.
     check = forms_a_ring if submission.algorithm == "AsyncTokenRing" else uses_no_quorum
@@ -195,5 +195,5 @@ def blame_missing_thread(submission, watcher):
     if entry := next(run.trace.of("enter"), None):
         violation = run.wrong(reason, entry, hint=hint, about=about.call(entry.device, "do_work"))
     else:
-        violation = run.wrong(reason, hint=hint, about=())
+        violation = run.wrong(reason, hint=hint, about=())  # No call can be traced.
     return runs.blame(run, "as in all others", violation)

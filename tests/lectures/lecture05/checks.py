@@ -40,7 +40,7 @@ class NothingHeldBack(multicast.Multicast):
         self.has_payload = False
 
     def on_send(self, event):
-        """Check the time before a send, a receipt or a call, and then record the event."""
+        """Check the quiet period that a send, a receipt or a call ends, and record the event."""
         self.check_quiet_period(event)
         self.last_event_time = event.time
         if event.kind == "send":

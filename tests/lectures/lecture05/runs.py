@@ -36,7 +36,8 @@ def slow_down_one_link(devices, seed):
 
 def has_payload_limit(submission):
     """Return whether the applications can be told how many payloads to send."""
-    return submission.constant("CONTENTS", usual=-1) >= 0
+    limit = submission.constant("CONTENTS", usual=-1)  # It is -1 if the program has none.
+    return limit >= 0
 
 
 def add_two_digit_runs(runs, submission):

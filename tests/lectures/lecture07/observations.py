@@ -23,7 +23,7 @@ def find_leader(run, device):
 
 def list_announcements(run):
     """Return the send event and the leader of each announcement in a run."""
-    if run.config.template == "original":
+    if run.is_original:
         return original.list_announcements(run)
     return [
         (event, event.envelope.required("vote"))
@@ -43,7 +43,7 @@ def list_living_devices(run):
     the report says so.
     """
     failed_devices = find_crashed_devices(run)
-    if run.config.template == "original":
+    if run.is_original:
         for device in original.find_silent_devices(run) - failed_devices:
             if find_leader(run, device) is None:
                 run.exempt(device, "it never sends a message, so it counts as failed")

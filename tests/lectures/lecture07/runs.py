@@ -155,7 +155,18 @@ def list_starter_actions(run):
 
 def require_election_without_starter(submission):
     """Check that an election takes place even if the starter is down from the beginning."""
+    if submission.is_original:  # The original course does not ask for this.
+        return
     network = schedule_crashes({0: 0})
     runs = let_device_0_start(submission).runs(devices=(4,), seeds=1, network=network, mix=())
     # Within a case, a run without messages fails with a general reason. The check has a better one.
     replace(runs, case=None).satisfy(somebody_else_starts)
+
+
+def stress_election(submission, *, runs, devices, rules):
+    """Check the election in rounds against the adversary, which original files are spared."""
+    if submission.is_original:
+        return
+    settings = choose_settings(submission)
+    stress = submission.stress(runs=runs, types=("sync",), devices=devices, settings=settings)
+    stress.satisfy(rules=rules)
