@@ -1817,6 +1817,7 @@ RENAMED = {
         "names_for": "parse_algorithm_option",
     },
     "grading.cases.case": {
+        "Case.judge": "function",
         "Fits": "FitFunction",
         "Judge": "CaseFunction",
         "cases_of": "get_cases",

@@ -266,7 +266,7 @@ def test_a_suite_gets_the_helpers_of_its_own_course_as_they_are_now(course):
     with using_course(course):
         for sizes in ((2,), (2, 3)):
             add_helper_package(course, sizes)
-            assert load_cases(42)[0].judge.__globals__["SIZES"] == sizes
+            assert load_cases(42)[0].function.__globals__["SIZES"] == sizes
     assert load_cases(1)
 
 
@@ -365,7 +365,7 @@ SUITE, DECLARATION = "tests/lectures/test_lecture42.py", "lectures/lecture42.py"
 @pytest.mark.parametrize(
     ("file", "old", "new", "words"),
     [
-        (SUITE, "import case", "import cases", "ImportError"),
+        (SUITE, "import case", "import caes", "ImportError"),
         (SUITE, "def few_messages(run):", "def few_messages(run)", "expected ':'"),
         (SUITE, "points=2", "point=2", "TypeError"),
         (SUITE, "devices=(2, 3, 5, 8)", "devices=3", "TypeError"),
