@@ -4017,7 +4017,7 @@ RENAMED = {
         "next_in_circle": "cycle_selection",
     },
     "window.widgets.labels": {
-        "as_tooltip": "format_tooltip",
+        "as_tooltip": "to_tooltip_html",
         "short": "shorten_label",
     },
     "window.widgets.paint_tools": {
@@ -4030,7 +4030,7 @@ RENAMED = {
     },
     "window.widgets.text_block": {
         "fitted": "fit_text_block",
-        "spans_of": "build_spans",
+        "spans_of": "style_parts",
     },
     "window.widgets.theme": {
         "NAMES": "THEME_NAMES",

@@ -10,7 +10,7 @@ from PyQt6.QtCore import QObject
 from PyQt6.QtGui import QAction, QKeySequence, QShortcut
 
 from emulators.window.action_table import ACTIONS, ActionEntry
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import signal
 from emulators.window.widgets.theme import Theme
 
@@ -57,7 +57,7 @@ class Actions(QObject):
             return
         self._refusals[name] = reason
         is_refused = bool(reason)
-        action.setToolTip(format_tooltip(reason) if is_refused else _format_tooltip(entry))
+        action.setToolTip(to_tooltip_html(reason) if is_refused else _format_tooltip(entry))
         action.setEnabled(not is_refused)
         if name not in self._refusal_shortcuts:
             self._refusal_shortcuts[name] = self._create_refusal_shortcut(entry)
@@ -109,7 +109,7 @@ def _list_key_sequences(entry: ActionEntry) -> list[QKeySequence]:
 
 
 def _format_tooltip(entry: ActionEntry) -> str:
-    return format_tooltip(f"{entry.tip}\n{format_shortcut(entry)}")
+    return to_tooltip_html(f"{entry.tip}\n{format_shortcut(entry)}")
 
 
 def format_shortcut(entry: ActionEntry) -> str:

@@ -16,7 +16,7 @@ from PyQt6.QtWidgets import (
 
 from emulators.course.declaration import Lecture
 from emulators.window.start.student_work import LectureScore
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import make_pen
 from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.theme import Theme
@@ -59,7 +59,7 @@ class LectureList(QListWidget):
             if score.is_stale:
                 tooltip += f"\n{_STALE_NOTE}"
         item.setData(Qt.ItemDataRole.AccessibleDescriptionRole, description)
-        item.setToolTip(format_tooltip(tooltip))
+        item.setToolTip(to_tooltip_html(tooltip))
         item.setData(_SCORE_ROLE, score)
         self.scheduleDelayedItemsLayout()  # the points take width from the title
 

@@ -17,7 +17,7 @@ from emulators.window.start.result_card import CardContent
 from emulators.window.start.run_form import omit_default_folder
 from emulators.window.start.run_view import RunView
 from emulators.window.start.student_work import ResultOrigin
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import describe_widget, signal
 from emulators.window.widgets.theme import Theme
 
@@ -128,7 +128,7 @@ class RunTabs(QTabWidget):
             sign = "…" if view.status is None else SIGNS[view.tone]
             text = f"{view.title} ({sign})" if view.is_outdated else f"{view.title} {sign}"
             self.setTabText(index, text.replace("&", "&&"))  # a single & would mark a mnemonic
-            self.setTabToolTip(index, format_tooltip(text))
+            self.setTabToolTip(index, to_tooltip_html(text))
 
     def _on_ended(self, view: RunView) -> None:
         """Update the tab of a finished command, and report it if its window did not work."""

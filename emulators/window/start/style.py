@@ -9,7 +9,7 @@ from PyQt6.QtGui import QPainter, QPaintEvent
 from PyQt6.QtWidgets import QApplication, QLabel, QProgressBar, QSizePolicy, QWidget
 
 from emulators.window.widgets.buttons import Button
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import blend
 from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.theme import Theme
@@ -101,7 +101,7 @@ class ElidedLabel(QLabel):
     def show_text(self, text: str) -> None:
         """Show a text, and make all of it available as the tooltip."""
         self.setText(text)
-        self.setToolTip(format_tooltip(text))
+        self.setToolTip(to_tooltip_html(text))
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint as much of the text as fits."""

@@ -13,7 +13,7 @@ from emulators.base.outcomes import BAD, GOOD, NEUTRAL, SIGNS
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.markdown_html import strip_markdown
 from emulators.window.start.student_work import StudentWork, list_case_names
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import make_pen
 from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.theme import Theme
@@ -66,7 +66,7 @@ class TaskBar(QTabBar):
             while self.count() < len(tasks):
                 self.addTab("")
             for index, tab in enumerate(self._tabs):
-                self.setTabToolTip(index, format_tooltip(tab.description))
+                self.setTabToolTip(index, to_tooltip_html(tab.description))
                 self.setAccessibleTabName(index, tab.description)
             self.setCurrentIndex(tasks.index(work.task))
         self._fit_texts()

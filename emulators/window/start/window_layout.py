@@ -35,7 +35,7 @@ from emulators.window.start.task_bar import TaskBar
 from emulators.window.start.task_page import TaskPage
 from emulators.window.start.text_view import CourseText
 from emulators.window.widgets.banner import Banner
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.theme import PRODUCT_NAME, THEME_NAMES, Theme, get_theme
 from emulators.window.widgets.user_settings import open_settings
 
@@ -366,7 +366,7 @@ class WindowLayout(QWidget):
         label = label.replace("&", "&&")  # a single & would mark a mnemonic
         arrow = "▾" if button.isChecked() else "▴"
         button.setText(f"{label} {arrow}")
-        button.setToolTip(format_tooltip(f"Run options: {summary}"))
+        button.setToolTip(to_tooltip_html(f"Run options: {summary}"))
 
     def _update_live_button(self) -> None:
         self.live_button.setVisible(self.form.has_clients)

@@ -11,14 +11,13 @@ from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.headline_text import STAR
-from emulators.window.views.input_events import RETURN_KEYS
 from emulators.window.widgets.buttons import FlatButton
-from emulators.window.widgets.keyboard import claim_keys
+from emulators.window.widgets.keyboard import ENTER_KEYS, claim_keys
 from emulators.window.widgets.qt_helpers import describe_widget, signal
 from emulators.window.widgets.text_fields import LineEdit
 from emulators.window.widgets.theme import MARGIN
 
-_FORM_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Tab, *RETURN_KEYS)
+_FORM_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Tab, *ENTER_KEYS)
 """Shortcuts of the window that must not move the run while the editor has the focus."""
 
 

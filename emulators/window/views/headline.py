@@ -32,16 +32,16 @@ from emulators.window.views.headline_text import (
     style_output,
 )
 from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import blend
 from emulators.window.widgets.qt_helpers import affects_text_layout, signal
 from emulators.window.widgets.text_block import (
     Span,
     TextBlock,
     TextRow,
-    build_spans,
     estimate_line_height,
     fit_text_block,
+    style_parts,
 )
 from emulators.window.widgets.theme import MARGIN
 
@@ -201,7 +201,7 @@ class Headline(QWidget):
     def _style_sentence(self, size: float, bold: bool = True) -> list[Span]:
         """Return the sentence of the step in a font size, and in the color of its verdict."""
         theme = self._session.theme
-        return build_spans(self._sentence, theme, size, theme.get_tone_color(self._step.tone), bold)
+        return style_parts(self._sentence, theme, size, theme.get_tone_color(self._step.tone), bold)
 
     def _get_current_caption(self) -> ScalableText | None:
         """Return the caption of the step, or None if it has none or that is being edited."""
@@ -254,9 +254,8 @@ class Headline(QWidget):
     def _fit_lead(self, text: ScalableText, height: float) -> TextBlock:
         """Fit the lead on one line if it stays large there, or else wrap it within `height`."""
         preferred_size = self._font_sizes.lead
-        height_ratio = (height + _ROUNDING_SLACK) / estimate_line_height(
-            self.font(), preferred_size
-        )
+        line_height = estimate_line_height(self.font(), preferred_size)
+        height_ratio = (height + _ROUNDING_SLACK) / line_height
         max_size = preferred_size * min(1.0, height_ratio)
         block = self._fit_on_one_line(text, max_size)
         if block.line_count > 1 or block.size < _MIN_ONE_LINE_SCALE * preferred_size:
@@ -270,7 +269,8 @@ class Headline(QWidget):
     def _fit_notes(self, notes: Sequence[Sentence], *, keeps_all: bool) -> TextBlock | None:
         """Return the notes as one block, or None if there are none.
 
-        Unless it `keeps_all`, drop the first ones until the rest fit on a line or only one is left.
+        If `keeps_all` is false, notes are dropped from the front until the rest fit on a line or
+        only one is left.
         """
         block = None
         for dropped_count in range(len(notes)):
@@ -383,4 +383,4 @@ class Headline(QWidget):
         """Update the text for screen readers, and the tooltip, which has even the dropped notes."""
         self.setAccessibleDescription(self.spoken_text)
         notes = [to_plain_text(note) for note in list_notes(self._step)]
-        self.setToolTip(format_tooltip("\n".join(notes)))
+        self.setToolTip(to_tooltip_html("\n".join(notes)))

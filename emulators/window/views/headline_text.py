@@ -9,7 +9,7 @@ from emulators.visualization.description import KeyMoment, Part, Sentence, Step
 from emulators.visualization.failure.wording import is_failure_step, label_printed_lines
 from emulators.visualization.narration.aside import NOTE_SEPARATOR
 from emulators.visualization.story import Caption
-from emulators.window.widgets.text_block import Span, build_spans
+from emulators.window.widgets.text_block import Span, style_parts
 from emulators.window.widgets.theme import Theme
 
 STAR = "★"
@@ -60,7 +60,7 @@ def style_notes(notes: Sequence[Sentence], theme: Theme, size: float) -> list[Sp
         if parts:
             parts.append(NOTE_SEPARATOR)
         parts.extend(_remove_message_tints(note))
-    return build_spans(parts, theme, size, theme.muted)
+    return style_parts(parts, theme, size, theme.muted)
 
 
 def style_caption(
@@ -85,7 +85,7 @@ def style_caption(
 def style_key_moment(key_moment: KeyMoment, theme: Theme, size: float) -> list[Span]:
     """Return the sentence of an earlier key moment, after the number of its step."""
     heading = Span(f"Step {key_moment.step}: ", size, theme.text, bold=True)
-    sentence = build_spans(_remove_message_tints(key_moment.sentence), theme, size, theme.text)
+    sentence = style_parts(_remove_message_tints(key_moment.sentence), theme, size, theme.text)
     return [heading, *sentence]
 
 
@@ -95,4 +95,4 @@ def style_output(step: Step, theme: Theme, size: float) -> list[Span]:
     for label, text in label_printed_lines(step):
         parts.append(label)
         parts.append(Part(text + _OUTPUT_GAP))
-    return build_spans(parts, theme, size, theme.text)
+    return style_parts(parts, theme, size, theme.text)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QInputEvent, QWheelEvent
 
-RETURN_KEYS = (Qt.Key.Key_Return, Qt.Key.Key_Enter)
 HORIZONTAL_DIRECTIONS = {Qt.Key.Key_Left.value: -1, Qt.Key.Key_Right.value: 1}
 VERTICAL_DIRECTIONS = {Qt.Key.Key_Up.value: -1, Qt.Key.Key_Down.value: 1}
 KEY_ZOOM_FACTORS = {

@@ -11,7 +11,8 @@ from PyQt6.QtCore import QEvent, QObject, QPoint, QUrl
 from PyQt6.QtGui import QKeyEvent, QTextBlock, QTextCursor
 from PyQt6.QtWidgets import QTextBrowser
 
-from emulators.window.views.input_events import RETURN_KEYS, VERTICAL_DIRECTIONS, is_shift_held
+from emulators.window.views.input_events import VERTICAL_DIRECTIONS, is_shift_held
+from emulators.window.widgets.keyboard import ENTER_KEYS
 
 
 class _TextLink(NamedTuple):
@@ -49,7 +50,7 @@ class LinkCursor(QObject):
         if not isinstance(event, QKeyEvent) or event.type() != QEvent.Type.KeyPress:
             return False
         key = event.key()
-        if key in RETURN_KEYS and self._selected_link is not None:
+        if key in ENTER_KEYS and self._selected_link is not None:
             self._view.anchorClicked.emit(QUrl(self._selected_link.target))
             return True
         if key in VERTICAL_DIRECTIONS and not is_shift_held(event):

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from PyQt6.QtGui import QPalette
 from PyQt6.QtWidgets import QMenu, QWidget
 
-from emulators.window.widgets.labels import format_tooltip, shorten_label
+from emulators.window.widgets.labels import shorten_label, to_tooltip_html
 
 
 def create_menu(parent: QWidget, title: str = "") -> QMenu:
@@ -33,7 +33,7 @@ def add_item(menu: QMenu, text: str, callback: Callable[[], object], refusal: st
     assert action is not None
     if refusal:
         action.setEnabled(False)
-        action.setToolTip(format_tooltip(refusal))
+        action.setToolTip(to_tooltip_html(refusal))
         menu.setToolTipsVisible(True)
         _make_disabled_items_legible(menu)
 

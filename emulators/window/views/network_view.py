@@ -33,7 +33,7 @@ from emulators.window.views.network_canvas import NetworkCanvas
 from emulators.window.views.network_targets import NetworkHitTest, NetworkTarget, get_message_serial
 from emulators.window.views.partition_stroke import PartitionStroke
 from emulators.window.widgets.keyboard import cycle_selection
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import to_qpoint
 from emulators.window.widgets.qt_helpers import describe_widget, open_menu
 
@@ -195,19 +195,21 @@ class NetworkView(NetworkCanvas):
             return ""
         hit = self._hit_test(place)
         if hit.is_on_heal_button():
-            return format_tooltip("End the partition")
+            return to_tooltip_html("End the partition")
         if self._find_menu_button(place) != NO_SELECTION:
-            return format_tooltip("What this device can do; a right-click opens the same menu")
+            return to_tooltip_html("What this device can do; a right-click opens the same menu")
         question = hit.find_question()
         if isinstance(question, Subject):
-            return format_tooltip(f"Click to ask: {format_question(question, self._session.names)}")
+            return to_tooltip_html(
+                f"Click to ask: {format_question(question, self._session.names)}"
+            )
 
         text = self._describe(hit.find_target())
         if not text:  # The picture may cut a mark's value short, so show its device's whole card.
             text = self._describe(NetworkTarget(hit.find_mark_owner()))
         if not text and question is not None:
             text = "Click to ask why"
-        return format_tooltip(text)
+        return to_tooltip_html(text)
 
     def _describe(self, target: NetworkTarget) -> str:
         """Return a text about a device or some messages, or "" if the target is neither."""

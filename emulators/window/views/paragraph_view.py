@@ -19,7 +19,7 @@ from PyQt6.QtWidgets import QScrollBar, QTextBrowser, QToolTip, QWidget
 
 from emulators.window.views.link_cursor import LinkCursor
 from emulators.window.views.rich_text import ZERO_WIDTH_SPACE
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import describe_widget
 
 HEADING_SEPARATOR = " ▸ "
@@ -210,7 +210,7 @@ class ParagraphView(QTextBrowser):
         if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
             target = self.anchorAt(event.pos())
             tooltip = self.describe_link(target) if target else ""
-            QToolTip.showText(event.globalPos(), format_tooltip(tooltip), self)
+            QToolTip.showText(event.globalPos(), to_tooltip_html(tooltip), self)
             return True
         return super().viewportEvent(event)
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from PyQt6.QtCore import QMargins, QRectF, Qt
-from PyQt6.QtGui import QPainter, QPaintEvent, QRegion, QResizeEvent
+from PyQt6.QtCore import QMargins, Qt
+from PyQt6.QtGui import QPaintEvent, QRegion, QResizeEvent
 from PyQt6.QtWidgets import QWIDGETSIZE_MAX, QHBoxLayout, QSplitter, QSplitterHandle, QWidget
 
 from emulators.visualization.network.lane_table import LaneTable
@@ -18,7 +18,7 @@ from emulators.window.model.session import Session
 from emulators.window.views.network_canvas import MIN_NETWORK_SIZE
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.spacetime_view import SpaceTimeView
-from emulators.window.widgets.paint_tools import make_pen
+from emulators.window.widgets.containers import paint_card
 
 
 class WidthShares(NamedTuple):
@@ -38,7 +38,6 @@ PANE_HEIGHT_SHARE = 7
 # These are in pixels.
 _HANDLE_WIDTH = 8
 _CARD_PADDING = 4
-_CORNER_RADIUS = 10
 _SEAM_OVERHANG = 40
 _PIXELS_PER_SHARE = 1000
 
@@ -72,13 +71,7 @@ class _JoinableCard(QWidget):
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the card. At a seam it overhangs the widget, so that its corners are clipped."""
-        bounds = QRectF(self.rect().marginsAdded(self._overhang))
-        outline = bounds.adjusted(0.5, 0.5, -0.5, -0.5)  # A sharp line runs through pixel centers.
-        with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(make_pen(self.palette().midlight().color()))
-            painter.setBrush(self.palette().base())
-            painter.drawRoundedRect(outline, _CORNER_RADIUS, _CORNER_RADIUS)
+        paint_card(self, self.rect().marginsAdded(self._overhang))
 
 
 class Pictures(QSplitter):

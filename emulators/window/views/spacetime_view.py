@@ -25,7 +25,7 @@ from emulators.window.views.input_events import (
 )
 from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.spacetime_canvas import CLOCKS, SpaceTimeCanvas
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import open_menu
 
 __all__ = ["CLOCKS", "SpaceTimeView"]
@@ -103,7 +103,7 @@ class SpaceTimeView(SpaceTimeCanvas):
         """Show a tooltip for what is under the mouse."""
         if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
             text = self.format_tooltip(QPointF(event.pos()))
-            QToolTip.showText(event.globalPos(), format_tooltip(text), self)
+            QToolTip.showText(event.globalPos(), to_tooltip_html(text), self)
             return True
         return super().viewportEvent(event)
 
@@ -119,9 +119,9 @@ class SpaceTimeView(SpaceTimeCanvas):
             lines.append(f"One of {len(rows)} events here; each click selects the next")
 
         message_line = self.picture.find_line_at(self._map_to_diagram(place))
-        if message_line is not None and message_line.fate in _FATE_TEXTS:
-            describes_its_send = rows == [message_line.arrow.start]
-            if describes_its_send:
+        if message_line is not None:
+            is_only_on_send_event = rows == [message_line.arrow.start]
+            if is_only_on_send_event and message_line.fate in _FATE_TEXTS:
                 lines.append(_FATE_TEXTS[message_line.fate])
 
         if self._find_messages_in_transit(place):
@@ -279,8 +279,9 @@ class SpaceTimeView(SpaceTimeCanvas):
         rows = grid.axis.rows if grid.is_fitted else range(len(self._history))
         for row in rows[::direction]:
             is_ahead = row > selected_row if direction > 0 else row < selected_row
-            is_selectable = self._history.rows[row].kind not in _UNSELECTABLE_EVENT_KINDS
-            if is_selectable and (is_ahead or selected_row == NO_SELECTION):
+            if selected_row != NO_SELECTION and not is_ahead:
+                continue
+            if self._history.rows[row].kind not in _UNSELECTABLE_EVENT_KINDS:
                 self._session.select(row)
                 return
 

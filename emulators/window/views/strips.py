@@ -13,10 +13,10 @@ from emulators.visualization.failure.wording import format_failure_heading, is_f
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.banner import paint_strip
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import blend, make_color
 from emulators.window.widgets.qt_helpers import affects_text_layout
-from emulators.window.widgets.text_block import Span, TextBlock, build_spans, fit_text_block
+from emulators.window.widgets.text_block import Span, TextBlock, fit_text_block, style_parts
 from emulators.window.widgets.theme import MARGIN, Theme
 
 # These are in pixels.
@@ -76,9 +76,9 @@ class Strip(QWidget):
         container = self.parentWidget() or self
         width = container.width() - 2 * (MARGIN + _HORIZONTAL_PADDING)
         line_height = _LINE_SPACING * max_font_size
-        build_spans = partial(self.build_spans, snapshot, self._session.theme)
+        scalable_text = partial(self.build_spans, snapshot, self._session.theme)
         self.block = fit_text_block(
-            build_spans, max_font_size, self.font(), width, _MAX_LINES * line_height
+            scalable_text, max_font_size, self.font(), width, _MAX_LINES * line_height
         )
         text_height = max(self.block.height, line_height)
         self.setFixedHeight(ceil(text_height) + 2 * _VERTICAL_PADDING + _GAP_BELOW)
@@ -110,7 +110,7 @@ class FailureStrip(Strip):
 
     def _update_tooltip(self, snapshot: Snapshot) -> None:
         lines = [*snapshot.failures, _CLICK_HINT]
-        self.setToolTip(format_tooltip("\n".join(lines)))
+        self.setToolTip(to_tooltip_html("\n".join(lines)))
 
     def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
         """Return the heading of the failure and its sentence, unless the headline has them."""
@@ -119,7 +119,7 @@ class FailureStrip(Strip):
         if failure is None or is_failure_step(step):
             return []
         spans = [Span(format_failure_heading(step, failure), size, theme.bad, bold=True)]
-        spans.extend(build_spans(failure.sentence, theme, size, theme.text))
+        spans.extend(style_parts(failure.sentence, theme, size, theme.text))
         if failure.beyond not in step.detail:  # Otherwise the headline already has this note.
             spans.append(Span(f"   {failure.beyond}", size, theme.muted))
         return spans

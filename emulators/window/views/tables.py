@@ -156,9 +156,9 @@ class EventTable(TextTable):
     def get_color(self, item: int, theme: Theme) -> str:
         """Return red for a fault or a failure, and otherwise the color of the event's device."""
         event = self.get_event(item)
-        return (
-            theme.bad if event.kind in _FAULT_EVENT_KINDS else theme.get_device_color(event.device)
-        )
+        if event.kind in _FAULT_EVENT_KINDS:
+            return theme.bad
+        return theme.get_device_color(event.device)
 
 
 class DeviceTable(TextTable):

@@ -25,7 +25,7 @@ from emulators.window.views.timeline_pins import (
     list_landmark_pins,
     rank_label_candidates,
 )
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import draw_cross, make_color, make_pen
 from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
 
@@ -271,7 +271,7 @@ class Timeline(QSlider):
             self._update_height()
         if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
             text = self._format_tooltip(QPointF(event.pos()))
-            QToolTip.showText(event.globalPos(), format_tooltip(text), self)
+            QToolTip.showText(event.globalPos(), to_tooltip_html(text), self)
             return True
         return super().event(event)
 
@@ -289,9 +289,8 @@ class Timeline(QSlider):
         failure_step = self.failure
         pin = self._find_pin(position)
         is_on_label = pin is not None and self._is_in_label_row(position)
-        self.setSliderDown(
-            not is_on_label
-        )  # A label may be far from its step, so it drags nothing.
+        # A label may be far from its step, so a press on it does not begin a drag.
+        self.setSliderDown(not is_on_label)
         if failure_step is not None and self._is_on_cross(position, failure_step):
             self.setValue(failure_step)
         elif pin is not None:

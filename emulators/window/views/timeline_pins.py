@@ -53,7 +53,8 @@ class LabelCandidate(NamedTuple):
 def list_bookmark_pins(snapshot: Snapshot, *, shows_future: bool) -> list[TimelinePin]:
     """Return the pins of the bookmarks.
 
-    Unless it `shows_future`, later ones have no text, and are left out while a question is open.
+    If `shows_future` is false, the bookmarks that are still to come get no text, and while a
+    question is open they get no pin at all.
     """
     later_captions = list_later_captions(snapshot)
     pins = []

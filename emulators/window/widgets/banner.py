@@ -8,7 +8,7 @@ from PyQt6.QtCore import QMargins, QRect, Qt, QTimer
 from PyQt6.QtGui import QColor, QPainter, QPaintEvent, QPalette
 from PyQt6.QtWidgets import QFrame, QHBoxLayout, QLabel, QSizePolicy, QToolButton, QWidget
 
-from emulators.window.widgets.labels import format_tooltip
+from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import blend
 from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.theme import MARGIN, Theme
@@ -69,7 +69,7 @@ class Banner(QFrame):
         """Show an error or, if `bad` is false, a note that disappears after a while."""
         self._is_error = bad
         self._text = text
-        self.label.setToolTip(format_tooltip(text))
+        self.label.setToolTip(to_tooltip_html(text))
         self.label.setText(self._format_message(text))
         self.set_theme(theme)
         self.show()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from PyQt6.QtCore import QEvent, QMargins, QRectF, QSize, Qt
+from PyQt6.QtCore import QEvent, QMargins, QRect, QRectF, QSize, Qt
 from PyQt6.QtGui import QFont, QFontMetrics, QPainter, QPaintEvent
 from PyQt6.QtWidgets import (
     QGridLayout,
@@ -40,13 +40,18 @@ class Card(QWidget):
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the background and its border."""
-        # A line that is one pixel wide is only sharp if it runs through the centers of pixels.
-        outline = shrink_rect(QRectF(self.rect()), 0.5)
-        with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(make_pen(self.palette().midlight().color()))
-            painter.setBrush(self.palette().base())
-            painter.drawRoundedRect(outline, _CARD_RADIUS, _CARD_RADIUS)
+        paint_card(self, self.rect())
+
+
+def paint_card(widget: QWidget, bounds: QRect) -> None:
+    """Paint a card's background and border on a widget, in the colors of its palette."""
+    # A line that is one pixel wide is only sharp if it runs through the centers of pixels.
+    outline = shrink_rect(QRectF(bounds), 0.5)
+    with QPainter(widget) as painter:
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        painter.setPen(make_pen(widget.palette().midlight().color()))
+        painter.setBrush(widget.palette().base())
+        painter.drawRoundedRect(outline, _CARD_RADIUS, _CARD_RADIUS)
 
 
 class TextTabs(QTabWidget):

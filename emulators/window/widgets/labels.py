@@ -7,7 +7,7 @@ import html
 _MAX_TOOLTIP_LENGTH = 2000
 
 
-def format_tooltip(text: str) -> str:
+def to_tooltip_html(text: str) -> str:
     """Convert plain text to the HTML of a tooltip, keeping its line breaks."""
     if not text:
         return ""

@@ -44,7 +44,7 @@ class Span(NamedTuple):
     background: str = ""
 
 
-def build_spans(
+def style_parts(
     sentence: Iterable[Part], theme: Theme, size: float, ink: str, bold: bool = False
 ) -> list[Span]:
     """Style the parts of a sentence.
