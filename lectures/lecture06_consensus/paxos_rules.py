@@ -213,10 +213,8 @@ class ProposerRules(Property):
         for reports in self._list_possible_reports(request, promises):
             if _is_justified(value, reports, self._majority):
                 return
-        if (
-            len(promises) < self._majority
-        ):  # Its majority, if any, has a promise that we cannot see.
-            return
+        if len(promises) < self._majority:
+            return  # Its majority, if it has one, includes a promise that no message shows.
 
         reporting_promises = [promise for promise in promises if _get_report(promise) is not None]
         newest = max(reporting_promises, key=lambda promise: promise.envelope.required("prev_uid"))

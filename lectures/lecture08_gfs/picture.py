@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Picture, peek, words
+from emulators.api.lectures import Picture, peek
 from lectures.lecture08_gfs.key_moments import (
     GfsMoments,
     parse_servers,
@@ -79,7 +79,8 @@ def _annotate_client(device: object) -> Marks:
     record_count = peek.whole(peek.attribute(device, "records_stored"))
     if not record_count:
         return {}
-    return {"values": {"stored": words.plural(record_count, "record")}}
+    noun = "record" if record_count == 1 else "records"
+    return {"values": {"stored": f"{record_count} {noun}"}}
 
 
 def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:

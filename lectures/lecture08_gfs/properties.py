@@ -12,11 +12,12 @@ from dataclasses import replace
 from itertools import combinations, product
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.api.lectures import ROUND, Event, Property, about, attribute, index_of, table, words
+from emulators.api.lectures import ROUND, Event, Property, about, attribute, index_of, table
 from lectures.lecture08_gfs.records import (
     ChunkContent,
     format_content,
     format_record,
+    format_record_count,
     locate_copy,
     parse_content,
 )
@@ -300,7 +301,7 @@ class SameRecords(Replicas):
 
     def looked_at(self) -> str:
         """Return how many copies were compared, and how many records are in all of them."""
-        all_records = words.plural(len(self._request_events), "record")
+        all_records = format_record_count(len(self._request_events))
         summary = (
             f"{self._replicated_record_count} of {all_records} "
             f"on all {self._compared_copy_count} replicas"

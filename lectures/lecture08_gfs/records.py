@@ -37,6 +37,11 @@ def format_record(record: Any) -> str:
     return " ".join(str(record).split())
 
 
+def format_record_count(count: int) -> str:
+    """Return "1 record" or "1200 records", written like the plain numbers beside it in a report."""
+    return "1 record" if count == 1 else f"{count} records"
+
+
 def strip_numbers(result: Any) -> str:
     """Return a string without its digits, so that the results "ok 1" and "ok 2" are equal.
 

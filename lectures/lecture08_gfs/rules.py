@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.api.lectures import Event, about, attribute, words
+from emulators.api.lectures import Event, about, attribute
 from lectures.lecture08_gfs.properties import AppendRequest, Replicas
 from lectures.lecture08_gfs.records import (
     ChunkContent,
     format_content,
     format_record,
+    format_record_count,
     locate_copy,
     parse_content,
     strip_numbers,
@@ -246,7 +247,7 @@ class Acknowledged(Replicas):
     def looked_at(self) -> str:
         """Return for how many records a client was told ok."""
         acknowledged_requests = {answer.request for answer in self._list_ok_answers()}
-        all_records = words.plural(len(self._request_events), "record")
+        all_records = format_record_count(len(self._request_events))
         return f"ok for {len(acknowledged_requests)} of {all_records}"
 
 

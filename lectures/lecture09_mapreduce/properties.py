@@ -192,7 +192,8 @@ class WordCounts(Property):
             self._report(reason, self._locate_miscount(worst_word))
         elif not expected:
             self._reason_not_judged = "the books have no words"
-        books = words.plural(len(self.list_required_books()), "book")
+        book_count = len(self.list_required_books())
+        books = "1 book" if book_count == 1 else f"{book_count} books"
         self._summary = f"{expected.total():,} words of {books}"
 
     def _list_wrong_words(self, actual: Counts, expected: Counts) -> list[str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.api.lectures import Event, Property, about, frozen, words
+from emulators.api.lectures import Event, Property, about, frozen
 
 
 class ReduceRule(Property):
@@ -60,4 +60,4 @@ class ReduceRule(Property):
 
     def looked_at(self) -> str:
         """Return how many reports were checked."""
-        return words.plural(self._report_count, "report")
+        return "1 report" if self._report_count == 1 else f"{self._report_count} reports"

@@ -49,7 +49,7 @@ def _annotate_device(device: object) -> dict[str, Any]:
 
 
 def _annotate_client(client: object) -> dict[str, Any]:
-    """Show how many of its transactions a client has seen in the chain, once it has seen one."""
+    """Show how many of a client's transactions are confirmed, once it has received a chain."""
     confirmed_count = peek.attribute(client, "confirmed", int)
     transactions = peek.attribute(client, "sent", list)
     has_seen_chain = peek.attribute(client, "length_seen", int) != 0

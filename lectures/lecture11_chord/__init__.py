@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
 ADDRESS_BITS = 4096
 """The largest `address_size` that a program may have."""
+_DEFAULT_BITS = 6
 _MIN_DEVICES = 4
 
 
@@ -46,7 +47,7 @@ def _load_workload() -> Workload:
 
 def _check_device_count(devices: int, module: ModuleType) -> str:
     """Return why the program in `module` cannot run with this many devices, or an empty string."""
-    bits = getattr(module, "address_size", 6)
+    bits = getattr(module, "address_size", _DEFAULT_BITS)
     if bits > ADDRESS_BITS:
         raise UsageError(f"address_size is too large: the limit is {ADDRESS_BITS:,} bits")
     max_devices = 2**bits + 1  # The client needs no address.

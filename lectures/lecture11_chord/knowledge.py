@@ -39,10 +39,10 @@ def list_client_puts(run: GradedRun) -> list[Any]:
 
 
 def is_saved_by_owner(run: GradedRun, guid: int) -> bool:
-    """Return whether a guid's owner stores it. The original course stores no guids, so never."""
-    owner = find_owner(read_ring(run), guid, read_address_bits(run))
-    if run.is_original:
+    """Return whether the owner of a guid is known to store data under it."""
+    if run.is_original:  # Its nodes store the data without the guids.
         return False
+    owner = find_owner(read_ring(run), guid, read_address_bits(run))
     items = list_saved_items(run.devices[owner.device])
     return any(saved_guid == guid for saved_guid, _ in items)
 

@@ -117,8 +117,8 @@ def test_the_run_ends_by_itself(submission):
     """Every device stops once all data has arrived, even in a network of 50 devices."""
     build_runs(submission, devices=(2, 5, 10), seeds=3).satisfy(the_run_ends)
     require_discovered_routes(submission)
-    large_run = build_runs(submission, types=ASYNC, devices=(50,), seeds=1, limits=LARGE_LIMITS)
-    large_run.satisfy(choose_arrival_check(submission), the_run_ends)
+    large_runs = build_runs(submission, types=ASYNC, devices=(50,), seeds=1, limits=LARGE_LIMITS)
+    large_runs.satisfy(choose_arrival_check(submission), the_run_ends)
 
 
 # -- task 4 (bonus): no routing loops

@@ -68,11 +68,12 @@ def check_original_king(submission, guarantees, sizes, faulty, other_checks, **o
 
     Each of the network `sizes` is checked by itself, since the file's own liars may depend on it.
     """
-    classes = [LENIENT_CLASSES[kind] for kind in guarantees if kind is not consensus.Validity]
+    # That course lets devices choose their values, so validity is left out.
+    classes = [LENIENT_CLASSES[cls] for cls in guarantees if cls is not consensus.Validity]
     has_checked_any = False
     for size in sizes:
         liars = find_built_in_liars(submission, size)
-        properties = [kind(faulty=faulty, liars=liars, reads_output=True) for kind in classes]
+        properties = [cls(faulty=faulty, liars=liars, reads_output=True) for cls in classes]
         try:
             runs = build_sync_runs(submission, devices=(size,), **options)
             runs.satisfy(*other_checks, *properties)

@@ -116,9 +116,9 @@ def do_results_prove_shuffle(run):
     totals = sum(counts_by_file, Counter())
     entry_count = sum(len(counts) for counts in counts_by_file)
     are_files_disjoint = entry_count == len(totals)
-    if not totals or not (are_files_disjoint or run.is_original):
+    if not are_files_disjoint and not run.is_original:
         return False
-    return totals == count_assigned_words(run)
+    return bool(totals) and totals == count_assigned_words(run)
 
 
 def require_partitions(mapper_device):

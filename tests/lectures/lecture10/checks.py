@@ -131,13 +131,12 @@ def only_messages_bring_transactions(run):
     for send, known_transactions in iter_sends_with_knowledge(run):
         if send.device not in honest_miners or not send.envelope.is_a("BlockchainMessage"):
             continue
-        in_chain = client_transactions.intersection(
-            list_transaction_texts(read_carried_chain(send))
-        )
-        if unexplained := in_chain - known_transactions:
+        mined_transactions = set(list_transaction_texts(read_carried_chain(send)))
+        leaked_transactions = (mined_transactions & client_transactions) - known_transactions
+        if leaked_transactions:
             return run.wrong(
-                f"miner {send.device} has “{min(unexplained)}” in its chain before a message "
-                "brings it",
+                f"miner {send.device} has “{min(leaked_transactions)}” in its chain before a "
+                "message brings it",
                 send,
                 hint="what do all miners share that each should have its own copy of?",
                 about=[blame_pool(send.device), about.message(send, "chain")],

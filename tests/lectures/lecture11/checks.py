@@ -58,7 +58,8 @@ def everything_is_stored(run):
     for event, put in lost_puts:
         if event.kind == "undeliverable":  # This is the clearest evidence, so it comes first.
             return report_lost_put(run, event, put)
-    return report_lost_put(run, *lost_puts[0])
+    event, put = lost_puts[0]
+    return report_lost_put(run, event, put)
 
 
 def collect_saved_guids(run):

@@ -96,4 +96,5 @@ def require_join_by_messages(submission, *checks):
     if submission.is_original:  # That course does not say what a node may know.
         return
     runs = build_runs(submission, devices=(16,), types=("async",), seeds=2, mix=FEW_PUTS)
-    runs.satisfy(JoinsByMessages(submission.constant("entry_node", 2)), *checks)
+    entry_node = submission.constant("entry_node", usual=2)
+    runs.satisfy(JoinsByMessages(entry_node), *checks)

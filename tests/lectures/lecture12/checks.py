@@ -57,7 +57,8 @@ def requests_arrive(run):
 
 
 def no_request_is_lost(run):
-    """Every route request reaches its destination or is answered, even if a device is offline."""
+    """Every route request reaches its destination or is answered."""
+    # Unlike `requests_arrive`, this takes no offline device as an excuse.
     return "a request is lost" if list_lost_requests(run) else None
 
 

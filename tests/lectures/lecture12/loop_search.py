@@ -146,7 +146,7 @@ LATE_REQUEST = Discoveries(
 
 def require_no_loops(submission, discoveries):
     """Require that no order of the messages of some route discoveries leads to a loop."""
-    if submission.is_original and submission.needs_devices(10, few=discoveries.size):
+    if submission.is_original and submission.needs_devices(usual=10, few=discoveries.size):
         return  # The program names a device that this network lacks.
     # On the original template, `no_loops` would read the tables only at the end of a run.
     submission = replace(submission, rests_on="ours")
