@@ -775,6 +775,7 @@ MOVED = {
     "visualization.diagram.labels": "visualization.diagram.label_places "
     "visualization.diagram.line_breaking",
     "visualization.diagram.layout": "visualization.diagram.visible visualization.diagram.arrows",
+    "visualization.diagram.visible": "visualization.drawing",
     "visualization.narration.device_inspection": "visualization.narration.device_views",
     "visualization.narration.guarded_calls": "simulation.read_only "
     "visualization.narration.stack_frames",

@@ -189,7 +189,7 @@ def _draw_block(block: Block) -> tuple[Shape, ...]:
     """Draw a block with its upper left corner at the origin, and its holders above it."""
     name = block.name[:_SHOWN_HASH_DIGITS] if _HASH.fullmatch(block.name) else block.name
     label = fit_text(name, _BLOCK_WIDTH - _TEXT_PADDING, bold=True)
-    fill = "muted" if block.miner < 0 else get_device_color(block.miner)
+    fill = get_device_color(block.miner)
     holders = _draw_holders(block.holders)
     return (
         make_box((0, 0, _BLOCK_WIDTH, _BLOCK_HEIGHT), corner_radius=0.25, fill=fill),

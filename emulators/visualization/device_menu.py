@@ -134,11 +134,12 @@ def _offer_faults(view: DeviceView, refusals: Mapping[str, Refusal]) -> list[Off
     stop_reason = _describe_stop(view)
     crash = Offer("Crash", f"crash {index}", refusal=stop_reason)
     restart = Offer("Restart", f"restart {index}")
-    if "paused" in view.flags or "pause" in refusals:
+    can_pause = "paused" not in view.flags and "pause" not in refusals
+    if can_pause:
+        pause_or_resume = Offer("Pause", f"pause {index}", refusal=stop_reason)
+    else:
         resume_reason = refusals["resume"].reason if "resume" in refusals else ""
         pause_or_resume = Offer("Resume", f"resume {index}", refusal=resume_reason)
-    else:
-        pause_or_resume = Offer("Pause", f"pause {index}", refusal=stop_reason)
     return [crash, restart, pause_or_resume]
 
 

@@ -96,9 +96,11 @@ def make_centered_text(
     return Shape("text", (x, y), ink, text=text, bold=bold, anchor="middle", size=size)
 
 
-def get_device_color(index: int | None) -> str:
-    """Return the name under which the theme knows the color of a device."""
-    return f"device {index}"
+def get_device_color(device: int | None) -> str:
+    """Return the name of a device's color in the theme, or a neutral one for no device."""
+    if device is None or device < 0:
+        return "muted"
+    return f"device {device}"
 
 
 @lru_cache(maxsize=4096)

@@ -354,9 +354,9 @@ class EventIndex:
 
     def _truncate_partitions(self, count: int) -> None:
         """Rebuild the partitions from the first `count` events, if a later one changed them."""
-        remaining_rows = [row for row in self._network_change_rows if row < count]
-        if remaining_rows == self._network_change_rows:
+        if not self._network_change_rows or self._network_change_rows[-1] < count:
             return
+        remaining_rows = [row for row in self._network_change_rows if row < count]
         self.partitions = []
         self._active_splits = []
         self._network_change_rows = []
@@ -372,7 +372,7 @@ class EventIndex:
 
     @property
     def folded_lane_names(self) -> tuple[str, ...]:
-        """The usual name of a crowd's folded lane, and its name with one more device unfolded.
+        """The name of a crowd's folded lane: as usual, and with one more device unfolded.
 
         This is empty if the devices are not a crowd.
         """
@@ -382,7 +382,7 @@ class EventIndex:
         return self.name_folded_lane(usual_count), self.name_folded_lane(usual_count + 1)
 
     def name_folded_lane(self, unfolded_count: int) -> str:
-        """Return the name of the lane for all but so many devices, such as ``19 others``."""
+        """Return a name such as ``19 others`` for the devices without a lane of their own."""
         return f"{len(self.lanes) - unfolded_count} others"
 
     def get_step_number(self, row: int) -> int:

@@ -60,13 +60,14 @@ def find_landmarks(rows: Iterable[EventRow], names: Names) -> list[Landmark]:
 
 
 def _label_event(event: EventRow) -> str:
-    """Return an event in a word or two, or "" if a run may have hundreds like it."""
+    """Return a short label such as ``crash device 2``, or "" if the event is too frequent."""
     if event.kind == "request":
         return f"device {event.device}: {event.text}"
     if event.kind in ("lose", "enter") and not event.by_person:
         return ""
     wording = wording_of(event.kind)
-    if event.device is None or event.message:
+    is_about_device = event.device is not None and not event.message
+    if not is_about_device:
         return wording.label
     if wording.note and not event.by_person:
         return f"device {event.device} {wording.note}"
@@ -99,4 +100,7 @@ def _needs_landmark(action: Action, labeled_steps: set[int], last_known_step: in
     is_labeled = action.step in labeled_steps or action.step + 1 in labeled_steps
     if action.kind in _UNREMARKABLE_ACTIONS or is_labeled:
         return False
-    return action.step >= last_known_step or action.kind not in ("request", "timeout")
+    # These two kinds get their landmarks from their events, once the run has come that far.
+    if action.kind in ("request", "timeout"):
+        return action.step >= last_known_step
+    return True

@@ -116,7 +116,7 @@ class Lookahead:
     def find_next_stop(
         self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter
     ) -> int | None:
-        """Return the first of some steps at which the filter `stops` makes playback stop, or None.
+        """Return the first of the `steps` at which the filter `stops` halts playback, or None.
 
         Raises `NoChange` if a live run might go on forever without reaching such a step.
         """
@@ -234,9 +234,9 @@ class Lookahead:
     def _prepare_copy(
         self, config: RunConfig, stepper: Stepper, number: int, lead_in: int
     ) -> tuple[Narrator, SteppingEmulator]:
-        """Return a copy that will describe `lead_in` steps up to the one with some number.
+        """Return a copy of the run that will describe the `lead_in` steps up to step `number`.
 
-        This is the existing copy, unless that has already passed the step.
+        The existing copy is reused, unless it has already passed that step.
         """
         narrator = self._narrator
         emulator = self._emulator
@@ -251,7 +251,10 @@ class Lookahead:
         return self._start_copy(config, stepper)
 
     def _skip_to(self, stepper: Stepper, baseline_step: int) -> None:
-        """Describe only the steps after this one. If they begin within a batch, narrate it all."""
+        """Tell the copy to describe only the steps after `baseline_step`.
+
+        If the first of them is in the middle of a batch, the narrator has to begin before that.
+        """
         self._baseline_step = baseline_step
         self._first_narrated_step = _find_step_before_batch(stepper, baseline_step + 1)
 
@@ -293,8 +296,9 @@ class Lookahead:
         for number in list(narrator.steps):
             if self._is_copy_over or number <= narrator.last_settled_step:
                 step = narrator.steps.pop(number)
-                # The other steps were only narrated for later ones to be compared to.
-                if number > self._baseline_step or number == 0 or step.is_end:
+                # Steps up to the baseline were only narrated for later ones to be compared to.
+                is_complete = number > self._baseline_step or number == 0 or step.is_end
+                if is_complete:
                     self._cached_steps[number] = narrator.key_moments.add_to(step)
 
     def _close_copy(self) -> None:
@@ -312,13 +316,15 @@ class Lookahead:
 
 
 def _find_step_before_batch(stepper: Stepper, number: int) -> int:
-    """Return a step that precedes both the given one and any batch of receipts that leads to it.
+    """Return the step at which narration has to begin so that step `number` can be described.
 
-    A step can only be described together with the whole batch that it is part of, or reacts to.
+    This is usually the previous step. But a *batch*, in which a device receives several messages in
+    a row, can only be described as a whole. So a step within a batch, or among the sends that
+    answer it, needs the step before that batch.
     """
     current_step = stepper.emulator.steps
     if number > current_step + MAX_BATCH_STEPS:
-        return number - MAX_BATCH_STEPS
+        return number - MAX_BATCH_STEPS  # The trace has not come that far, so assume the worst.
 
     # Going backward from that step, count the sends of its device and then the receipts.
     later_step_count = max(0, current_step - number)

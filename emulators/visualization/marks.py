@@ -81,7 +81,9 @@ def _reject_unknown_devices(marks: Iterable[Mark], device_count: int) -> None:
 def _parse_entry(kind: str, entry: Any, bold: bool) -> list[Mark]:
     """Return the marks in one entry of an appearance, such as ``"values": {"term": 4}``."""
     if kind == "role":
-        return [Mark("role", "role", format_mark_value(entry), bold=bold)] if entry != "" else []
+        if entry == "":
+            return []
+        return [Mark(kind="role", name="role", text=format_mark_value(entry), bold=bold)]
     if kind == "holds":
         return [Mark("holds", format_mark_value(name)) for name in _to_list(entry)]
     parse = _PARSERS[kind]
@@ -285,7 +287,7 @@ def _flag_log_changes(old_log: Mark, log: Mark) -> Mark:
 
     The entries of a log never move, so the two versions are compared index by index.
     """
-    # The keys are indices into `log.cells`, although the two may have skipped different numbers.
+    # Number the old cells like those in `log.cells`, which may have skipped more at its start.
     old_cells = dict(enumerate(old_log.cells, start=old_log.skipped - log.skipped))
     new_indices = tuple(
         index for index, cell in enumerate(log.cells) if cell.text and cell != old_cells.get(index)

@@ -7,7 +7,7 @@ diagrams show their combined effect as one `Partition` with one name.
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 
 from msgspec import Struct
@@ -101,6 +101,7 @@ def _find_groups(splits: Iterable[Groups], device_count: int) -> Groups:
     is_single_cut_link = member_count == 2 and device_count > 2
     if len(groups) < 2 or is_single_cut_link:
         return ()
+    # Each group is sorted, so it has no holes if its ends are close enough together.
     are_consecutive = all(group[-1] - group[0] < len(group) for group in groups)
     if not are_consecutive:
         groups.sort(key=len)
@@ -116,6 +117,13 @@ def _find_cuts(splits: Iterable[Groups], group_indices: dict[int, int]) -> Group
                 if group_indices.get(first) == group_indices.get(second):
                     cuts.add((min(first, second), max(first, second)))
     return tuple(sorted(cuts))
+
+
+def are_in_different_groups(first: int, second: int, group_indices: Mapping[int, int]) -> bool:
+    """Return whether two devices are in different groups. One without a group reaches all."""
+    if first not in group_indices or second not in group_indices:
+        return False
+    return group_indices[first] != group_indices[second]
 
 
 def parse_split(text: str) -> Groups:

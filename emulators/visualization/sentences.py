@@ -26,8 +26,6 @@ from emulators.events.wording import WORDINGS, sentence_template, wording_of
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, Part, Sentence
 from emulators.visualization.partitions import Partition, parse_split
 
-__all__ = ["Names"]
-
 _DEVICE_ACTIONS = frozenset({"timeout", "crash", "restart", "pause", "resume"})
 _NETWORK_ACTIONS = frozenset({"heal", "lose", "delay", "duplicate", "corrupt"})
 _LABELED_ACTIONS = _DEVICE_ACTIONS | _NETWORK_ACTIONS

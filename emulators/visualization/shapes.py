@@ -25,7 +25,9 @@ class Point(NamedTuple):
 
         If the two points coincide, there is no direction, and the result is the same point.
         """
-        length = math.dist(self, other) or 1.0
+        length = math.dist(self, other)
+        if length == 0:
+            return self
         return self.interpolate(other, distance / length)
 
     def interpolate(self, other: Point, share: float) -> Point:
@@ -136,11 +138,21 @@ def _move_at_angle(start: Point, distance: float, radians: float) -> Point:
     return Point(start.x + distance * math.cos(radians), start.y + distance * math.sin(radians))
 
 
+def compute_cross_strokes(center: Point, half_size: float) -> list[tuple[float, ...]]:
+    """Return the two diagonal strokes of a cross, each as the x and y of both its ends."""
+    left = center.x - half_size
+    right = center.x + half_size
+    top = center.y - half_size
+    bottom = center.y + half_size
+    return [(left, top, right, bottom), (left, bottom, right, top)]
+
+
 def distance_to_line(point: Point, one: Point, other: Point) -> float:
     """Return the distance from a point to the line segment whose ends are `one` and `other`."""
     length = math.dist(one, other)
     if length == 0:
         return math.dist(point, one)
+    # Project the point onto the line, but no further than the ends of the segment.
     dot_product = (point.x - one.x) * (other.x - one.x) + (point.y - one.y) * (other.y - one.y)
     share = min(1.0, max(0.0, dot_product / length**2))
     closest_point = one.move_towards(other, share * length)

@@ -23,8 +23,8 @@ from emulators.visualization.diagram.arrows import (
 )
 from emulators.visualization.diagram.geometry import draw_cross
 from emulators.visualization.diagram.labels import LabelPlacer, Obstacle
-from emulators.visualization.diagram.visible import VisibleEvents, get_device_color
-from emulators.visualization.drawing import Shape
+from emulators.visualization.diagram.visible import VisibleEvents
+from emulators.visualization.drawing import Shape, get_device_color
 from emulators.visualization.history import IN_TRANSIT, LOST, RECEIVED, UNDELIVERABLE
 from emulators.visualization.shapes import Box, Point
 

@@ -13,7 +13,7 @@ from emulators.visualization.causes import CONCURRENT, FUTURE, PAST, SELECTED
 from emulators.visualization.diagram.geometry import interpolate_at_x
 from emulators.visualization.diagram.visible import VisibleEvents
 from emulators.visualization.history import IN_TRANSIT, LOST, RECEIVED, UNDELIVERABLE, Arrow
-from emulators.visualization.partitions import Partition
+from emulators.visualization.partitions import are_in_different_groups
 from emulators.visualization.shapes import Point
 
 # The weights of arrows, by how much they stand out.
@@ -158,7 +158,8 @@ def _is_clutter(visible: VisibleEvents, arrow: Arrow, fate: str) -> bool:
     This holds for a message within the folded lane of a crowd, and for the copy of a broadcast
     that is on its way back to the sender.
     """
-    if arrow.source != arrow.destination:
+    is_within_folded_lane = arrow.source != arrow.destination
+    if is_within_folded_lane:
         return True
     return fate == IN_TRANSIT and _is_in_broadcast(visible, arrow)
 
@@ -231,6 +232,7 @@ def _find_loose_tip(
         return Point(target.x, y) if stop is None else stop
 
     next_column_x = grid.axis.position_to_x(visible.row_to_column(arrow.start) + 1)
+    # The tip lies on the straight line to where that column meets the receiver's lane.
     x = tail.x + (next_column_x - tail.x) * (y - tail.y) / height
     if tail.x < grid.left:
         x = max(x, stub_x)
@@ -246,7 +248,11 @@ def _find_stop_at_partition(
     top, bottom = sorted((tail.y, target.y))
     for span in visible.partitions:
         heal_row = grid.axis.find_end_row(span)
-        if not span.start <= arrow.end < heal_row or not _is_cut_off(arrow, span.partition):
+        is_in_force = span.start <= arrow.end < heal_row
+        if not is_in_force:
+            continue
+        group_indices = span.partition.group_indices
+        if not are_in_different_groups(arrow.source, arrow.destination, group_indices):
             continue
         borders = [y for y in grid.find_borders(span.partition) if top < y < bottom]
         if not borders:
@@ -259,14 +265,6 @@ def _find_stop_at_partition(
         nearest_border = min(borders, key=lambda y: abs(y - tail.y))
         return Point(x, nearest_border)
     return None
-
-
-def _is_cut_off(arrow: Arrow, partition: Partition) -> bool:
-    """Return whether a message's sender and receiver are in different groups of a partition."""
-    sides = partition.group_indices
-    if arrow.source not in sides or arrow.destination not in sides:
-        return False
-    return sides[arrow.source] != sides[arrow.destination]
 
 
 def _find_relation(visible: VisibleEvents, arrow: Arrow, fate: str) -> str:

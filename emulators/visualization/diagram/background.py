@@ -9,17 +9,17 @@ import math
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import chain, pairwise
+from itertools import pairwise
 from typing import NamedTuple
 
 from emulators.visualization.diagram.axis import ScrollingAxis
 from emulators.visualization.diagram.geometry import clamp
 from emulators.visualization.diagram.grid import FOLDED_LANE, HEADING_HEIGHT, Grid
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT
-from emulators.visualization.diagram.visible import VisibleEvents, get_device_color
-from emulators.visualization.drawing import Shape, measure_text
+from emulators.visualization.diagram.visible import VisibleEvents
+from emulators.visualization.drawing import Shape, get_device_color, measure_text
 from emulators.visualization.history import Span
-from emulators.visualization.shapes import Box
+from emulators.visualization.shapes import Box, Point, flatten_points
 
 _MIN_HIGHLIGHT_MARGIN = 0.2
 _MAX_HIGHLIGHT_MARGIN = 1.8
@@ -162,7 +162,7 @@ def _select_heading_columns(grid: Grid) -> list[int]:
 
 
 def _find_heading_x(visible: VisibleEvents, column: int) -> float:
-    """Return the x at which a column begins. In a fitted diagram, its first shown event does."""
+    """Return the x at which a column begins, or in a fitted diagram that of its first event."""
     grid = visible.grid
     if not grid.is_fitted:
         return grid.axis.position_to_x(column)
@@ -249,7 +249,8 @@ def draw_densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[Shap
     samples = list(_sample_densities(visible, axis))
     max_count = 1
     for sample in samples:
-        max_count = max(max_count, *(sample.counts[device] for device in grid.lanes))
+        for device in grid.lanes:
+            max_count = max(max_count, sample.counts[device])
     max_half_height = min(
         _MAX_DENSITY_HALF_HEIGHT, _DENSITY_HALF_HEIGHT_PER_LANE_SPACING * grid.spacing
     )
@@ -259,10 +260,10 @@ def draw_densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[Shap
         lower_edge = []
         for x, counts in samples:
             half_height = max_half_height * counts[device] / max_count
-            upper_edge.append((x, y - half_height))
-            lower_edge.append((x, y + half_height))
-        outline = chain(*upper_edge, *reversed(lower_edge))
-        yield Shape("polygon", tuple(outline), fill=get_device_color(device), opacity=0.4)
+            upper_edge.append(Point(x, y - half_height))
+            lower_edge.append(Point(x, y + half_height))
+        outline = flatten_points(upper_edge + lower_edge[::-1])
+        yield Shape("polygon", outline, fill=get_device_color(device), opacity=0.4)
 
 
 def _sample_densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[_DensitySample]:

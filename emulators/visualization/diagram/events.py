@@ -18,8 +18,8 @@ from emulators.visualization.diagram.axis import find_answer
 from emulators.visualization.diagram.geometry import draw_cross, interpolate_at_x
 from emulators.visualization.diagram.grid import HEADING_HEIGHT, Grid
 from emulators.visualization.diagram.labels import LabelPlacer, Obstacle
-from emulators.visualization.diagram.visible import VisibleEvents, get_device_color
-from emulators.visualization.drawing import Shape
+from emulators.visualization.diagram.visible import VisibleEvents
+from emulators.visualization.drawing import Shape, get_device_color
 from emulators.visualization.history import Span
 from emulators.visualization.shapes import Box, Point
 
@@ -211,6 +211,7 @@ def _draw_marker(visible: VisibleEvents, point: Point, rows: Sequence[int]) -> _
     if kinds == {"idle"}:
         # A pause sign only makes sense beside the headline that explains it.
         return _draw_pause_sign(point) if visible.current_row in rows else _NO_MARKER
+    # This is the hot path, and the test of the kinds spares most points a loop over their events.
     if kinds & _DEVICE_ACTION_KINDS and any(_is_user_action(event) for event in events):
         circle = (*point, radius + _USER_ACTION_EXTRA_RADIUS)
         disc = Shape("disc", circle, ink="text", fill="lit", width=0.15)

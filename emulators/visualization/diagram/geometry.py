@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from emulators.visualization.drawing import Shape
-from emulators.visualization.shapes import Point
+from emulators.visualization.shapes import Point, compute_cross_strokes
 
 _CROSS_LINE_WIDTH = 0.17
 
@@ -21,11 +21,7 @@ def interpolate_at_x(left: Point, right: Point, x: float) -> Point:
 
 def draw_cross(center: Point, half_size: float, color: str, opacity: float = 1.0) -> list[Shape]:
     """Return the two diagonal strokes of a cross."""
-    left = center.x - half_size
-    right = center.x + half_size
-    top = center.y - half_size
-    bottom = center.y + half_size
     return [
-        Shape("line", (left, top, right, bottom), color, width=_CROSS_LINE_WIDTH, opacity=opacity),
-        Shape("line", (left, bottom, right, top), color, width=_CROSS_LINE_WIDTH, opacity=opacity),
+        Shape("line", stroke, ink=color, width=_CROSS_LINE_WIDTH, opacity=opacity)
+        for stroke in compute_cross_strokes(center, half_size)
     ]

@@ -307,5 +307,6 @@ def _fit_lane_names(names: Sequence[str], spacing: float) -> tuple[float, float]
     name_width = max((measure_text(name, bold=True) for name in names), default=0)
     can_be_large = spacing > _MIN_SPACING_FOR_LARGE_NAMES and name_width < _MAX_SHORT_NAME_WIDTH
     font_size = _LARGE_NAME_SIZE if can_be_large else 1.0
-    total_width = _NAME_MARGIN + font_size * name_width if names else 0.0
-    return font_size, total_width
+    if not names:
+        return font_size, 0.0
+    return font_size, _NAME_MARGIN + font_size * name_width

@@ -11,7 +11,6 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from emulators.visualization.diagram.geometry import clamp
 from emulators.visualization.diagram.label_places import PlaceFinder, place_anywhere
 from emulators.visualization.diagram.line_breaking import (
     COST_OF_NEEDLESS_TRUNCATION,
@@ -109,7 +108,10 @@ class LabelPlacer:
         self.leaders: list[Shape] = []
 
     def add(self, label: LabelRequest) -> Box | None:
-        """Write a label at its cheapest place and return its box, or None if it finds no place."""
+        """Write a label at its cheapest place and return its box, or None if it finds no place.
+
+        A label with an anchor moves far away from it rather than be truncated or left out.
+        """
         placement = self._find_cheapest(label)
         cost = math.inf if placement is None else placement.cost
         if label.anchor is not None and cost >= COST_OF_NEEDLESS_TRUNCATION:
@@ -145,9 +147,7 @@ class LabelPlacer:
 
     def _draw_leader(self, box: Box, anchor: Point, style: LabelStyle) -> None:
         """Add a dotted line from the edge of a label to its anchor, if that is far away."""
-        x = clamp(anchor.x, box.x, box.x + box.width)
-        y = clamp(anchor.y, box.y, box.y + box.height)
-        start = Point(x, y)
+        start = anchor.clamp_to(box)
         if math.dist(anchor, start) > _MIN_LEADER_LENGTH:
             end = anchor.move_towards(start, _LEADER_GAP)
             color = style.outline or style.ink
@@ -223,7 +223,7 @@ class LabelPlacer:
             is_cheaper = total_cost < max_cost - _COST_TOLERANCE
             if is_cheaper and covering_cost <= label.max_covering_cost + _COST_TOLERANCE:
                 best_placement = _Placement(
-                    box, wrapping.lines, total_cost, bool(covered_obstacles)
+                    box, wrapping.lines, total_cost, covers_obstacles=bool(covered_obstacles)
                 )
                 max_cost = total_cost
         return best_placement

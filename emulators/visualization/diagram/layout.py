@@ -126,7 +126,7 @@ class Diagram:
             # The event that a step is about comes before those that merely accompany it.
             return sorted(rows, key=lambda row: not is_step_row(self._history.rows[row]))
 
-        bar_rows = [row for row, box in self.bars.items() if _is_in_box(point, box)]
+        bar_rows = [row for row, box in self.bars.items() if box.contains(point)]
         if bar_rows:
             return bar_rows
 
@@ -150,10 +150,10 @@ class Diagram:
         """
         if self._find_event_point_near(point) is not None:
             return 0
-        if any(_is_in_box(point, box) for box in self.bars.values()):
+        if any(box.contains(point) for box in self.bars.values()):
             return 0
         for label in self._message_labeler.placed_labels:
-            if _is_in_box(point, label.box):
+            if label.box.contains(point):
                 return label.message
         line = self.find_line_at(point)
         return 0 if line is None else line.arrow.message
@@ -190,10 +190,6 @@ def _compute_label_area(grid: Grid) -> Box:
     left = grid.left + _LABEL_AREA_MARGIN
     width = grid.width - left - _LABEL_AREA_MARGIN
     return Box(left, HEADING_HEIGHT, width, grid.bottom - HEADING_HEIGHT)
-
-
-def _is_in_box(point: Point, box: Box) -> bool:
-    return Box(point.x, point.y, width=0, height=0).is_inside(box)
 
 
 def _measure_distance(point: Point, line: ArrowLine) -> float:

@@ -122,11 +122,13 @@ def wrap_lines(text: str, width: float, most: int, bold: bool = False) -> list[s
     for word in text.split():
         if lines and measure_text(f"{lines[-1]} {word}", bold) <= width:
             lines[-1] += f" {word}"
-        elif len(lines) >= most or (lines and lines[-1].endswith("…")):
+            continue
+        is_truncated = bool(lines) and lines[-1].endswith("…")
+        if is_truncated or len(lines) >= most:
             last_line = lines[-1].removesuffix("…")
             lines[-1] = _truncate(f"{last_line} ", width, bold)
             break
-        elif measure_text(word, bold) <= width:
+        if measure_text(word, bold) <= width:
             lines.append(word)
         else:
             lines.append(_truncate(word, width, bold))
@@ -137,5 +139,6 @@ def _truncate(text: str, width: float, bold: bool) -> str:
     """Append … to a text, and make it fit a width by dropping words, or else letters."""
     while text and measure_text(f"{text}…", bold) > width:
         earlier_words, space, _ = text.rstrip().rpartition(" ")
-        text = earlier_words + space if space else text[:-1]
+        has_several_words = bool(space)
+        text = f"{earlier_words} " if has_several_words else text[:-1]
     return f"{text}…"

@@ -34,7 +34,8 @@ from emulators.visualization.diagram.labels import (
     LabelRequest,
     LabelStyle,
 )
-from emulators.visualization.diagram.visible import VisibleEvents, get_device_color
+from emulators.visualization.diagram.visible import VisibleEvents
+from emulators.visualization.drawing import get_device_color
 from emulators.visualization.history import RECEIVED
 from emulators.visualization.shapes import Box
 
@@ -134,9 +135,9 @@ class MessageLabeler:
         return True
 
     def _get_labeled_columns(self, text: str, column: int) -> list[int]:
-        """Return the columns of the labels that another one with this text would repeat.
+        """Return the mutable list of the columns that already have a label with this text.
 
-        A fitted diagram can be very wide, so there only the labels in the same `column` count.
+        A fitted diagram can be very wide, so it keeps a separate list for each `column`.
         """
         scope = column if self._grid.is_fitted else 0
         return self._labeled_columns[text, scope]
@@ -229,6 +230,7 @@ class MessageLabeler:
         devices = [line.arrow.destination for line in fan]
         devices.append(first_arrow.source)
         involves_selected_device = self._visible.choices.device in devices
+        # False sorts before True.
         return not _is_visible_broadcast(fan), not involves_selected_device, -first_arrow.start
 
     def _propose_texts(self, fan: _Fan) -> list[_Proposal]:

@@ -47,15 +47,8 @@ class DiagramChoices(NamedTuple):
     """The number of the selected message, or 0 for none."""
 
 
-def get_device_color(device: int | None) -> str:
-    """Return the name of a device's color in the theme, or a neutral one for no device."""
-    if device is None or device < 0:
-        return "muted"
-    return f"device {device}"
-
-
 class VisibleEvents:
-    """The `rows`, `spans` and `partitions` that a grid shows at a step. None is from a later step.
+    """The `rows`, `spans` and `partitions` that a grid shows of the events up to a step.
 
     `current_row` is the event whose column is highlighted. `focus` says which events belong to the
     step's failure, and is empty if there is no failure.
@@ -93,7 +86,9 @@ class VisibleEvents:
         selected_row = self.choices.row
         rows = {selected_row, self.focus.decisive}
         if axis.column_width >= _MIN_LABELED_COLUMN_WIDTH:
-            end = axis.row_count if selected_row < 0 else selected_row + _DETAILED_ROW_COUNT // 2
+            end = axis.row_count
+            if selected_row >= 0:
+                end = selected_row + _DETAILED_ROW_COUNT // 2
             rows.update(range(end - _DETAILED_ROW_COUNT, end))
         return sorted(row for row in rows if axis.is_in_view(row))
 

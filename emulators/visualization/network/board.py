@@ -112,7 +112,7 @@ class BoardBuilder:
         lists the devices in the order of the diagram's `lanes`.
         """
         guilty_devices = _list_guilty_devices(step)
-        board = self._get_static_board(step, guilty_devices, tuple(lanes))
+        board = self._update_static_board(step, guilty_devices, tuple(lanes))
         front = guilty_devices
         acting_disc: tuple[Shape, ...] = ()
         if 0 <= step.actor < len(step.devices):
@@ -134,10 +134,10 @@ class BoardBuilder:
             lane_board=self._lane_boards.build(step, lanes) if self._lane_boards else None,
         )
 
-    def _get_static_board(
+    def _update_static_board(
         self, step: Step, guilty_devices: tuple[int, ...], lanes: tuple[int, ...]
     ) -> Board:
-        """Return the board without actor and messages, the previous one if nothing changed."""
+        """Return the board without actor and messages. It is rebuilt only if its inputs change."""
         inputs = (
             step.devices,
             step.network,
@@ -156,7 +156,7 @@ class BoardBuilder:
         self, step: Step, guilty_devices: tuple[int, ...], lanes: tuple[int, ...]
     ) -> Board:
         """Draw the parts of a board that depend on neither the acting device nor the messages."""
-        views = _get_views(step)
+        views = _prepare_views(step)
         labels = tuple(view.label for view in views)
         stage = build_stage(step.network, labels, lanes)
         direction = None if stage.is_crowd else find_line_direction(step.network, len(views))
@@ -210,8 +210,8 @@ def _list_guilty_devices(step: Step) -> tuple[int, ...]:
     return tuple(device for device in step.failure.devices if 0 <= device < len(step.devices))
 
 
-def _get_views(step: Step) -> tuple[DeviceView, ...]:
-    """Return the devices of a step. At the end of a game, none of them says that it has ended.
+def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
+    """Return the devices of a step, without the condition "ended" once a game is over.
 
     That leaves more space for the marks, which explain the score.
     """
@@ -275,9 +275,11 @@ class _Arrows(NamedTuple):
 
 
 def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int]) -> _Arrows:
-    """Show all pointers if they are few, and otherwise one device's and those of guilty devices.
+    """Decide which of the devices' pointers are drawn as arrows.
 
-    If no device has a pointer, lines to the partners of a device take their place.
+    A few are always drawn. Of many, only those from or to a guilty device are, and the others
+    appear while their device acts or is selected. Without any pointers, lines to a device's
+    partners take their place.
     """
     pointers = tuple(_get_pointer_marks(view) for view in views)
     if not any(pointers):

@@ -80,7 +80,7 @@ class CardLayout:
                 self.folded += _COST_OF_FOLDED_CARD if rows else _COST_OF_MISSING_CARD
 
     def _choose_home_variants(self, device: int, variants: Sequence[Rows]) -> Sequence[Rows]:
-        """Return the variants to try on a device's best side, before its card may cover a path.
+        """Return the variants of a card to try on its *home side*, the best side of its disc.
 
         Among many devices, a card in the background would rather be folded than move. In a large
         frame, every card first tries to show all that it would show in front.
@@ -101,9 +101,10 @@ class CardLayout:
         candidates = list(self._iter_candidates(device, variants, home_variants))
         if len(self._centers) <= MAX_SMALL_NETWORK:
             rivals = [center for other, center in enumerate(self._centers) if other != device]
-            rows = self._put_first_fitting(device, candidates, rivals)
-            if rows is not None:
-                return rows
+            placed_rows = self._put_first_fitting(device, candidates, rivals)
+            if placed_rows is not None:
+                return placed_rows
+        # As a last resort, the card may be folded, cover a path, and be close to other devices.
         folded_variants = variants[FULL_VARIANT_COUNT:]
         for rows, side in itertools.product(folded_variants, self._sides[device]):
             candidates.append(_Candidate(rows, side, avoids_paths=False))
@@ -166,7 +167,7 @@ def _measure_rows(rows: Rows) -> Size:
 
 def _choose_alignment(disc_center: Point, card_box: Box) -> float:
     """Align the rows of a card with the edge that is closer to its disc, or else center them."""
-    width = card_box.width or 1
+    width = card_box.width or 1  # An empty card must not divide by zero.
     disc_position = (disc_center.x - card_box.x) / width
     centered_from, centered_to = _CENTERED_RANGE
     if disc_position < centered_from:

@@ -175,7 +175,10 @@ def _draw_condition(face: CardFace, width: float) -> CardEntry:
 
 
 def stack_entries(entries: list[CardEntry], folded: int, width: float) -> Rows:
-    """Return the rows of some entries, followed by ``+3 more`` if three others are `folded`."""
+    """Return the rows of some entries, followed by a count of the omitted ones: ``+3 more``.
+
+    `folded` is the number of omitted entries.
+    """
     rows: list[Tile] = []
     for entry in entries:
         rows.extend(entry.rows)
@@ -184,7 +187,9 @@ def stack_entries(entries: list[CardEntry], folded: int, width: float) -> Rows:
         rows[:2] = flow_tiles(rows[:2], width)
     if folded:
         counter = draw_text(f"+{folded} more", "muted")
-        last_line = [rows.pop(), counter] if rows else [counter]
+        last_line = [counter]
+        if rows:  # The counter joins the last row if there is space.
+            last_line.insert(0, rows.pop())
         rows.extend(flow_tiles(last_line, width, gap=0.6))
     return tuple(rows)
 
@@ -274,9 +279,11 @@ class _VariantDrawer:
         return tuple(full_variants + folded_variants)
 
     def _draw_variant(self, indices: Sequence[int], width: float, counts_folded: bool) -> Rows:
+        """Draw the entries at `indices`, and with `counts_folded` the number of the others."""
         folded_count = 0
         if counts_folded:
-            folded_count = len(self.kinds) - len(self._dispensable_indices.union(indices))
+            shown_or_dispensable = self._dispensable_indices.union(indices)
+            folded_count = len(self.kinds) - len(shown_or_dispensable)
         entries = [self._entries_by_width[width][index] for index in indices]
         rows = stack_entries(entries, folded_count, width)
         return flow_tiles(rows, width, gap=0.9) if width == FLAT_CARD else rows

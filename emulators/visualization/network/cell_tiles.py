@@ -136,8 +136,11 @@ def draw_cells(mark: Mark, width: float, focus_index: int, max_lines: int) -> Ro
     """
     if not mark.cells:
         return (highlight(draw_text(NO_VALUE, "muted"), mark.changed),)
-    center = mark.skipped + mark.new[0] if mark.new else focus_index
+    center = focus_index
+    if mark.new:
+        center = mark.skipped + mark.new[0]
     gap = CELL_GAP if is_log(mark) else _QUEUE_CELL_GAP
+    # Show fewer and fewer cells until they fit. A single cell is shown even if it does not.
     for cell_count in range(min(MAX_VISIBLE_CELLS, len(mark.cells)), 0, -1):
         indices = choose_visible_range(center, cell_count, mark.skipped, count_cells(mark))
         rows = flow_tiles(_draw_cell_range(mark, indices, width - _CELL_MARGIN), width, gap)
@@ -178,7 +181,7 @@ def draw_cell(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
             (cell.text,), width, color, is_final, line_count=1, inline_caption=cell.caption
         )
 
-    is_new = index - mark.skipped in mark.new
+    is_new = (index - mark.skipped) in mark.new
     if is_new and not is_final:
         _pale_fill, *other_shapes = tile.shapes  # The yellow highlight takes the place of the fill.
         tile = replace(tile, shapes=tuple(other_shapes))
@@ -247,8 +250,9 @@ def _draw_cell_box(
     ]
 
     max_text_width = text_area_width - _MIN_CELL_PADDING
+    has_empty_text = "" in texts
     for line, text in enumerate(texts):
-        y = _FIRST_LINE_MIDDLE + _TEXT_LINE_HEIGHT * line if all(texts) else height / 2
+        y = height / 2 if has_empty_text else _FIRST_LINE_MIDDLE + _TEXT_LINE_HEIGHT * line
         is_bold = line == 0 and measure_rounded(text, bold=True) <= max_text_width
         if label := fit_text(text, max_text_width, is_bold):
             shapes.append(make_centered_text(label, text_area_width / 2, y, ink=ink, bold=is_bold))
@@ -280,7 +284,7 @@ def _add_commit_marker(tile: Tile) -> Tile:
 
 
 def _choose_caption_color(caption: str) -> str:
-    """Return a color that is the same for equal captions. A number in it selects that device's."""
+    """Return the color for a caption. ``term 2`` gets that of device 2, and a word a fixed one."""
     if not caption:
         return "muted"
     if number := re.search("[0-9]{1,9}", caption):

@@ -65,7 +65,10 @@ def find_attribute_line(view: DeviceView, name: str) -> int | None:
 def _read_attributes(
     state: tuple[StateLine, ...], changes: tuple[Change, ...]
 ) -> dict[str, _Attribute]:
-    """Return the top-level attributes in a state, by name. A change in a part counts for all."""
+    """Return the top-level attributes in a device's state, by name.
+
+    An attribute counts as changed if any of its lines has, including those of its items.
+    """
     changed_lines = {change.line for change in changes}
     attributes: dict[str, _Attribute] = {}
     name = ""

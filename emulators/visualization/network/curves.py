@@ -14,7 +14,7 @@ from typing import NamedTuple
 from emulators.visualization.network.layout_canvas import Segment, Sheet, crosses
 from emulators.visualization.network.mark_table import Table
 from emulators.visualization.network.placement import MAX_DISCS
-from emulators.visualization.partitions import Groups, Partition
+from emulators.visualization.partitions import Groups, Partition, are_in_different_groups
 from emulators.visualization.shapes import Box, Point, distance_to_line
 
 _SEGMENT_COUNT = 4
@@ -42,6 +42,7 @@ _CENTER_NUDGE = Point(0.01, 0.02)
 
 _BORDER_SEARCH_STEPS = 40
 _FIRST_BORDER_STEP = 2
+"""The search for a border skips the first steps, so that a lost arrow has some length."""
 
 _NESTED_ARC_SHRINKAGE = 0.4
 """How much flatter each further arc between the same two devices of a column is."""
@@ -88,7 +89,7 @@ class Curve(NamedTuple):
         y = start_y + (control_y - start_y) * share
         tangent_x = control_x + (end_x - control_x) * share - x
         tangent_y = control_y + (end_y - control_y) * share - y
-        tangent_length = math.hypot(tangent_x, tangent_y) or 1.0
+        tangent_length = math.hypot(tangent_x, tangent_y) or 1.0  # A curve may be a single point.
         normal_scale = aside / tangent_length
         return Point(
             x + tangent_x * share - normal_scale * tangent_y,
@@ -206,10 +207,10 @@ class CurveFinder:
     def _find_detour_control(
         self, start: Point, end: Point, cards: Sequence[Box], used_controls: Sequence[Point]
     ) -> Point:
-        """Return the control point of the least bent curve that passes no other disc.
+        """Return the control point of the least bent curve that hits no other disc.
 
-        If possible, the curve also crosses none of the `cards`, and then also stays away from the
-        `used_controls`. If every curve passes a disc, it is straight.
+        Among those, it prefers one that crosses none of the `cards`, and then one whose control
+        point is away from the `used_controls`. If every bend hits a disc, the curve is straight.
         """
         straight_line = Curve(start, start.interpolate(end, 0.5), end)
         obstacles = self._find_discs_near(start, end)
@@ -263,9 +264,7 @@ class CurveFinder:
 
         Return None unless the two devices are in different groups.
         """
-        source_group = self._group_indices.get(source)
-        destination_group = self._group_indices.get(destination)
-        if source_group is None or destination_group in (None, source_group):
+        if not are_in_different_groups(source, destination, self._group_indices):
             return None
         curve = self.find_curve(source, destination, avoids_cards=True)
         for step in range(_FIRST_BORDER_STEP, _BORDER_SEARCH_STEPS):
@@ -273,6 +272,6 @@ class CurveFinder:
             point = curve.at((step + 0.5) / _BORDER_SEARCH_STEPS)
             distances = [math.dist(point, center) for center in self._centers]
             nearest_device = distances.index(min(distances))
-            if self._group_indices.get(nearest_device) not in (None, source_group):
+            if are_in_different_groups(source, nearest_device, self._group_indices):
                 return step / _BORDER_SEARCH_STEPS
         return None

@@ -20,6 +20,7 @@ from emulators.visualization.shapes import (
     ORIGIN,
     Point,
     compute_corners,
+    compute_cross_strokes,
     flatten_points,
     get_outline_scale,
 )
@@ -46,7 +47,7 @@ _TOKEN_HOLE_RADIUS = 0.16
 _GOLD = "#f2c230"
 _BLACK = "#1d232b"
 
-_LOSS_CROSS_REACH = 0.5
+_LOSS_CROSS_HALF_SIZE = 0.5
 
 
 class _DiscStyle(NamedTuple):
@@ -171,27 +172,18 @@ def _draw_horns(radius: float) -> list[Shape]:
 def _draw_guilty_sign(center: Point) -> list[Shape]:
     """Draw a small red disc with a cross."""
     background = Shape("disc", (*center, _GUILTY_SIGN_RADIUS), ink="surface", fill="bad")
-    return [background, *_draw_cross(center, reach=0.22, ink="on_color", line_width=0.15)]
+    return [background, *_draw_cross(center, half_size=0.22, ink="on_color", line_width=0.15)]
 
 
-def _draw_cross(center: Point, reach: float, ink: str, line_width: float) -> list[Shape]:
-    diagonals = _compute_diagonals(center, reach)
-    return [Shape("line", _flatten_rounded(ends), ink, width=line_width) for ends in diagonals]
+def _draw_cross(center: Point, half_size: float, ink: str, line_width: float) -> list[Shape]:
+    strokes = compute_cross_strokes(center, half_size)
+    return [Shape("line", _round_coordinates(stroke), ink, width=line_width) for stroke in strokes]
 
 
 def draw_loss_cross(center: Point, ink: str) -> list[Shape]:
     """Draw the cross at the point where a message is lost."""
-    diagonals = _compute_diagonals(center, _LOSS_CROSS_REACH)
-    return [Shape("line", flatten_points(ends), ink, width=0.28) for ends in diagonals]
-
-
-def _compute_diagonals(center: Point, reach: float) -> list[tuple[Point, Point]]:
-    """Return the ends of the diagonals of a square whose sides are `reach` from its center."""
-    left = center.x - reach
-    right = center.x + reach
-    top = center.y - reach
-    bottom = center.y + reach
-    return [(Point(left, top), Point(right, bottom)), (Point(left, bottom), Point(right, top))]
+    strokes = compute_cross_strokes(center, _LOSS_CROSS_HALF_SIZE)
+    return [Shape("line", stroke, ink, width=0.28) for stroke in strokes]
 
 
 def draw_token(x: float, y: float) -> tuple[Shape, ...]:
@@ -207,7 +199,12 @@ def draw_token(x: float, y: float) -> tuple[Shape, ...]:
 
 
 def _flatten_rounded(points: Iterable[Point]) -> tuple[float, ...]:
-    return tuple(round(coordinate, 2) for coordinate in flatten_points(points))
+    return _round_coordinates(flatten_points(points))
+
+
+def _round_coordinates(coordinates: Iterable[float]) -> tuple[float, ...]:
+    """Round to two decimals, which keeps the discs that an HTML page stores small."""
+    return tuple(round(coordinate, 2) for coordinate in coordinates)
 
 
 def scale_disc(shapes: Sequence[Shape], factor: float) -> Sequence[Shape]:

@@ -46,12 +46,17 @@ class LaneBoard(Struct, frozen=True):
     is_focused: bool = False
     """Whether the step focuses on a failure. Its diagram then has a strip below the lanes."""
 
+    @property
+    def reserves_score(self) -> bool:
+        """Whether the run has a score, whose space is kept free even at the steps without one."""
+        return self.least_width > 0
+
 
 def needs_network(step: Step) -> bool:
     """Return whether a step shows something that a table cannot: a topology, blocks or a crowd.
 
-    The channels do not count as a topology if every linked device has one to every other. Nor do
-    they if they all meet in one device, such as a server, and no pointers show routes along them.
+    The channels do not count as a topology if they connect every device with every other. Nor do
+    they if one device, such as a server, reaches all others, and no pointers show routes.
     """
     if step.network.ring or step.blocks or not 0 < len(step.devices) < MIN_CROWD_SIZE:
         return True

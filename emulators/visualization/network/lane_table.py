@@ -43,6 +43,7 @@ _HEAL_BUTTON_PADDING = 0.8
 
 _LEGEND_HEIGHT = 1.7
 _LEGEND_PADDING = 1
+_SCORE_PADDING = 4 * _MARGIN
 _FAILURE_STRIP_HEIGHT = 2.6
 
 _MAX_WIDTH_SHARE = 0.52
@@ -64,12 +65,14 @@ def _measure_disc_column(board: LaneBoard) -> float:
 def _measure_width(board: LaneBoard, table: Table) -> float:
     """Return the width of a table with its discs, or that of the score if that is wider."""
     strip_width, _ = table.size
-    return max(_measure_disc_column(board) + strip_width, board.least_width + 4 * _MARGIN)
+    table_width = _measure_disc_column(board) + strip_width
+    score_width = board.least_width + _SCORE_PADDING
+    return max(table_width, score_width)
 
 
 def _measure_min_height(board: LaneBoard, table: Table) -> float:
     """Return the height of a table with its score, but with tight rows and without a legend."""
-    score_height = SCORE_HEIGHT if board.least_width else 0
+    score_height = SCORE_HEIGHT if board.reserves_score else 0
     return _ROWS_TOP + len(board.order) * (table.pitch + _MIN_ROW_GAP) + score_height + _MARGIN
 
 
@@ -172,7 +175,7 @@ class LaneTable(DevicePicture):
         board = self._board
         spare_height = height - _measure_min_height(board, self._table)
         bottom = height - _MARGIN
-        if board.least_width:  # The space is kept even at steps that have no score.
+        if board.reserves_score:
             bottom -= SCORE_HEIGHT
             if board.score:
                 self._sheet.put(board.score, (self.width - board.score.width) / 2, bottom)
@@ -225,7 +228,8 @@ class LaneTable(DevicePicture):
             self._sheet.back.append(Piece([draw_border(Point(_MARGIN, y), Point(self.width, y))]))
         if can_heal and self._board.is_cut:
             needed_pitch = 2 * self._radius + HEAL_BUTTON.height + _HEAL_BUTTON_PADDING
-            button_y = border_ys[0] if border_ys and self._pitch >= needed_pitch else _ROWS_TOP / 2
+            fits_on_border = bool(border_ys) and self._pitch >= needed_pitch
+            button_y = border_ys[0] if fits_on_border else _ROWS_TOP / 2
             center = Point(self._table_left / 2, button_y)
             self.heal = Box.around(center, HEAL_BUTTON.width, HEAL_BUTTON.height)
             self._sheet.put(HEAL_BUTTON, self.heal.x, self.heal.y)

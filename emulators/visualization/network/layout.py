@@ -356,8 +356,12 @@ class NetworkPicture(DevicePicture):
         return self._radius != self._stage.radius
 
     def _get_disc(self, device: int) -> Sequence[Shape]:
-        is_acting = bool(self._board.acting) and device == self._board.front[0]
-        return self._board.acting if is_acting else self._board.cards[device].disc
+        """Return the shapes of a device's disc, which is highlighted while the device acts."""
+        board = self._board
+        # If a device acts, it is the first of those in front.
+        if board.acting and device == board.front[0]:
+            return board.acting
+        return board.cards[device].disc
 
     def _put_disc(self, device: int) -> None:
         """Put the disc or dot of a device, with a ring around it if it has to stand out."""

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from emulators.visualization.description import NOBODY
+from emulators.visualization.description import NO_ROW, NOBODY
 from emulators.visualization.drawing import Shape, make_box
 from emulators.visualization.shapes import ORIGIN, Box, Point
 from emulators.visualization.tiles import ALIGN_LEFT, Rows, Tile
 
 LEADING = 0.15
 """The space between two rows of a card."""
-NO_ROW = -1
 
 _FRAME_TOLERANCE = 0.01
 _LINE_CLEARANCE = 0.15
@@ -81,6 +80,7 @@ class Sheet:
 
     def is_taken(self, box: Box) -> bool:
         """Return whether a box overlaps something that must not be covered."""
+        # This is the hot path, and `map` is faster than a generator.
         return any(map(box.overlaps, self.taken))
 
     def put(self, tile: Tile, x: float, y: float, owner: int = NOBODY) -> None:

@@ -32,7 +32,8 @@ _LABEL_SHARES = (0.5, 0.35, 0.65)
 _FALLBACK_SHARES_OF_SHORT_LINK = (0.78, 0.4)
 _PILL_SHARE_STEP = 0.15
 
-_MAX_COVERED_SHARE = 1.8
+_ARROW_LENGTH_PER_SHARE = 1.8
+"""An arrow is about this many times as long as the way from its start to its text."""
 _MIN_UNCOVERED_LENGTH = 3.5
 _SIDE_TOLERANCE = 0.1
 
@@ -108,7 +109,9 @@ class LinkLabeler:
         text = "".join(shape.text for shape in label.shapes)
         if text in self._written_labels:
             return
-        shares = (link.reach, *_FALLBACK_SHARES_OF_SHORT_LINK) if link.reach < 1 else _LABEL_SHARES
+        shares = _LABEL_SHARES
+        if link.reach < 1:  # A link that stops short is labeled at its head if possible.
+            shares = (link.reach, *_FALLBACK_SHARES_OF_SHORT_LINK)
         avoided_lines = [] if may_cover_arrows else self.arrow_lines
         size = Size(label.width, label.height)
         if box := self._find_box_near(curve, shares, _LABEL_GAPS, size, avoided_lines):
@@ -147,7 +150,8 @@ class LinkLabeler:
         if not self._is_column:
             return [pill.sayings]
         complete = [variant for variant in pill.sayings if not variant.text.endswith(ELLIPSIS)]
-        return [complete, pill.sayings[len(complete) :]]
+        abbreviated = pill.sayings[len(complete) :]  # The complete variants come first.
+        return [complete, abbreviated]
 
     def _list_searches(self) -> list[_Search]:
         """Return the attempts to place a pill. Only the last one may cover arrows."""
@@ -187,6 +191,7 @@ class LinkLabeler:
         whole = self._sheet.whole
         for variant in pill.sayings:
             width, height = _measure_pill(variant)
+            # Clamping pulls a box from infinitely far away into the lower right corner.
             box = Box(math.inf, math.inf, width, height).clamp_to(whole)
             if width <= whole.width and not self._sheet.is_taken(box):
                 self._draw_leader(spot.curve.at(spot.share), box, spot.ink)
@@ -262,13 +267,15 @@ def _list_text_centers(curve: Curve, share: float, gap: float, size: Size) -> li
     """
     point = curve.at(share)
     point_aside = curve.at(share, aside=1)
+    # The unit vector at a right angle to the curve, without its signs.
     normal_x = abs(point_aside.x - point.x)
     normal_y = abs(point_aside.y - point.y)
     if gap == _ON_CURVE:
         covered_length = normal_y * size.width + normal_x * size.height
-        length = math.dist(curve.start, curve.end)
-        max_covered_length = _MAX_COVERED_SHARE * share * length - _MIN_UNCOVERED_LENGTH
-        return [] if curve.is_bent or covered_length > max_covered_length else [point]
+        arrow_length = _ARROW_LENGTH_PER_SHARE * share * math.dist(curve.start, curve.end)
+        if curve.is_bent or covered_length > arrow_length - _MIN_UNCOVERED_LENGTH:
+            return []
+        return [point]
     distance = (normal_x * size.width + normal_y * size.height) / 2 + gap
     right = curve.at(share, aside=distance)
     left = curve.at(share, aside=-distance)
@@ -292,7 +299,10 @@ def _measure_pill(variant: Saying) -> Size:
     """Return the size of the box around the text and the marks of a pill."""
     marks = variant.marks
     height = _TEXT_HEIGHT if variant.text else _MARKS_PADDING
-    height += marks.height + _MARKS_PADDING if marks.shapes else _BOTTOM_PADDING
+    if marks.shapes:
+        height += marks.height + _MARKS_PADDING
+    else:
+        height += _BOTTOM_PADDING
     if variant.second:
         height += _SECOND_LINE_HEIGHT
     return Size(max(variant.width, marks.width) + _PILL_PADDING, height)

@@ -117,6 +117,7 @@ class LinkLayout:
         self._keep_clear_of_texts(arrows[:_MAX_DETAILED_LINKS])
         self._draw_current_messages(messages)
 
+        # Every label gets the chance of a clear place before any of them may cover an arrow.
         for may_cover_arrows in (False, True):
             for link, curve in zip(links, curves, strict=True):
                 self._labeler.put_label(link, curve, may_cover_arrows=may_cover_arrows)
@@ -132,6 +133,7 @@ class LinkLayout:
         return MessagePath(self._curves.find_curve(source, destination), loss_share)
 
     def _keep_clear_of_texts(self, curves: Sequence[Curve]) -> None:
+        """Tell the labeler to keep labels and pills off some curves."""
         for curve in curves:
             self._labeler.arrow_lines.extend(curve.segments)
 
@@ -282,7 +284,10 @@ class LinkLayout:
 
 
 def _compute_queue_share(flights_ahead: int) -> float:
-    """Return how far along its channel a flight is drawn. It moves up as those ahead arrive."""
+    """Return how far along its channel a message in transit is drawn, as a share of the way.
+
+    The more messages are ahead of it, the closer it is to `_QUEUE_START`.
+    """
     return _QUEUE_START + _QUEUE_LENGTH / (1 + flights_ahead / _QUEUE_HALFWAY_POSITION)
 
 

@@ -17,7 +17,7 @@ from emulators.visualization.description import NOBODY, EventRow, Mark, Network,
 from emulators.visualization.drawing import Shape, get_device_color
 from emulators.visualization.marks import has_held_item
 from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
-from emulators.visualization.partitions import Partition, combine_splits
+from emulators.visualization.partitions import Partition, are_in_different_groups, combine_splits
 from emulators.visualization.tiles import Tile, draw_text, fit_text, highlight
 
 MAX_POINTERS = 8
@@ -88,7 +88,7 @@ def build_channel_links(network: Network) -> tuple[Link, ...]:
 
     links = []
     for first, second in _list_edges(network):
-        if _are_in_different_groups(first, second, group_indices):
+        if are_in_different_groups(first, second, group_indices):
             if not is_dense:
                 links.append(Link(first, second, replace(pen, dash="dotted")))
         elif (min(first, second), max(first, second)) not in cuts:
@@ -104,12 +104,6 @@ def _list_edges(network: Network) -> Sequence[tuple[int, int]]:
     if device_count > MAX_MEDIUM_NETWORK:
         return ()
     return list(itertools.combinations(range(device_count), 2))
-
-
-def _are_in_different_groups(first: int, second: int, group_indices: Mapping[int, int]) -> bool:
-    if first not in group_indices or second not in group_indices:
-        return False
-    return group_indices[first] != group_indices[second]
 
 
 def build_cut_links(partition: Partition) -> tuple[Link, ...]:
@@ -221,8 +215,10 @@ def build_message_links(step: Step, rows: Sequence[EventRow], together: bool) ->
 
     links_by_message: dict[int, Link] = {}
     for index in indices:
-        if 0 <= index < len(rows) and rows[index].source in range(len(step.devices)):
-            event = rows[index]
+        if not 0 <= index < len(rows):
+            continue
+        event = rows[index]
+        if event.source is not None and 0 <= event.source < len(step.devices):
             links_by_message[event.message] = _build_message_link(
                 event, relative_row=index - step.rows, is_decisive=index == decisive_index
             )
@@ -230,7 +226,7 @@ def build_message_links(step: Step, rows: Sequence[EventRow], together: bool) ->
 
 
 def _select_per_channel(indices: Sequence[int], rows: Sequence[EventRow]) -> list[int]:
-    """Of the messages at some `indices`, keep the last on each channel, and those with a token."""
+    """Filter indices into `rows`: keep each channel's last message, and any with a token."""
     valid_indices = [index for index in indices if 0 <= index < len(rows)]
     last_by_channel = {get_endpoints(rows[index]): index for index in valid_indices}
     last_indices = set(last_by_channel.values())

@@ -46,6 +46,9 @@ _MIN_DISC_GAP = 0.2
 _MAX_PUSH_ROUNDS = 60
 _PUSH_SHARE = 0.53
 """Slightly more than half, so that two discs that were pushed apart no longer touch."""
+_NUDGE_X = 0.01
+_NUDGE_Y_STEP = 0.003
+_NUDGE_DIRECTION_COUNT = 5
 
 _CROWD_CARD_SIZE = (5, LINE_HEIGHT)
 _MAX_CARD_HEIGHT_SHARE = 0.24
@@ -216,6 +219,7 @@ def _place_around_ring(stage: Stage, frame: Box, ring: Circle) -> list[Point]:
     centers = []
     for device, (x, y) in enumerate(stage.places):
         if device in stage.ring:
+            # The places are in a unit square, whose middle is that of the ring.
             centers.append(Point(ring.x + (x - 0.5) * diameter, ring.y + (y - 0.5) * diameter))
         else:
             centers.append(Point(bounds.x, bounds.y + y * bounds.height))
@@ -243,7 +247,8 @@ def _push_apart(centers: Sequence[Point], radius: float, bounds: Box) -> list[Po
 
 def _nudge(point: Point, device: int) -> Point:
     """Move a point very slightly, so that devices at the same point part in various directions."""
-    return Point(point.x + 0.01, point.y + 0.003 * (device % 5))
+    direction = device % _NUDGE_DIRECTION_COUNT
+    return Point(point.x + _NUDGE_X, point.y + _NUDGE_Y_STEP * direction)
 
 
 def place_beside(
@@ -320,7 +325,8 @@ def rank_sides(
     The first is the device's *home side*: the best one on which a typical card covers neither a
     disc nor the home side of an earlier device.
     """
-    taken_boxes = [Box(x, y, 0, 0).inflate(stage.radius + DISC_RIM) for x, y in centers]
+    disc_size = 2 * (stage.radius + DISC_RIM)
+    taken_boxes = [Box.around(center, disc_size, disc_size) for center in centers]
     card_size = _estimate_card_size(stage, frame)
     paths = list_message_paths(stage, centers, ring)
     sides_by_device = []
@@ -355,14 +361,15 @@ def _rate_side(side: CardSide, card_box: Box, paths: Sequence[Segment]) -> float
 
 
 def _measure_crowding(side: CardSide, center: Point, centers: Sequence[Point]) -> int:
-    """Return a number that is higher the closer the devices are to one side of a disc.
+    """Rate how crowded one side of the disc at `center` is: the nearer other discs, the higher.
 
-    It is rounded, so that symmetric sides are equal despite rounding errors.
+    The result is an integer, so that symmetric sides are equal despite floating-point errors.
     """
     direction = Point(center.x + side.horizontal, center.y + side.vertical)
     probe = center.move_towards(direction, _PROBE_DISTANCE)
     crowding = sum(1 / (1 + math.dist(probe, other)) for other in centers)
-    if _CENTERED not in side:
+    is_centered = _CENTERED in (side.horizontal, side.vertical)
+    if not is_centered:
         crowding += _ASYMMETRY_PENALTY
     return math.floor(_CROWDING_RESOLUTION * crowding)
 

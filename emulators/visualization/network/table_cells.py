@@ -97,7 +97,7 @@ def lay_out_cells(logs: tuple[Mark, ...], max_width: float, lines: int) -> CellL
             excess = layout.left_edges[-1] + end_width - max_width
             if excess <= CELL_GAP / 2:
                 return layout
-    # Not even a single cell fits, so it has to shrink.
+    # Not even the last layout fits, which has a single cell. That cell has to shrink.
     squeezed_widths = tuple(max(_MIN_SQUEEZED_WIDTH, width - excess) for width in layout.widths)
     return layout._replace(widths=squeezed_widths)
 

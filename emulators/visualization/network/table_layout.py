@@ -37,8 +37,7 @@ _DISC_CLEARANCE = 0.15
 
 _DISC_TO_STRIP = 0.5
 _COLUMN_INDENT = 0.1
-_DISC_TO_COLUMN = 0.6
-"""The sum of the two distances above."""
+_DISC_TO_COLUMN = _DISC_TO_STRIP + _COLUMN_INDENT
 
 
 class TablePlacement(NamedTuple):
@@ -65,7 +64,10 @@ def choose_table(board: Board, frame: Box) -> Table | None:
 
 
 def _get_height_of_notes(board: Board) -> float:
-    """Return the height that a table gains without the notes: none if a tree lies between."""
+    """Return the height that a table gains by taking over the line of notes.
+
+    It cannot do so if a tree of blocks stands between the two.
+    """
     return 0 if board.trees else LINE_HEIGHT
 
 

@@ -116,7 +116,7 @@ def select_plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
 
 
 def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) -> TablePlan | None:
-    """Return the cheapest plan that fits, and of several such the one with the most columns."""
+    """Return the cheapest plan that fits into a space, or None. A tie goes to more columns."""
     ranked_keys = _rank_marks(survey)
     max_columns = _limit_column_count(survey, device_count)
     name_column_options = [True, False] if _lacks_line_for_names(survey, space.lines) else [False]
@@ -162,7 +162,7 @@ def _get_cost_as_note(key: MarkKey) -> int:
 
 
 def _lacks_line_for_names(survey: TableSurvey, lines: int) -> bool:
-    """Return whether names and statuses would compete for the only line of a row."""
+    """Return whether rows have only one line, although the table has both names and statuses."""
     if lines > 1 or survey.name_width == 0:
         return False
     return survey.columns[STATUS_COLUMN].in_one_line.preferred > 0

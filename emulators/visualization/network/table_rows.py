@@ -88,9 +88,9 @@ def build_device_rows(step: Step) -> tuple[DeviceRow, ...]:
 
 
 def _describe_link_problems(step: Step) -> dict[int, str]:
-    """Put into words, by device, what the network draws as red lines: cut links, and waiting.
+    """Return a text such as ``cut from 2`` or ``waits for 1`` for each device that needs one.
 
-    For a device that has both problems, only its waiting is described.
+    A table has no lines to show this. If a device has both problems, only its waiting is described.
     """
     cut_pairs = []
     for first, second in combine_splits(step.network.splits, len(step.devices)).cuts:
@@ -237,6 +237,7 @@ def draw_notes(
         notes.append(_Note(draw_wrapped_text(row.text, width, most=lines), is_changed=False))
 
     by_importance = sorted(range(len(notes)), key=lambda index: not notes[index].is_changed)
+    # Show ever fewer of the most important notes until they fit, but in their original order.
     for count in range(len(notes), -1, -1):
         visible_notes = [notes[index].rows for index in sorted(by_importance[:count])]
         omitted_notes = [notes[index].rows for index in sorted(by_importance[count:])]

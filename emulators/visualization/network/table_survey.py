@@ -240,6 +240,7 @@ def _measure_largest_count(count: int, total: int) -> float:
 
 
 def _measure_unwrapped(mark: Mark, context: MarkContext) -> float:
+    """Return the width of a mark's value on a single line."""
     return draw_column_value(mark, _MAX_VALUE_WIDTH, lines=1, context=context).width
 
 
@@ -260,7 +261,7 @@ def _measure_dots(mark: Mark, lines: int, context: MarkContext) -> WidthDemand:
     else:
         width = _measure_unwrapped(mark, context)
         if lines > 1 and width > _WRAP_WIDTH:
-            width = width / 2 + _PIP_WIDTH
+            width = width / 2 + _PIP_WIDTH  # Two lines, of which one may have a dot more.
     return demand_exactly(width + _DOTS_PADDING)
 
 
@@ -268,7 +269,7 @@ def _measure_text_value(mark: Mark, lines: int, context: MarkContext) -> WidthDe
     """Return the demand of a value or a pointer, which can be wrapped or cut short."""
     width = _measure_unwrapped(mark, context)
     if lines > 1 and width > _WRAP_WIDTH:
-        # A text always fits into two lines that are half as wide as it and its longest word.
+        # The line break misses the middle of the text by at most half of the longest word.
         word_widths = [measure_rounded(word, bold=True) for word in mark.text.split()]
         wrapped_width = (width + max(word_widths, default=width)) / 2
         width = min(width, max(_WRAP_WIDTH, wrapped_width))
@@ -305,4 +306,5 @@ def _estimate_future_length(mark: Mark) -> int:
     """Return the number of cells to leave space for. It grows in steps of two."""
     length = count_cells(mark)
     min_length = _SPARE_LOG_CELLS if is_log(mark) else _SPARE_QUEUE_CELLS
-    return max(length + length % 2, min_length)
+    even_length = length + length % 2
+    return max(even_length, min_length)
