@@ -50,6 +50,11 @@ def format_amounts(amounts: Sequence[object]) -> str:
     return ", ".join(str(amount) for amount in amounts)
 
 
+def format_count(count: int, noun: str) -> str:
+    """Return a phrase such as "1 cut" or "1200 transfers", without a thousands separator."""
+    return f"1 {noun}" if count == 1 else f"{count} {noun}s"
+
+
 class BankProperty(Property):
     """Base class of the bank's properties.
 

@@ -11,12 +11,13 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.api.lectures import Event, Missing, about, words
+from emulators.api.lectures import Event, Missing, about
 from lectures.lecture13_bank.bank_property import (
     Channel,
     RecordKey,
     classify_message,
     format_amounts,
+    format_count,
 )
 from lectures.lecture13_bank.snapshot_property import ReportedRecord, SnapshotProperty
 
@@ -80,7 +81,7 @@ class ConsistentCut(SnapshotProperty):
         """Return how many transfers and cuts there were."""
         transfer_count = sum(len(amounts) for amounts in self.sent_amounts.values())
         cut_count = self._count_shared_snapshots()
-        return f"{words.plural(transfer_count, 'transfer')}, {words.plural(cut_count, 'cut')}"
+        return f"{format_count(transfer_count, 'transfer')}, {format_count(cut_count, 'cut')}"
 
 
 class _RecordSize(NamedTuple):
@@ -169,7 +170,7 @@ class ChannelStates(SnapshotProperty):
         record_count = max(expected_count, len(self.cuts))
         return (
             f"{len(self._checked_records)} of {record_count} records, "
-            f"{words.plural(amount_count, 'amount')} in transit"
+            f"{format_count(amount_count, 'amount')} in transit"
         )
 
 
@@ -288,7 +289,7 @@ class Conservation(SnapshotProperty):
 
     def looked_at(self) -> str:
         """Return how many snapshots were complete, and so were added up."""
-        snapshots = words.plural(len(self.participants), "snapshot")
+        snapshots = format_count(len(self.participants), "snapshot")
         return f"{self._count_complete_snapshots()} of {snapshots} complete"
 
 

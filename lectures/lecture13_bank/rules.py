@@ -7,11 +7,12 @@ when it is over. `record_rules` checks rules 3 to 5 in the same way.
 
 from __future__ import annotations
 
-from emulators.api.lectures import Event, about, words
+from emulators.api.lectures import Event, about
 from lectures.lecture13_bank.bank_property import (
     BankProperty,
     RecordKey,
     classify_message,
+    format_count,
     get_command_arguments,
     get_snapshot_number,
 )
@@ -37,7 +38,7 @@ class MarkerRule(BankProperty):
 
     def looked_at(self) -> str:
         """Return how many records there were."""
-        return words.plural(len(self.record_keys), "record")
+        return format_count(len(self.record_keys), "record")
 
 
 class TokenRules(MarkerRule):

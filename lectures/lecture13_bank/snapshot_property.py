@@ -66,6 +66,8 @@ class ReportedRecord(NamedTuple):
 class SnapshotProperty(BankProperty):
     """Base class that follows all transfers and cuts, and lets a subclass check them."""
 
+    events_only = True
+
     def __init__(self) -> None:
         super().__init__()
         self.opening_balances: dict[int, int] = {}  # by node

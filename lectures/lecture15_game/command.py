@@ -123,9 +123,10 @@ class Game(commands.LectureCommand):
                 for seed in range(self.seed, self.seed + self.seeds):
                     self._play(level, seed)
                     progress.update()
+        runs = "1 run" if self.seeds == 1 else f"{self.seeds} runs"
         listener.announce(
             f"The replication game: {self.algorithm}, {self.devices} devices, {self.type} network, "
-            f"{words.plural(self.seeds, 'run')} of each level, seeds from {self.seed}"
+            f"{runs} of each level, seeds from {self.seed}"
         )
         worst_tone = min((level.tone for level in levels), key=_TONES_FROM_WORST.index)
         return commands.CommandResult(

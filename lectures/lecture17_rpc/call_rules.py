@@ -201,9 +201,9 @@ class ServerRules(NumberedCallProperty):
         super().__init__()
         # Each of these is by client, and covers its latest call.
         self.log_lines: dict[int, set[str]] = {}
-        self.first_results: dict[int, str] = {}  # the `repr` of the first that it was sent
+        self.first_results: dict[int, str] = {}  # the `repr` of the result in the first reply
         self._first_replies: dict[int, Event] = {}
-        self._last_requests: dict[int, Event] = {}  # the last that a server has received
+        self._last_requests: dict[int, Event] = {}  # the last one that a server has received
 
     def on_invoke(self, event: Event) -> None:
         """Start to collect the executions, requests and replies of a new call."""

@@ -32,7 +32,7 @@ _Memory = dict[str, list[Any]]
 
 
 def collect_memory(server: StoreServer) -> _Memory:
-    """Return the values in each attribute of a server, and of the student's classes that it has.
+    """Return the values in each attribute of a server, including the student's class attributes.
 
     The strings that clients have stored are left out, since they are supposed to grow.
     """
@@ -193,7 +193,7 @@ class AnswersForgotten(Property):
         # Each of these is by client.
         self._last_responses: dict[int, Event] = {}
         self._last_sends: dict[int, Event] = {}  # only if that came after its last response
-        self._latest_results: dict[int, list[Any]] = {}  # all that it was sent in its last call
+        self._latest_results: dict[int, list[Any]] = {}  # in the replies to its last call
 
         self._running_clients: set[int] = set()
         self._is_run_complete = False

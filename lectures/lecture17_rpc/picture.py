@@ -48,6 +48,7 @@ def _list_partners(device: object) -> list[int]:
     view = peek_view(device)
     if view is None or view.primary != peek.index(device):
         return [_SERVER]
+    # A primary without a backup is linked only to the server.
     return [_SERVER, view.backup or _SERVER]
 
 
