@@ -241,7 +241,7 @@ class ReplicaRules(NumberedCallProperty):
         may_have_worked_alone = None in backups
         if may_have_worked_alone or self._may_have_inherited_result(replica, call, views):
             return
-        self._check_replication(call, reply, [backup for backup in backups if backup])
+        self._check_replication(call, reply, [backup for backup in backups if backup is not None])
 
     def _may_have_inherited_result(
         self, replica: int, call: _CallProgress, views: list[View]

@@ -85,6 +85,18 @@ def test_an_acknowledgement_may_extend_a_given_message(reasons):
     assert reasons(17, "PrimaryBackup", *edit, BACKUP_CRASHES, 5, fields, **idle) == ""
 
 
+def test_a_primary_whose_backup_is_the_view_server_gets_no_acknowledgment(reasons):
+    zero_for_none = ("spares[0] if spares else None", "spares[0] if spares else 0")
+    edits = [
+        ("if self.view.backup is None:", "if not self.view.backup:"),
+        ("self.confirmed = self.view.number", "pass"),  # Confirming would break rule 14 first.
+    ]
+    scenario = {"crash": [{"device": 2, "at": "0.1s"}, {"device": 3, "at": "0.1s"}]}
+    slow_client = {"settings": {"OPERATIONS": 4, "PAUSE": 8.0}}
+    text = reasons(17, "PrimaryBackup", *zero_for_none, scenario, 5, edits, **slow_client)
+    assert "before device 0 has acknowledged it" in text
+
+
 def test_a_vote_that_changes_is_wrong_although_all_commit(reasons):
     commit = "                self.account.commit()\n"
     no = "                self.medium.send(Vote(self.index, COORDINATOR, False))\n"
