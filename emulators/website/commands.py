@@ -86,6 +86,7 @@ def _perform_with_options(
 ) -> CommandResult | int:
     """Run a command with the options of a form. First tell the page how that would be typed."""
     request_class = _import_request_class(request.command)
+    # The field `named` lists the options that count as set, even if they have their default value.
     options = request.options | {"named": tuple(request.options)}
     command_request = request_class(**options)
     flags = ["--live"] if request.live else []

@@ -118,7 +118,8 @@ class _StandstillDetector:
 
     def _save_state(self) -> None:
         """Save the state of the run, and note which tasks can move without getting a message."""
-        self._saved_state = self._timing.simulation.deadlock_detector.snapshot_state(serial=0)
+        detector = self._timing.simulation.deadlock_detector
+        self._saved_state = detector.snapshot_state(serial=0)
         for task, wait_reason in self._timing.scheduler.wait_reasons.items():
             if task.alive and wait_reason != "listen":
                 self._unmoved_tasks.add(task)

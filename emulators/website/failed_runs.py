@@ -128,7 +128,7 @@ def render_failed_run(
         with replay as (recorder, result):
             story = recorder.build_story(result)
             if story.steps[-1].failure is None:
-                violation = Violation("", "", happened, at_end=True)
+                violation = Violation(property="", sentence="", reason=happened, at_end=True)
                 story = recorder.build_story_with_violation(violation)
         handle = make_handle(evidence.recording, evidence.checks)
     else:

@@ -122,20 +122,21 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: NewsCallback) -
     handle.actions = [entry for entry in old_actions if entry.first_shown_step <= step]
     config = handle.build_config()
     with _open_stepper(config, step) as stepper:
-        outcome = perform_action(config, stepper, line)
+        performed_action = perform_action(config, stepper, line)
         stepper.follow()
         opening_step = stepper.position
     _adopt_actions(handle, stepper.branch.actions)
 
     run = RunWithActions(handle, opening_step, stepper.trace)
-    notes = [outcome.side_effect]  # Its warning is left to the verdict, if the run then fails.
+    # The action's warning is left out, because the verdict has one if the run then fails.
+    notes = [performed_action.side_effect]
     if effects := run.effects:
         entry = handle.actions[-1]
         entry.first_shown_step = _find_first_shown_step(entry.action, effects, opening_step)
         opening_step = _choose_opening_step(entry, effects)
         notes.insert(0, _describe_effect(entry.action, effects))
     edit = HandleEdit(
-        description=describe_action(outcome.action),
+        description=describe_action(performed_action.action),
         before=old_actions,
         after=handle.actions,
         step_before=step,
@@ -170,10 +171,12 @@ def _build_outcome(
 
 
 def _is_on_one_message(action: Action) -> bool:
+    """Return whether an action names a message by its number, instead of a rule for many."""
     return action.kind in _VERB_BY_MESSAGE_ACTION and action.subject != 0 and not action.details
 
 
 def _is_pick(action: Action) -> bool:
+    """Return whether an action chooses the message that is received next."""
     return _is_on_one_message(action) and action.kind in ("pick", "deliver")
 
 

@@ -209,7 +209,8 @@ class KeyDispatcher:
         """Ask for a device and print its state. If one digit is enough, Enter is not needed."""
         default = self._terminal.get_acting_device()
         last_index = len(self._terminal.stepper.emulator.ids) - 1
-        max_length = 1 if last_index < 10 else _MAX_INDEX_DIGITS
+        is_one_digit_enough = len(str(last_index)) == 1
+        max_length = 1 if is_one_digit_enough else _MAX_INDEX_DIGITS
         answer = self._prompt(f"State of which device? (enter: {default}) ", max_length)
         if answer is not None:
             execute_line(self._terminal, f"state {answer or default}")

@@ -69,23 +69,26 @@ class TerminalStepper:
 
         With `to_change`, the step must also change a mark of a device.
         """
-        stepper = self.stepper
-        if stepper.ended:
+        if self.stepper.ended:
             print(f"{RUN_IS_OVER}; back (b) goes back, exit (c) shows the results")
             return False
-        if stepper.is_waiting:
+        if self.stepper.is_waiting:
             print(_RUN_IS_WAITING)
             return False
+        self._take_step(to_change)
+        return not self.stepper.ended
+
+    def _take_step(self, to_change: bool) -> None:
+        """Move on as `step` describes and print the step. Say so if the run ends there."""
         if to_change or self.printer.filter.skips_steps:
-            later_steps = range(stepper.position + 1, sys.maxsize)
+            later_steps = range(self.stepper.position + 1, sys.maxsize)
             stop = self._go_to_first_stop(later_steps, to_change=to_change)
             self.printer.print_step(stop)
         else:
             with self._folding_output():
-                stepper.step()
+                self.stepper.step()
         if self.stepper.ended:
             print(RUN_IS_OVER)
-        return not self.stepper.ended
 
     def back(self) -> None:
         """Go back to the previous step that passes the filter."""

@@ -10,6 +10,7 @@ import math
 import time
 from collections.abc import Callable
 from functools import partial
+from typing import NamedTuple
 
 from emulators.events.model import Event
 from emulators.runs.run import RunConfig
@@ -35,6 +36,13 @@ _ACCELERATION = 1.05
 _MAX_STEPS_CHECKED_FOR_MARKS = 20
 """The limit for one slice if a breakpoint names a mark, since each step must then be described."""
 _WAITING_NOTE = "Nothing happens until you act: right-click a device, or press Enter to end the run"
+
+
+class _MarkHit(NamedTuple):
+    """A step that changes a mark on which the user has set a breakpoint."""
+
+    step: int
+    mark_name: str
 
 
 class RunNavigator(WindowRunState):
@@ -224,6 +232,7 @@ class RunNavigator(WindowRunState):
         steps_per_slice = max(1.0, goal.speed * SLICE_SECONDS) if goal.speed else math.inf
 
         if goal.awaited_timeout is not None:
+            # The steps before a timeout are all shown, faster and faster.
             self._run_slice(goal, int(steps_per_slice))
             goal.speed *= _ACCELERATION
         elif goal.follows_clock:
@@ -231,11 +240,14 @@ class RunNavigator(WindowRunState):
         elif goal.speed and self.step_filter.skips_steps:
             self._play_to_next_stop(goal, stop_count=int(steps_per_slice))
         elif goal.search is None or goal.is_play:
-            goal.search = None  # At full speed, Play ignores the filter.
+            # No stop has to be found first. At full speed, Play even ignores the filter.
+            goal.search = None
             remaining_steps = goal.target - self.stepper.position
             self._run_slice(goal, min(remaining_steps, steps_per_slice))
-        elif self._continue_search(goal, stop_count=1):
-            self._go_to_found_stop(goal)
+        else:
+            is_stop_found = self._continue_search(goal, stop_count=1)
+            if is_stop_found:
+                self._go_to_found_stop(goal)
 
     def _play_to_next_stop(self, goal: RunGoal, stop_count: int) -> None:
         """Let Play go on by `stop_count` of the steps that pass the filter, once they are found."""
@@ -278,7 +290,7 @@ class RunNavigator(WindowRunState):
         try:
             for stop in search:
                 if stop is not None:
-                    goal.search = None
+                    goal.search = None  # One stop is enough, if time runs out before the others.
                     goal.next_stop = stop
                     found_count += 1
                 if found_count == stop_count or time.perf_counter() >= deadline:
@@ -310,17 +322,17 @@ class RunNavigator(WindowRunState):
         """Run toward a goal for one slice of time and at most `max_steps`. Drop it once reached."""
         stepper = self.stepper
         deadline = time.perf_counter() + SLICE_SECONDS
-        last_step = 0
-        mark_name = ""
+        mark_hit = None
         if goal.is_play and self._breakpoints.mark_names:
+            # Only the description of a step has its marks, so they are checked in advance.
             steps_to_check = int(min(max_steps, _MAX_STEPS_CHECKED_FOR_MARKS))
-            last_step, mark_name = self._find_mark_breakpoint(steps_to_check)
-            max_steps = last_step - stepper.position
+            mark_hit = self._find_mark_breakpoint(steps_to_check)
+            max_steps = steps_to_check if mark_hit is None else mark_hit.step - stepper.position
 
         is_reached = self._take_steps(goal, max_steps, deadline)
-        if mark_name and stepper.position == last_step:
+        if mark_hit is not None and stepper.position == mark_hit.step:
             is_reached = True
-            self.report("noted", f"Breakpoint: {mark_name}")
+            self.report("noted", f"Breakpoint: {mark_hit.mark_name}")
         if stepper.ended:
             self._report_unmet_condition(goal)
             self._print_results_if_ended()
@@ -358,25 +370,21 @@ class RunNavigator(WindowRunState):
             return False
         if goal.is_play or not stepper.is_idle:
             return True
-        # A live run has stopped for the user to act. Only a definite destination overrides that.
-        has_destination = goal.target != math.inf or goal.is_end_of_run
-        return has_destination and not stepper.is_waiting
+        # A live run has stopped for the user to act. Only a target or the end leads beyond that.
+        ignores_idleness = goal.target != math.inf or goal.is_end_of_run
+        return ignores_idleness and not stepper.is_waiting
 
-    def _find_mark_breakpoint(self, step_count: int) -> tuple[int, str]:
-        """Return the first of the next steps that changes a mark with a breakpoint, and that mark.
-
-        If none of the next `step_count` steps does, return the last one and an empty string.
-        """
-        position = self.stepper.position
-        last_step = position + step_count
-        for number in range(position + 1, last_step + 1):
+    def _find_mark_breakpoint(self, step_count: int) -> _MarkHit | None:
+        """Return the first of the next `step_count` steps that changes a mark with a breakpoint."""
+        first_step = self.stepper.position + 1
+        for number in range(first_step, first_step + step_count):
             step = self.describe_step(number)
             if step.number != number:  # The run ends before this step.
                 continue
             mark_names = find_changed_marks(step).keys() & self._breakpoints.mark_names
             if mark_names:
-                return number, min(mark_names)
-        return last_step, ""
+                return _MarkHit(number, min(mark_names))
+        return None
 
     def _is_goal_reached(self, goal: RunGoal, event: Event) -> bool:
         """Return whether the step with this event is one at which a goal makes the run stop."""

@@ -67,6 +67,11 @@ MAX_ANIMATED_SPEED = 4.0
 """The steps per second up to which the user can see what each step changes."""
 
 
+def is_slow_enough_to_animate(steps_per_second: float) -> bool:
+    """Return whether the user can follow each step at this speed, where 0 means the maximum."""
+    return 0 < steps_per_second <= MAX_ANIMATED_SPEED
+
+
 class ThreadRequest(NamedTuple):
     """A call that the window wants to have made in the thread of the run."""
 
@@ -248,7 +253,10 @@ class RunThread(QObject):
             "go_to_bookmark": self._bookmarks.go_to_bookmark,
             "turn_page": self._bookmarks.turn_page,
         }
-        return other_handlers.get(name) or getattr(controller, name)
+        if name in other_handlers:
+            return other_handlers[name]
+        method: Callable[..., None] = getattr(controller, name)
+        return method
 
     def _should_cancel_search(self) -> bool:
         """Return whether the window is closing, or the user has asked for something else."""
@@ -267,7 +275,8 @@ class RunThread(QObject):
                     self._condition.wait()
                     continue
                 delay = self._next_slice_due - time.monotonic()
-                if goal.speed and goal.search is None and delay > 0:
+                is_paced = goal.speed > 0 and goal.search is None  # A search is never slowed down.
+                if is_paced and delay > 0:
                     self._condition.wait(delay)
                     continue
                 interval = max(1 / goal.speed, SLICE_SECONDS) if goal.speed else 0
@@ -321,7 +330,7 @@ class RunThread(QObject):
         controller = self._controller
         if controller.stepper.emulator.closed:  # A replay could not start, which was reported.
             return
-        is_slow = controller.goal is None or 0 < controller.goal.speed <= MAX_ANIMATED_SPEED
+        is_slow = controller.goal is None or is_slow_enough_to_animate(controller.goal.speed)
         with controller.output.capture():
             snapshot = controller.snapshot_maker.take_snapshot(
                 controller.config, controller.stepper, controller.output.text, slow=is_slow

@@ -30,7 +30,7 @@ from emulators.window.model import refusals
 from emulators.window.model.answers import Question
 from emulators.window.model.garbage_collector import get_garbage_collector
 from emulators.window.model.playback import Playback, PlaySpeed, is_menu_or_dialog_open
-from emulators.window.model.run_thread import ACTION_REQUESTS, MAX_ANIMATED_SPEED, RunThread
+from emulators.window.model.run_thread import ACTION_REQUESTS, RunThread, is_slow_enough_to_animate
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
 from emulators.window.presenter_remote import DuplicateKeys, PresenterRemote
@@ -269,8 +269,7 @@ class Session(QObject):
         if not self.is_running:
             return False
         speed = self._requested_speed
-        is_unlimited = speed.value == 0
-        return speed.follows_clock or is_unlimited or speed.value > MAX_ANIMATED_SPEED
+        return speed.follows_clock or not is_slow_enough_to_animate(speed.value)
 
     def pause(self) -> None:
         """Stop the run, and interrupt a request that takes long."""
@@ -307,7 +306,7 @@ class Session(QObject):
         self.set_filter(self.step_filter._replace(broadcasts=on))
 
     def follow_device(self) -> None:
-        """Stop only at the steps of the selected device. If that is already so, stop at all."""
+        """Stop only at the steps of the selected device, or switch that off if it is already on."""
         if self.selected_device != self.step_filter.device:
             self.set_filter(self.step_filter._replace(device=self.selected_device))
         elif self.selected_device == NO_SELECTION:

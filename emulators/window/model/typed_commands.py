@@ -77,7 +77,7 @@ class TypedCommands:
             return
         try:
             if keyword in _COMMANDS_WITH_NUMBERS:
-                check_digits(argument, "the command")
+                check_digits(argument, where="the command")  # A huge number is slow to parse.
             dispatch_command(keyword, argument, self._handlers)
         except UsageError as error:
             self._session.failed.emit(str(error))

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from html import escape
 
-from PyQt6.QtCore import QMargins, QRect, Qt, QTimer
+from PyQt6.QtCore import QMargins, QRect, QRectF, Qt, QTimer
 from PyQt6.QtGui import QColor, QPainter, QPaintEvent, QPalette
 from PyQt6.QtWidgets import QFrame, QHBoxLayout, QLabel, QSizePolicy, QToolButton, QWidget
 
 from emulators.window.widgets.labels import to_tooltip_html
-from emulators.window.widgets.paint_tools import blend
+from emulators.window.widgets.paint_tools import blend, fill_rounded_rect
 from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.theme import MARGIN, Theme
 
@@ -105,7 +105,4 @@ class Banner(QFrame):
 
 def paint_strip(painter: QPainter, area: QRect, ground: QColor) -> None:
     """Fill an area with the background color `ground`, with round corners like a banner's."""
-    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-    painter.setPen(Qt.PenStyle.NoPen)
-    painter.setBrush(ground)
-    painter.drawRoundedRect(area, _CORNER_RADIUS, _CORNER_RADIUS)
+    fill_rounded_rect(painter, QRectF(area), ground, _CORNER_RADIUS)

@@ -46,6 +46,6 @@ def cycle_selection(numbers: list[int], here: int, step: int) -> int | None:
     if not numbers:
         return None
     if here not in numbers:
-        return numbers[0] if step >= 0 else numbers[step]
+        return numbers[0] if step >= 0 else numbers[-1]
     next_position = (numbers.index(here) + step) % len(numbers)
     return numbers[next_position]

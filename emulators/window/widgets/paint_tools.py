@@ -48,6 +48,14 @@ def shrink_rect(rect: QRectF, inset: float) -> QRectF:
     return rect.adjusted(inset, inset, -inset, -inset)
 
 
+def fill_rounded_rect(painter: QPainter, rect: QRectF, color: QColor, radius: float) -> None:
+    """Fill a rectangle with round corners and no border. This replaces the pen and the brush."""
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    painter.setPen(Qt.PenStyle.NoPen)
+    painter.setBrush(color)
+    painter.drawRoundedRect(rect, radius, radius)
+
+
 def draw_cross(painter: QPainter, center: QPointF, size: float) -> None:
     """Draw a diagonal cross that extends `size` pixels from its center on each side."""
     x = center.x()

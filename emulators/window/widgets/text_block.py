@@ -7,7 +7,7 @@ from itertools import accumulate, pairwise
 from math import ceil, floor
 from typing import NamedTuple
 
-from PyQt6.QtCore import QPointF, QRect, QRectF, Qt
+from PyQt6.QtCore import QPointF, QRectF, Qt
 from PyQt6.QtGui import (
     QFont,
     QFontMetricsF,
@@ -21,7 +21,7 @@ from PyQt6.QtWidgets import QLabel, QWidget
 
 from emulators.visualization.description import NOBODY, Part
 from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, resize_font
-from emulators.window.widgets.paint_tools import blend, make_color
+from emulators.window.widgets.paint_tools import blend, fill_rounded_rect, make_color
 from emulators.window.widgets.theme import MARGIN, Theme
 
 _LINE_SPACING = 1.06
@@ -192,11 +192,8 @@ class TextRow(QLabel):
 
     def _paint_highlight(self, painter: QPainter, text_width: float) -> None:
         width = ceil(text_width) + 2 * _HIGHLIGHT_MARGIN
-        area = QRect(MARGIN - _HIGHLIGHT_MARGIN, 0, width, self.height())
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(make_color(self._highlight_color))
-        painter.drawRoundedRect(area, _HIGHLIGHT_RADIUS, _HIGHLIGHT_RADIUS)
+        area = QRectF(MARGIN - _HIGHLIGHT_MARGIN, 0, width, self.height())
+        fill_rounded_rect(painter, area, make_color(self._highlight_color), _HIGHLIGHT_RADIUS)
 
 
 def estimate_line_height(font: QFont, size: float) -> float:
