@@ -17,21 +17,21 @@ ensure()
 
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
-from emulators.cli.options.course_option import course_of
-from emulators.cli.terminal.display_check import no_display, no_window
+from emulators.cli.options.course_option import select_course
+from emulators.cli.terminal.display_check import find_display_problem, find_qt_problem
 from emulators.course.catalog import current_course
 
 
 def main():
     """Show the start window; return the exit status."""
-    reason = no_display() or no_window()
+    reason = find_display_problem() or find_qt_problem()
     if reason:
         print(f"No window: {reason}; {command()} runs in a terminal", file=sys.stderr)
         return 2
     from emulators.window.app import run_start_window
 
     try:
-        with course_of(sys.argv[1:]):
+        with select_course(sys.argv[1:]):
             len(current_course())  # a mistake in course.toml is told before a window opens
             return run_start_window()
     except UsageError as error:

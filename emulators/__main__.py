@@ -41,11 +41,11 @@ def run_file(path):  # type: (str) -> int
     """Run the algorithm of an exercise file that was started directly. Return the exit status."""
     ensure("run")
     from emulators.bootstrap.file_locations import command
-    from emulators.cli.options.suggestions import suggestion
+    from emulators.cli.options.suggestions import suggest_correction
 
     fix_hashes()
     # For a file name typed as a command, the suggested correction is the options that run it.
-    options = suggestion(path, known=()).split()
+    options = suggest_correction(path, known=()).split()
     if not options:
         sys.stderr.write("This file contains no devices to run\n")
         return 2

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from unittest import mock
 
 from docs.tools.markdown import document, prose, table
-from emulators.cli.handlers.command_table import all_commands
+from emulators.cli.handlers.command_table import collect_commands
 from emulators.cli.main import main
-from emulators.cli.options.parser import Parser
+from emulators.cli.options.parser import CommandParser
 from emulators.grading.pytest_hooks.options import OPTIONS
 
 _INTRODUCTION = """\
@@ -23,7 +23,7 @@ _HEADER = ("Option", "Meaning")
 
 def page() -> str:
     """Return the page as Markdown."""
-    commands = all_commands()
+    commands = collect_commands()
     overview = ((f"[`{name}`](#{name})", prose(commands[name].purpose)) for name in commands)
     blocks = ["# Commands and options", _INTRODUCTION, table(("Command", "Purpose"), overview)]
     of_run = {row for _, rows in _groups(parser_of("run")) for row in rows}
@@ -36,14 +36,14 @@ def page() -> str:
     return document([*blocks, "## pytest", table(_HEADER, of_pytest)])
 
 
-def parser_of(command: str) -> Parser:
+def parser_of(command: str) -> CommandParser:
     """Return the parser that prints the help of a command."""
     with (
-        mock.patch.object(Parser, "print_help", autospec=True) as print_help,
+        mock.patch.object(CommandParser, "print_help", autospec=True) as print_help,
         contextlib.suppress(SystemExit),
     ):
         main([command, "--help"])
-    parser: Parser = print_help.call_args.args[0]
+    parser: CommandParser = print_help.call_args.args[0]
     return parser
 
 
@@ -61,7 +61,7 @@ def _section(command: str, described: set[tuple[str, str]]) -> Iterator[str]:
     yield prose(parser.epilog or "")
 
 
-def _groups(parser: Parser) -> Iterator[tuple[str, list[tuple[str, str]]]]:
+def _groups(parser: CommandParser) -> Iterator[tuple[str, list[tuple[str, str]]]]:
     """Return the title of each group of options, with a row for each option."""
     for group in parser._action_groups:
         rows = [

@@ -982,23 +982,92 @@ RENAMED = {
         "provide": "install_packages",
         "shown": "relative_to_cwd",
     },
+    "checklists.case_results": {
+        "OF_COURSE": "COURSE_BUG_HINT",
+        "result_of": "build_case_result",
+    },
+    "checklists.verdicts": {
+        "Ending": "CommandSummary",
+        "not_written": "build_missing_class_verdict",
+        "refusal": "build_error_verdict",
+        "verdict_from": "build_verdict",
+    },
+    "checklists.wording": {
+        "sentence": "to_sentence",
+        "sentences": "to_sentences",
+    },
     "cli.bank": {
         "main": "bank_main",
     },
+    "cli.handlers.command_table": {
+        "all_commands": "collect_commands",
+    },
     "cli.handlers.explore": {
         "main": "explore_main",
+        "parser": "build_parser",
     },
     "cli.handlers.grade": {
         "main": "grade_main",
+        "parser": "build_parser",
+    },
+    "cli.handlers.grade_mutants": {
+        "table": "print_mutant_table",
+    },
+    "cli.handlers.new": {
+        "parser": "build_parser",
+    },
+    "cli.handlers.new_lecture": {
+        "EXAMPLE": "EXAMPLE_FOLDER",
+    },
+    "cli.handlers.run_summary": {
+        "announce": "print_heading",
     },
     "cli.handlers.stress": {
         "main": "stress_main",
+        "parser": "build_parser",
     },
     "cli.handlers.sweep": {
         "main": "sweep_main",
+        "parser": "build_parser",
+    },
+    "cli.handlers.update_exercises": {
+        "announce": "print_available_updates",
+        "hint": "format_update_hint",
     },
     "cli.handlers.watch": {
+        "config_of_watched": "build_watch_config",
         "main": "watch_main",
+        "parser": "build_parser",
+    },
+    "cli.options.chosen_lectures": {
+        "add_lectures": "add_lectures_option",
+        "chosen_lectures": "select_lectures",
+        "in_words": "format_lectures",
+    },
+    "cli.options.course_option": {
+        "course_of": "select_course",
+    },
+    "cli.options.parser": {
+        "Parser": "CommandParser",
+        "add_json": "add_json_option",
+        "add_program": "add_program_options",
+        "add_quiet": "add_quiet_option",
+        "add_spelled": "add_option_with_aliases",
+        "confirm": "print_unless_quiet",
+        "simple_parser": "build_simple_parser",
+    },
+    "cli.options.run_options": {
+        "OF_ONE_RUN": "SINGLE_RUN_OPTIONS",
+        "STATUSES": "RUN_STATUSES",
+        "UNUSED_BY_MANY": "IGNORED_IN_MANY_RUNS",
+        "add_options_of_run": "add_run_options",
+        "check_options_of_many": "check_single_run_options",
+        "parser": "build_parser",
+    },
+    "cli.options.suggestions": {
+        "filled": "fill_example",
+        "suggestion": "suggest_correction",
+        "without_spaces": "suggest_joined_list",
     },
     "cli.run_replication_game": {
         "main": "game_main",
@@ -1048,6 +1117,14 @@ RENAMED = {
         "mark_in_words": "format_mark",
         "marks_in_words": "format_marks",
         "state_lines": "format_state_lines",
+    },
+    "cli.terminal.display_check": {
+        "has_window": "can_open_window",
+        "no_display": "find_display_problem",
+        "no_window": "find_qt_problem",
+    },
+    "cli.terminal.presenter": {
+        "print_last": "print_verdict",
     },
     "commands.determinism": {
         "difference": "describe_first_difference",

@@ -6,25 +6,25 @@ from collections.abc import Sequence
 
 from emulators.base.source_locations import SourceLocation, is_library_file
 from emulators.checklists.results import CaseResult, Place
-from emulators.checklists.wording import sentence, sentences
+from emulators.checklists.wording import to_sentence, to_sentences
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.verdict import Verdict
 
-OF_COURSE = "This is a bug in the course, not in your program. Tell your instructor."
+COURSE_BUG_HINT = "This is a bug in the course, not in your program. Tell your instructor."
 _OF_FRAMEWORK = "This is a bug in the framework, not in your program. Tell your instructor."
-_FAULTS = {Outcome.SUITE_ERROR: OF_COURSE, Outcome.FRAMEWORK_ERROR: _OF_FRAMEWORK}
+_FAULTS = {Outcome.SUITE_ERROR: COURSE_BUG_HINT, Outcome.FRAMEWORK_ERROR: _OF_FRAMEWORK}
 
 
-def result_of(verdict: Verdict, judging: Grader) -> CaseResult:
+def build_case_result(verdict: Verdict, judging: Grader) -> CaseResult:
     """Return the result that a verdict is, as yet without a run. Its notes end the hint."""
     result = _result_without_notes(verdict, judging)
-    result.hint = " ".join([result.hint, *map(sentence, verdict.notes)]).strip()
+    result.hint = " ".join([result.hint, *map(to_sentence, verdict.notes)]).strip()
     return result
 
 
 def _result_without_notes(verdict: Verdict, judging: Grader) -> CaseResult:
-    happened = sentence(verdict.gist or verdict.happened)
+    happened = to_sentence(verdict.gist or verdict.happened)
     if verdict.has_full_points:
         return CaseResult("passed", verdict.points, happened, looked_at=verdict.looked_at)
     if verdict.blocker:
@@ -38,7 +38,7 @@ def _result_without_notes(verdict: Verdict, judging: Grader) -> CaseResult:
     if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
         hint = _how_to_go_on(verdict, judging.submission.ungraded_classes)
         return CaseResult("to do", happened=happened, hint=hint, place=place)
-    hint = _FAULTS.get(verdict.outcome) or sentences(verdict.hint)
+    hint = _FAULTS.get(verdict.outcome) or to_sentences(verdict.hint)
     if verdict.outcome is not Outcome.FAILED:
         return CaseResult("could not run", happened=happened, hint=hint, place=place)
     result = CaseResult(
@@ -67,7 +67,7 @@ def _how_to_go_on(verdict: Verdict, others: Sequence[str]) -> str:
     if verdict.place:
         return "Write this part and remove its todo."
     if verdict.hint not in ("", verdict.case.hint):
-        return sentences(verdict.hint)
+        return to_sentences(verdict.hint)
     if others:
         return f"If {' or '.join(others)} is meant for this, rename it to {verdict.case.algorithm}."
     return ""

@@ -21,12 +21,12 @@ from emulators.base.errors import UsageError
 from emulators.base.outcomes import BAD, OPEN
 from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.dependencies import ensure
-from emulators.checklists.case_results import OF_COURSE
+from emulators.checklists.case_results import COURSE_BUG_HINT
 from emulators.checklists.checklist import Checklist
 from emulators.checklists.job import Concluded, Explanation, Job, PassedAhead
 from emulators.checklists.results import CaseResult, Verdict
-from emulators.checklists.verdicts import Ending, verdict_from
-from emulators.checklists.wording import sentence
+from emulators.checklists.verdicts import CommandSummary, build_verdict
+from emulators.checklists.wording import to_sentence
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.execution.graded_run import GradedRun
@@ -73,10 +73,12 @@ def check(job: Job, lecture: int, program: str, cases: list[str], others: list[s
     """Tell the results of some `cases` in their order, and if all pass, those of `others`."""
 
     def give_up(place: SourceLocation) -> None:
-        job.tell(
+        job.send(
             Concluded(
-                verdict_from(
-                    Ending(sentence(describe_stuck_code(place)), BAD, ENDLESS_LOOP_HINT, place)
+                build_verdict(
+                    CommandSummary(
+                        to_sentence(describe_stuck_code(place)), BAD, ENDLESS_LOOP_HINT, place
+                    )
                 )
             )
         )
@@ -85,12 +87,12 @@ def check(job: Job, lecture: int, program: str, cases: list[str], others: list[s
         with on_stuck_code(give_up):
             _Checklist(job, lecture, Path(program)).work(cases, others)
     except UsageError as error:
-        job.tell(Concluded(Verdict(sentence(str(error)), OPEN, OF_COURSE)))
+        job.send(Concluded(Verdict(to_sentence(str(error)), OPEN, COURSE_BUG_HINT)))
     except KeyboardInterrupt:
-        job.tell(Concluded(Verdict("The program raised KeyboardInterrupt.", BAD)))
+        job.send(Concluded(Verdict("The program raised KeyboardInterrupt.", BAD)))
     except Exception as error:
         failure = framework_failure(error)
-        job.tell(Concluded(Verdict(failure.headline, BAD, failure.hint)))
+        job.send(Concluded(Verdict(failure.headline, BAD, failure.hint)))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -115,19 +117,19 @@ class _Checklist(Checklist):
     def work(self, cases: list[str], others: list[str]) -> None:
         """Check some cases, and if all pass, the others; none if the program does not load."""
         if self.load_error:
-            self._job.tell(Concluded(self.load_error))
+            self._job.send(Concluded(self.load_error))
             return
         for names in (cases, others):
             asked = [self.cases[name] for name in names if name in self.cases]
-            results = self.check(asked, self._job.tell, self._job.folder)
+            results = self.check(asked, self._job.send, self._job.folder)
             if any(result.state != "passed" for result in results.values()):
                 break
 
     def passed_ahead(self, case: Case) -> None:
         """Tell that a case passes."""
-        self._job.tell(PassedAhead(case.name))
+        self._job.send(PassedAhead(case.name))
 
-    def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
+    def explain_failure(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
         """Tell why a case has failed, and where its run is recorded."""
         why, recorded = evidence.why, evidence
         with contextlib.suppress(Exception):  # an explanation is not worth the other verdicts
@@ -136,5 +138,5 @@ class _Checklist(Checklist):
                     self._job.folder / f"{[*self.cases].index(case.name)}.jsonl"
                 )
             why = evidence.trace() if evidence.trace else why
-        self._job.tell(Explanation(why, str(recorded.recording or ""), recorded.checks, case.name))
+        self._job.send(Explanation(why, str(recorded.recording or ""), recorded.checks, case.name))
         return result

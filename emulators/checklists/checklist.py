@@ -9,9 +9,9 @@ from pathlib import Path
 from emulators.base.errors import UsageError
 from emulators.base.outcomes import GOOD
 from emulators.base.phrases import listed
-from emulators.checklists.case_results import result_of
+from emulators.checklists.case_results import build_case_result
 from emulators.checklists.results import CaseNews, CaseResult, Located, Place, Verdict
-from emulators.checklists.verdicts import refusal
+from emulators.checklists.verdicts import build_error_verdict
 from emulators.course.catalog import current_course
 from emulators.grading import outcome as graded
 from emulators.grading.cases.case import Case
@@ -40,7 +40,7 @@ def _load_error(lecture: int, folder: Path) -> Verdict | None:
     except UnknownAlgorithm:  # it has loaded, and no class was asked for
         pass
     except UsageError as error:
-        return refusal(error)
+        return build_error_verdict(error)
     return None
 
 
@@ -108,7 +108,7 @@ class Checklist:
     def passed_ahead(self, case: Case) -> None:
         """Take note of a case that passes, and whose result waits for those that it needs."""
 
-    def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
+    def explain_failure(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
         """Return the result of a failed case, which is reported, with what its evidence shows."""
         return result
 
@@ -141,18 +141,18 @@ class Checklist:
 
     def _report(self, verdict: CaseVerdict, tell: Tell) -> CaseResult:
         """Report the result of a verdict, and return it. A failure waits for no replay."""
-        name, result = verdict.case.name, result_of(verdict, self._judging)
+        name, result = verdict.case.name, build_case_result(verdict, self._judging)
         if self.load_error and not verdict.has_full_points:
             result = CaseResult("could not run", happened="The program does not load.")
         elif result.state == "failed" and verdict.evidence:
             if name not in self._failed:
                 tell(CaseNews(name, result))
-                self._failed[name] = self.explained(verdict.case, result, verdict.evidence)
+                self._failed[name] = self.explain_failure(verdict.case, result, verdict.evidence)
             result = self._failed[name]
         tell(CaseNews(name, result))
         return result
 
-    def all_pass(self, asked: Sequence[Case]) -> Verdict:
+    def summarize_passed_cases(self, asked: Sequence[Case]) -> Verdict:
         """Return the verdict on some cases that have all passed."""
         submission, known = self._judging.submission, self._judging.known_verdicts
         text = f"All {len(asked)} cases pass." if len(asked) > 1 else "The case passes."

@@ -81,13 +81,13 @@ class Job:
 
     # -- for the window
 
-    def ask(
+    def write_order(
         self, options: dict[str, Any], step: int | None = None, is_outdated: bool = False
     ) -> None:
         """Write the order."""
         self._order.write_bytes(msgspec.json.encode(Order(os.getpid(), options, step, is_outdated)))
 
-    def news(self) -> list[News]:
+    def read_news(self) -> list[News]:
         """Return what has been told since the last call."""
         try:
             with self._news.open("rb") as file:
@@ -117,7 +117,7 @@ class Job:
         threading.Thread(target=self._report, args=arguments, name="job", daemon=True).start()
         return order
 
-    def tell(self, news: News) -> None:
+    def send(self, news: News) -> None:
         """Write some news."""
         line = msgspec.json.encode(_encodable(msgspec.to_builtins(news)))
         with self._lock, contextlib.suppress(OSError), self._news.open("ab") as file:
@@ -131,7 +131,7 @@ class Job:
                 and (work := current_progress())
                 and (text := work.describe()) != last
             ):
-                self.tell(ProgressNews(last := text, work.fraction_done))
+                self.send(ProgressNews(last := text, work.fraction_done))
             time.sleep(_LOOK)
         if sys.platform != "win32" and os.getpgrp() == os.getpid():
             os.killpg(0, signal.SIGKILL)

@@ -29,7 +29,7 @@ from emulators.inspection.imported_files import imports_of
 _CHUNK_SIZE = 1 << 20
 
 
-def lecture_digest(lecture: Lecture, program: Path) -> str:
+def compute_lecture_digest(lecture: Lecture, program: Path) -> str:
     """Return the hash of a lecture's files as they are on the disk now. None of their code runs.
 
     The file of the `program` does not count, but the modules of lectures that it imports do.

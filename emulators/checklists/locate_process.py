@@ -9,7 +9,7 @@ from emulators.bootstrap.dependencies import ensure
 from emulators.checklists.checklist import Checklist
 from emulators.checklists.job import Job
 from emulators.checklists.results import Located
-from emulators.checklists.wording import sentence
+from emulators.checklists.wording import to_sentence
 from emulators.grading.submission import Submission
 
 
@@ -17,7 +17,7 @@ def main() -> int:
     """Do the search that the job of this process asks for, and tell its progress and result."""
     ensure()
     job = Job.of_this_process()
-    job.tell(_locate(**job.begin().options))
+    job.send(_locate(**job.begin().options))
     return 0
 
 
@@ -25,4 +25,4 @@ def _locate(lecture: int, program: str, case: str, lines: list[int]) -> Located:
     try:
         return Checklist(Submission(lecture, Path(program))).locate(case, lines)
     except UsageError as error:
-        return Located(case, sentence(str(error)))
+        return Located(case, to_sentence(str(error)))

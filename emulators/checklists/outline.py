@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from emulators.base.usage_error import UsageError
 from emulators.checklists.program_version import ProgramVersion
-from emulators.checklists.wording import sentence
+from emulators.checklists.wording import to_sentence
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.roles import algorithms_and_parts, default_algorithm
@@ -31,18 +31,18 @@ class Outline(NamedTuple):
 
     text: str
     tasks: list[SiteTask]
-    remark: str
+    note: str
 
     @property
     def cases(self) -> dict[str, SiteCase]:
         """The cases of all tasks, by their names."""
         return {case.name: case for task in self.tasks for case in task.cases}
 
-    def task_of(self, name: str) -> SiteTask | None:
+    def find_task(self, name: str) -> SiteTask | None:
         """Return the task that has a case."""
         return next((task for task in self.tasks for case in task.cases if case.name == name), None)
 
-    def timing(self, lecture: int, task: SiteTask, algorithm: str) -> str:
+    def find_network_type(self, lecture: int, task: SiteTask, algorithm: str) -> str:
         """Return ``sync`` or ``async`` as the texts run an algorithm, or "" if they do not say.
 
         The commands of the task come first, then those of the lecture. For an algorithm without
@@ -66,7 +66,7 @@ def _runs(text: str, lecture: int) -> list[dict[str, str]]:
     ]
 
 
-def outline_of(lecture: Lecture, program: ProgramVersion) -> Outline:
+def build_outline(lecture: Lecture, program: ProgramVersion) -> Outline:
     """Return the outline of a lecture, with the cases of `grade`. The program does not run."""
     text, tree, algorithms = "", ast.Module([], []), []
     with contextlib.suppress(OSError):
@@ -86,7 +86,7 @@ def _cases(number: int) -> tuple[list[Case], str]:
     try:
         cases, hidden = load_cases(number), read_hidden_cases(number)
     except UsageError as error:
-        return [], sentence(str(error))
+        return [], to_sentence(str(error))
     return cases, f"In this lecture, {hidden}: only your instructor can check that." * bool(
         hidden.cases
     )

@@ -27,7 +27,7 @@ class ProgramVersion:
     contents: dict[Path, bytes] = field(repr=False)
 
     @classmethod
-    def of(cls, file: Path) -> ProgramVersion:
+    def read(cls, file: Path) -> ProgramVersion:
         """Return the version that is on the disk now. None of its code runs."""
         contents = {}
         for importer in (files := [file]):
@@ -48,13 +48,13 @@ class ProgramVersion:
         named = sorted((file.name, content) for file, content in self.contents.items())
         return hashlib.sha256(repr(named).encode()).hexdigest()[:16]
 
-    def line(self, file: Path, number: int) -> str:
+    def get_line(self, file: Path, number: int) -> str:
         """Return a line of one of the files, or an empty text."""
         with contextlib.suppress(SyntaxError, ValueError, LookupError):
             return decode_source_leniently(self.contents[file]).split("\n")[number - 1].rstrip()
         return ""
 
-    def write(self, folder: Path) -> Path:
+    def copy_to(self, folder: Path) -> Path:
         """Copy the file into a folder, with the helpers beside and below it; return its path."""
         for file, content in self.contents.items():
             if file.is_relative_to(self.file.parent):

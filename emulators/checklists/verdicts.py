@@ -20,7 +20,7 @@ _NEAR = 0.8
 """How similar a misspelt name is: the classes of one lecture often have a word in common."""
 
 
-class Ending(NamedTuple):
+class CommandSummary(NamedTuple):
     """How a command has ended: one sentence, its tone, what to try, and the line it is about."""
 
     text: str
@@ -29,12 +29,12 @@ class Ending(NamedTuple):
     place: SourceLocation | None = None
 
 
-def ending_of(result: CommandResult) -> Ending:
+def summarize_command(result: CommandResult) -> CommandSummary:
     """Return what a result says."""
-    return Ending(result.summary, result.tone, result.hint, result.place)
+    return CommandSummary(result.summary, result.tone, result.hint, result.place)
 
 
-def verdict_from(ending: Ending, score: Score | None = None) -> Verdict:
+def build_verdict(ending: CommandSummary, score: Score | None = None) -> Verdict:
     """Return the verdict of a command, after the score of its run if it has one."""
     text, tone, hint, place = ending
     if score is not None:
@@ -46,13 +46,13 @@ def verdict_from(ending: Ending, score: Score | None = None) -> Verdict:
     return Verdict(text, tone, hint, Place(place.file, place.line))
 
 
-def refusal(error: UsageError) -> Verdict:
+def build_error_verdict(error: UsageError) -> Verdict:
     """Return the verdict on what could not begin."""
     place = error.location if isinstance(error, UnloadableFile) else None
-    return verdict_from(Ending(" ".join(str(error).split()), BAD, "", place))
+    return build_verdict(CommandSummary(" ".join(str(error).split()), BAD, "", place))
 
 
-def not_written(config: RunConfig) -> Verdict:
+def build_missing_class_verdict(config: RunConfig) -> Verdict:
     """Return the verdict on a run of a class that the program does not have."""
     near = closest_match(config.algorithm, find_algorithms(exercise_file(config)), _NEAR)
     are_two = {near, config.algorithm} <= config.declared_lecture.algorithms.keys()

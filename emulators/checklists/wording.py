@@ -7,7 +7,7 @@ import re
 _BETWEEN = re.compile(r"(?<=[.?!]); ")
 
 
-def sentence(text: str) -> str:
+def to_sentence(text: str) -> str:
     """Return the first line of a text with a full stop, and a capital if it begins with a word."""
     line = text.strip().partition("\n")[0].rstrip(" :")
     if line.partition(" ")[0].rstrip(",:").isalpha():
@@ -15,7 +15,7 @@ def sentence(text: str) -> str:
     return f"{line}." if line and not line.endswith((".", "?", "!", "…")) else line
 
 
-def sentences(*hints: str) -> str:
+def to_sentences(*hints: str) -> str:
     """Return some hints as sentences. No semicolon is left behind one that has ended."""
     parts = (part for hint in hints for part in _BETWEEN.split(hint))
-    return " ".join(filter(None, map(sentence, parts)))
+    return " ".join(filter(None, map(to_sentence, parts)))

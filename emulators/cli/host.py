@@ -25,27 +25,27 @@ class Host:
     is_outdated = False
     step: int | None = None
 
-    def objection(self, words: str) -> UsageError | None:
+    def find_objection(self, words: str) -> UsageError | None:
         """Return why a command, or an option with its value, cannot be used; None if it can."""
         return None
 
-    def admit(self, words: str) -> None:
+    def check_allowed(self, words: str) -> None:
         """Raise the `objection` to a command or an option, if there is one."""
-        if (objection := self.objection(words)) is not None:
+        if (objection := self.find_objection(words)) is not None:
             raise objection
 
-    def judged(self, result: CommandResult) -> None:
+    def on_verdict(self, result: CommandResult) -> None:
         """Take note of the verdict on a run, before that is traced for its report."""
 
     def takes_live_run(self, request: RunRequest) -> bool:
         """Return whether the host shows a live run itself, in place of window and terminal."""
         return False
 
-    def concluded(self, result: CommandResult) -> None:
+    def on_result(self, result: CommandResult) -> None:
         """Take note of the final result of a command."""
 
-    def refused(self, error: UsageError) -> None:
+    def on_error(self, error: UsageError) -> None:
         """Take note of why a command could not be done."""
 
-    def adjust(self, command: str, options: argparse.Namespace) -> None:
+    def adjust_options(self, command: str, options: argparse.Namespace) -> None:
         """Change the options of a command, which were just read, or raise `UsageError`."""

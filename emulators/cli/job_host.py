@@ -6,7 +6,7 @@ import atexit
 
 from emulators.base.usage_error import UsageError
 from emulators.checklists.job import Concluded, Explanation, Finished, Job
-from emulators.checklists.verdicts import ending_of, refusal, verdict_from
+from emulators.checklists.verdicts import build_error_verdict, build_verdict, summarize_command
 from emulators.cli.host import Host
 from emulators.commands.result import CommandResult
 from emulators.commands.run_result import RunResult
@@ -20,22 +20,22 @@ class JobHost(Host):
         order = self._job.begin()
         self.options, self.step, self.is_outdated = order.options, order.step, order.is_outdated
         self.scratch = self._job.folder / "run.jsonl"
-        atexit.register(self._job.tell, Finished())
+        atexit.register(self._job.send, Finished())
 
-    def judged(self, result: CommandResult) -> None:
+    def on_verdict(self, result: CommandResult) -> None:
         """Tell the verdict, which waits for no tracing."""
-        verdict = verdict_from(ending_of(result), result.score)
+        verdict = build_verdict(summarize_command(result), result.score)
         properties = result.properties if isinstance(result, RunResult) else ()
         details = "\n".join(str(judgement) for judgement in properties)
-        self._job.tell(Concluded(verdict, details))
+        self._job.send(Concluded(verdict, details))
 
-    def concluded(self, result: CommandResult) -> None:
+    def on_result(self, result: CommandResult) -> None:
         """Tell the verdict, its chain, and the run that shows it."""
-        self.judged(result)
+        self.on_verdict(result)
         run = result.recorded
         recording, checks = (str(run.recording.absolute()), (*run.checks,)) if run else ("", ())
-        self._job.tell(Explanation(result.why, recording, checks))
+        self._job.send(Explanation(result.why, recording, checks))
 
-    def refused(self, error: UsageError) -> None:
+    def on_error(self, error: UsageError) -> None:
         """Tell why the command could not be done."""
-        self._job.tell(Concluded(refusal(error)))
+        self._job.send(Concluded(build_error_verdict(error)))

@@ -12,15 +12,15 @@ from typing import TYPE_CHECKING, Any
 from emulators.base import input_limits
 from emulators.base.usage_error import UnknownArgument, UsageError
 from emulators.bootstrap.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
-from emulators.cli.handlers.command_table import COMMANDS, all_commands
+from emulators.cli.handlers.command_table import COMMANDS, collect_commands
 from emulators.cli.host import Host
-from emulators.cli.options.course_option import course_of
+from emulators.cli.options.course_option import select_course
 from emulators.course.catalog import current_course
 
 if TYPE_CHECKING:
     from argparse import Namespace
 
-    from emulators.cli.options.parser import Parser
+    from emulators.cli.options.parser import CommandParser
     from emulators.commands.result import CommandResult
 
 
@@ -38,12 +38,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
                 host = JobHost()
                 options = host.options
-        status = status_of(perform(given, host, options, is_own_process=arguments is None))
+        status = get_exit_status(
+            dispatch_command(given, host, options, is_own_process=arguments is None)
+        )
         if sys.stdout is not None:
             sys.stdout.flush()
         return status
     except UsageError as error:
-        host.refused(error)
+        host.on_error(error)
         print(f"{PROGRAM_NAME}: {_one_line(str(error))}", file=sys.stderr)
         return 2
     except MemoryError:
@@ -62,7 +64,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return _explain(error)
 
 
-def status_of(result: CommandResult | int) -> int:
+def get_exit_status(result: CommandResult | int) -> int:
     """Return the exit status of a command."""
     return result if isinstance(result, int) else result.status
 
@@ -139,7 +141,7 @@ def _silence_stdout() -> None:
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
-def perform(
+def dispatch_command(
     given: list[str], host: Host, options: Mapping[str, Any], is_own_process: bool = False
 ) -> CommandResult | int:
     """Do and print the command that was typed, with further `options` by their names.
@@ -150,11 +152,11 @@ def perform(
         most = input_limits.MAX_ARGUMENT_LENGTH
         input_limits.check_limit(len(argument), most, "characters in one argument")
         input_limits.check_digits(argument, "the command line")
-    with course_of(given) as others:
+    with select_course(given) as others:
         try:
             return _command(others, host, options, is_own_process)
         except UnknownArgument as unknown:
-            host.admit(unknown.suggestion)
+            host.check_allowed(unknown.suggestion)
             owners = " and to ".join(_commands_with(unknown.option))
             belongs = f": it belongs to {owners}" if owners else ""
             raise UsageError(unknown.problem + belongs + unknown.advice) from None
@@ -176,10 +178,10 @@ def _command(
     if given == ["--help", "all"]:
         given = ["--help"]
     name, *words = ["run", *given] if given[0].startswith("-") else given
-    host.admit(name)
+    host.check_allowed(name)
     if name == "run":
         return _run(words, host, more, is_own_process)
-    described = COMMANDS.get(name) or all_commands().get(name)
+    described = COMMANDS.get(name) or collect_commands().get(name)
     if described is None:
         raise _unknown(name, host)
     home, _, inner = described.home.partition(":")
@@ -196,16 +198,18 @@ def _command(
     with _working():
         if not hasattr(found, "show"):  # it only writes files
             return int(found.main(words))
-        result: CommandResult | int = found.show(_read(name, found.parser(), words, host, more))
+        result: CommandResult | int = found.show(
+            _read(name, found.build_parser(), words, host, more)
+        )
         return result
 
 
 def _read(
-    name: str, parser: Parser, words: list[str], host: Host, more: Mapping[str, Any]
+    name: str, parser: CommandParser, words: list[str], host: Host, more: Mapping[str, Any]
 ) -> Namespace:
     options = parser.read(words, more)
     options.host = host
-    host.adjust(name, options)
+    host.adjust_options(name, options)
     return options
 
 
@@ -220,11 +224,11 @@ def _working() -> Iterator[None]:
 
 
 def _unknown(name: str, host: Host) -> UsageError:
-    from emulators.cli.options.run_options import parser
-    from emulators.cli.options.suggestions import suggestion
+    from emulators.cli.options.run_options import build_parser
+    from emulators.cli.options.suggestions import suggest_correction
 
-    meant = suggestion(name, [*all_commands(), *parser()._option_string_actions])
-    host.admit(meant)
+    meant = suggest_correction(name, [*collect_commands(), *build_parser()._option_string_actions])
+    host.check_allowed(meant)
     hint = f"Did you mean {meant}?" if meant else f"{command('--help')} lists the commands"
     return UsageError(f"no command {name!r}. {hint}")
 
@@ -233,14 +237,16 @@ def _commands_with(option: str) -> list[str]:
     """Return which of the commands that make runs have an option; only `run` if that has it."""
     from emulators.cli.options import run_options
 
-    if option in run_options.parser()._option_string_actions:
+    if option in run_options.build_parser()._option_string_actions:
         return ["run"]
     try:
         from emulators.cli.handlers import explore, grade, stress, sweep
     except ImportError:  # their packages are not installed yet
         return []
     homes = {"grade": grade, "explore": explore, "stress": stress, "sweep": sweep}
-    return [name for name, home in homes.items() if option in home.parser()._option_string_actions]
+    return [
+        name for name, home in homes.items() if option in home.build_parser()._option_string_actions
+    ]
 
 
 def _run(
@@ -256,9 +262,9 @@ def _run(
         case ["--list", "--lecture", number] if number.isdecimal():
             listing.print_lectures(number=int(number))
             return 0
-    from emulators.cli.options.run_options import parser
+    from emulators.cli.options.run_options import build_parser
 
-    options = _read("run", parser(), given, host, more)
+    options = _read("run", build_parser(), given, host, more)
     if listing.print_if_asked(options):
         return 0
     with _working():
@@ -286,8 +292,8 @@ def _show_the_way(host: Host) -> int:
     for what, typed in ways.items():
         print(f"  {what:<28}{typed}")
     print(f"\nCommands (each has its own help, as in {command('run', '--help')}):")
-    for name, described in all_commands().items():
-        if host.objection(name) is None:
+    for name, described in collect_commands().items():
+        if host.find_objection(name) is None:
             print(f"  {name:<9}{described.purpose}")
     return 0
 

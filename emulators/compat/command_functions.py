@@ -13,9 +13,9 @@ from typing import Any, TextIO
 
 from emulators.cli.handlers.run_summary import print_report
 from emulators.cli.host import Host
-from emulators.cli.main import perform, status_of
+from emulators.cli.main import dispatch_command, get_exit_status
 from emulators.cli.options.parser import write_json
-from emulators.cli.terminal.presenter import print_last
+from emulators.cli.terminal.presenter import print_verdict
 from emulators.commands.run_result import RunResult, compute_exit_status
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.prepared_run import Result
@@ -27,7 +27,7 @@ def _make_main(command: str) -> Callable[[list[str]], int]:
 
     def main(arguments: list[str]) -> int:
         """Run the command, and return the exit status. Raises `UsageError`."""
-        return status_of(perform([command, *arguments], Host(), options={}))
+        return get_exit_status(dispatch_command([command, *arguments], Host(), options={}))
 
     return main
 
@@ -47,7 +47,7 @@ def print_all(
     """Print the results, statistics and failures of a run, and finally its verdict."""
     run_result = RunResult(result, verdict, is_replay=bool(options.replay))
     print_report(run_result)
-    print_last(run_result.summary, run_result.tone)
+    print_verdict(run_result.summary, run_result.tone)
     if options.json_file is not None:
         write_json(options, run_result.as_dict())
 

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.cli.options.parser import add_spelled, request_from
+from emulators.cli.options.parser import add_option_with_aliases, build_request
 from emulators.commands.configuration import build_run_config
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RECORD_FLAGS
@@ -37,25 +37,27 @@ def config_from(
     options: argparse.Namespace, recorded: Recorded | None, called: str = ""
 ) -> RunConfig:
     """Return the configuration of a run from parsed options. `called` is ignored."""
-    return build_run_config(request_from(options, _ParsedRunOptions), recorded)
+    return build_run_config(build_request(options, _ParsedRunOptions), recorded)
 
 
 def run(options: argparse.Namespace) -> int:
     """Run an algorithm with the parsed options, and return the exit status."""
     from emulators.cli.handlers.run import show
-    from emulators.cli.main import status_of
+    from emulators.cli.main import get_exit_status
 
-    return status_of(show(options))
+    return get_exit_status(show(options))
 
 
 def add_record(group: Options, what: str, metavar: str = "FILE", **more: Any) -> None:
     """Add ``--record`` with the help text `what`. Other keywords go to `add_argument`."""
-    add_spelled(group, *RECORD_FLAGS.split(), type=output_path, metavar=metavar, help=what, **more)
+    add_option_with_aliases(
+        group, *RECORD_FLAGS.split(), type=output_path, metavar=metavar, help=what, **more
+    )
 
 
 def add_budget(group: Options, what: str, **more: Any) -> None:
     """Add the time limit ``--budget`` with the help text `what`, as `add_record` does."""
-    add_spelled(group, "--budget", "--time", metavar="SECONDS", help=what, **more)
+    add_option_with_aliases(group, "--budget", "--time", metavar="SECONDS", help=what, **more)
 
 
 class TableRow(NamedTuple):

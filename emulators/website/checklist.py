@@ -15,10 +15,10 @@ from tempfile import TemporaryDirectory
 from emulators.base.errors import UsageError
 from emulators.base.outcomes import OPEN
 from emulators.base.phrases import listed
-from emulators.checklists.case_results import OF_COURSE
+from emulators.checklists.case_results import COURSE_BUG_HINT
 from emulators.checklists.checklist import Checklist
 from emulators.checklists.results import CaseResult, Verdict
-from emulators.checklists.wording import sentence
+from emulators.checklists.wording import to_sentence
 from emulators.course.catalog import default_exercises_folder
 from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.cases.case import Case
@@ -58,7 +58,7 @@ def locate_faulty_line(request: Locate) -> Outcome:
 
 def _report_broken_course(error: UsageError) -> Outcome:
     """Return the outcome for a suite that cannot be loaded, which is not the student's fault."""
-    return Outcome(Verdict(sentence(str(error)), OPEN, hint=OF_COURSE))
+    return Outcome(Verdict(to_sentence(str(error)), OPEN, hint=COURSE_BUG_HINT))
 
 
 def _get_checklist(lecture: int) -> _SiteChecklist:
@@ -92,7 +92,7 @@ class _SiteChecklist(Checklist):
         )
         super().__init__(submission)
 
-    def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
+    def explain_failure(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
         """Return the result of a failed case, with its run and the explanation of the failure."""
         why = evidence.trace() if evidence.trace else evidence.why
         self.explained_lines[case.name] = [line for _, line in list_shown_lines(why)]
@@ -109,7 +109,7 @@ class _SiteChecklist(Checklist):
         if self.load_error:
             return Outcome(self.load_error)
         if all(results[case.name].state == "passed" for case in cases):
-            verdict = self.all_pass(cases)
+            verdict = self.summarize_passed_cases(cases)
             return Outcome(verdict, self._samples.render_passed_run(cases, self.submission))
 
         has_failure = any(result.state == "failed" for result in results.values())

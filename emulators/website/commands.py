@@ -12,9 +12,15 @@ from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import PROGRAM_NAME
 from emulators.bootstrap.progress import Progress
 from emulators.checklists.results import Run, Verdict
-from emulators.checklists.verdicts import Ending, ending_of, not_written, refusal, verdict_from
-from emulators.checklists.wording import sentences
-from emulators.cli.main import perform
+from emulators.checklists.verdicts import (
+    CommandSummary,
+    build_error_verdict,
+    build_missing_class_verdict,
+    build_verdict,
+    summarize_command,
+)
+from emulators.checklists.wording import to_sentences
+from emulators.cli.main import dispatch_command
 from emulators.commands.configuration import build_run_config
 from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
@@ -62,15 +68,15 @@ def run_command(request: Command | Options, tell: NewsCallback = ignore_news) ->
         if isinstance(result, int):
             return Outcome(_describe_exit_status(result))
         ending, run = _attach_run(result)  # The recording of the run is in the temporary folder.
-    ending = ending._replace(hint=sentences(ending.hint, *host.file_notes))
-    return Outcome(verdict_from(ending, result.score), run, _convert_table(result))
+    ending = ending._replace(hint=to_sentences(ending.hint, *host.file_notes))
+    return Outcome(build_verdict(ending, result.score), run, _convert_table(result))
 
 
 def _perform(request: Command | Options, host: SiteHost, tell: NewsCallback) -> CommandResult | int:
     """Run a command, and return its result, or only its exit status if it has none."""
     try:
         if isinstance(request, Command):
-            return perform(request.words, host, options={})
+            return dispatch_command(request.words, host, options={})
         return _perform_with_options(request, host, tell)
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
@@ -91,7 +97,7 @@ def _perform_with_options(
     command_request = request_class(**options)
     flags = ["--live"] if request.live else []
     tell(CommandNews([*command_request.to_arguments(), *flags]))
-    return perform([command_request.command, *flags], host, command_request.to_json())
+    return dispatch_command([command_request.command, *flags], host, command_request.to_json())
 
 
 def _import_request_class(command: str) -> type[ProgramRequest]:
@@ -116,20 +122,20 @@ def _explain_usage_error(error: UsageError, options: argparse.Namespace) -> Verd
     algorithm = getattr(options, "algorithm", None)
     is_students_program = lecture is not None and getattr(options, "exercises", None) is None
     if isinstance(error, UnknownAlgorithm) and is_students_program and algorithm:
-        return not_written(RunConfig(options.lecture, algorithm))
-    return refusal(error)
+        return build_missing_class_verdict(RunConfig(options.lecture, algorithm))
+    return build_error_verdict(error)
 
 
 def _describe_exit_status(status: int) -> Verdict:
     """Return the verdict on a command that has only printed something."""
     if status == 0:
-        return verdict_from(Ending("The answer is in the log", OPEN))
-    return verdict_from(Ending("The command failed: see the log for details", BAD))
+        return build_verdict(CommandSummary("The answer is in the log", OPEN))
+    return build_verdict(CommandSummary("The command failed: see the log for details", BAD))
 
 
-def _attach_run(result: CommandResult) -> tuple[Ending, Run | None]:
+def _attach_run(result: CommandResult) -> tuple[CommandSummary, Run | None]:
     """Return how a command has ended, and the run that shows it, if there is one."""
-    ending = ending_of(result)
+    ending = summarize_command(result)
     scope = getattr(result, "scope", "")  # Only the result of a search says what it has tried.
     if scope and result.status == 0:
         ending = ending._replace(text=f"{ending.text} Tried: {scope}.")
@@ -152,8 +158,8 @@ def _attach_run(result: CommandResult) -> tuple[Ending, Run | None]:
 
 
 def _replay(
-    recorded_run: RecordedRun, ending: Ending, max_events: int, why: Why | None
-) -> tuple[Ending, Run]:
+    recorded_run: RecordedRun, ending: CommandSummary, max_events: int, why: Why | None
+) -> tuple[CommandSummary, Run]:
     """Replay a recording for its page. Also return the ending, with any hint or line it lacked."""
     recording, exercises, checks = recorded_run
     replay = replay_with_recorder(

@@ -11,7 +11,7 @@ from msgspec import structs
 
 from emulators.base.device_names import with_names
 from emulators.checklists.results import CaseResult, Run
-from emulators.checklists.wording import sentences
+from emulators.checklists.wording import to_sentences
 from emulators.events.model import is_step_event
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import get_device_names, has_chain
@@ -101,7 +101,7 @@ def attach_failed_run(result: CaseResult, evidence: Evidence, file: Path) -> Cas
     return structs.replace(
         result,
         happened=with_names(result.happened, device_names),
-        hint=sentences(hint, tracing_problem),
+        hint=to_sentences(hint, tracing_problem),
         run=run,
         chain=explanation,
     )

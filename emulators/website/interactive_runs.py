@@ -15,7 +15,7 @@ from emulators.base.device_names import with_names
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress
 from emulators.checklists.results import Run
-from emulators.checklists.verdicts import refusal, verdict_from
+from emulators.checklists.verdicts import build_error_verdict, build_verdict
 from emulators.commands.configuration import prepare_data
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
@@ -60,7 +60,7 @@ def act_in_run(request: Act, tell: NewsCallback = ignore_news) -> Outcome:
         with Progress("Running"):
             return _execute(handle, request.step, str(request.action).strip(), tell)
     except UsageError as error:
-        verdict = refusal(error)
+        verdict = build_error_verdict(error)
         verdict.text = f"That cannot be done at step {request.step:,}: {verdict.text}"
         return Outcome(verdict, is_refusal=True)
 
@@ -158,7 +158,7 @@ def _build_outcome(
     run: RunWithActions, opening_step: int, notes: Sequence[str], tell: NewsCallback
 ) -> Outcome:
     """Return the page and the verdict of a run. The verdict begins with the non-empty `notes`."""
-    verdict = verdict_from(run.ending, run.score)
+    verdict = build_verdict(run.ending, run.score)
     introduction = [with_names(note, run.device_names) for note in notes if note]
     if introduction and run.is_over:
         verdict.text = f"At the end: {verdict.text}"

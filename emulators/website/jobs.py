@@ -12,7 +12,7 @@ import msgspec
 from emulators.base.blame import framework_failure
 from emulators.base.outcomes import BAD
 from emulators.checklists.results import Verdict
-from emulators.checklists.wording import sentences
+from emulators.checklists.wording import to_sentences
 from emulators.runs.signal_handlers import handle_signals
 from emulators.simulation.watchdog import strict_watchdog
 from emulators.stand_ins import loader
@@ -74,7 +74,7 @@ def _run_watched(
         if import_tracker.may_have_changed:
             send_news(Tainted())
     if breakpoint_hook.note and outcome.verdict is not None:
-        outcome.verdict.hint = sentences(outcome.verdict.hint, breakpoint_hook.note)
+        outcome.verdict.hint = to_sentences(outcome.verdict.hint, breakpoint_hook.note)
     return outcome
 
 

@@ -13,9 +13,9 @@ from functools import partial
 from emulators.base.device_names import Names, with_names
 from emulators.base.errors import DEADLOCK_PROBLEM
 from emulators.base.outcomes import BAD, GOOD
-from emulators.checklists.verdicts import Ending, ending_of
+from emulators.checklists.verdicts import CommandSummary, summarize_command
 from emulators.cli.handlers.run_summary import print_report
-from emulators.cli.terminal.presenter import print_last
+from emulators.cli.terminal.presenter import print_verdict
 from emulators.commands.run_result import RunResult
 from emulators.course.declaration import Score
 from emulators.events.model import Trace, is_step_event
@@ -53,7 +53,7 @@ class RunWithActions:
     Its page is to open at about `step`. `trace` has the events of the same run up to there.
     """
 
-    ending: Ending
+    ending: CommandSummary
     """What the verdict says about the run, or about a live run so far."""
     _story: Story
 
@@ -131,7 +131,7 @@ class RunWithActions:
         self._final_result = RunResult(result, verdict)
         if result.ended != "interrupted":
             self.score = self._final_result.score
-        self.ending = _add_assumption_hint(ending_of(self._final_result), result, verdict)
+        self.ending = _add_assumption_hint(summarize_command(self._final_result), result, verdict)
 
     def _conclude_live_run(self) -> None:
         """Set the story and the ending of a live run, as far as it has come."""
@@ -148,7 +148,7 @@ class RunWithActions:
                 result, emulator.is_idle, self._subtitle
             )
             verdict = _reword_for_live_run(verdict_of(result), self._story.steps[-1])
-        ending = Ending(str(verdict), verdict.tone)
+        ending = CommandSummary(str(verdict), verdict.tone)
         if verdict.tone == BAD or result.todos:
             hint, location = find_hint_and_location(emulator)
             ending = ending._replace(hint=hint, place=location)
@@ -185,7 +185,7 @@ class RunWithActions:
             return None if violation is None else explain(self._config, violation)
         result.explain = partial(explain, self._config)
         print_report(result)
-        print_last(result.summary, result.tone)
+        print_verdict(result.summary, result.tone)
         return result.why
 
 
@@ -221,7 +221,9 @@ def _reword_for_live_run(verdict: RunVerdict, last_step: Step) -> RunVerdict:
     return replace(verdict, tone=tone, headline=headline, notes=notes, property_notes=())
 
 
-def _add_assumption_hint(ending: Ending, result: Result, verdict: RunVerdict) -> Ending:
+def _add_assumption_hint(
+    ending: CommandSummary, result: Result, verdict: RunVerdict
+) -> CommandSummary:
     """If a run has failed under faults that its algorithm need not tolerate, say so in the hint."""
     config = result.config
     has_untolerated_action = any(

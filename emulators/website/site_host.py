@@ -6,7 +6,7 @@ import argparse
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
-from emulators.checklists.verdicts import ending_of, verdict_from
+from emulators.checklists.verdicts import build_verdict, summarize_command
 from emulators.cli.host import Host
 from emulators.commands.result import CommandResult
 from emulators.commands.run_request import RunRequest
@@ -78,7 +78,7 @@ class SiteHost(Host):
         self.live_request: RunRequest | None = None
         """The request of the command, if it is for a live run."""
 
-    def objection(self, words: str) -> UsageError | None:
+    def find_objection(self, words: str) -> UsageError | None:
         """Return the error for a command or an option that needs an installation, or else None."""
         if words in _ADVICE_BY_COMMAND:
             return _make_installation_error(f"The command {words}", _ADVICE_BY_COMMAND[words])
@@ -93,10 +93,10 @@ class SiteHost(Host):
             return _make_installation_error(words, _ADVICE_BY_OPTION[option])
         return None
 
-    def judged(self, result: CommandResult) -> None:
+    def on_verdict(self, result: CommandResult) -> None:
         """Send the page the verdict on a failed run early, so that Stop loses only its picture."""
         if result.failed:
-            verdict = verdict_from(ending_of(result))
+            verdict = build_verdict(summarize_command(result))
             self._send_news(Judged(verdict))
 
     def takes_live_run(self, request: RunRequest) -> bool:
@@ -106,7 +106,7 @@ class SiteHost(Host):
         self.live_request = request
         return True
 
-    def adjust(self, command: str, options: argparse.Namespace) -> None:
+    def adjust_options(self, command: str, options: argparse.Namespace) -> None:
         """Refuse the options that need an installation, and adapt the others to a browser."""
         self.options = options
         _refuse_unavailable_options(command, options)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.cli.handlers.watch import config_of_watched
+from emulators.cli.handlers.watch import build_watch_config
 from emulators.cli.stepping.step_text import format_mark
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.watch_file import read_watch_file
@@ -34,7 +34,7 @@ SOLUTIONS = Path(__file__).parents[1] / "solutions"
 )
 def test_a_device_shows_what_it_knows_in_the_run_to_watch(lecture, step, device, marks):
     path, _ = BUILTIN_COURSE.captioned_run_paths(lecture)
-    config = config_of_watched(BUILTIN_COURSE[lecture], read_watch_file(path), path, SOLUTIONS)
+    config = build_watch_config(BUILTIN_COURSE[lecture], read_watch_file(path), path, SOLUTIONS)
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         view = lookahead.describe_step(config, stepper, step).devices[device]

@@ -29,7 +29,8 @@ def run_briefly(*_):
 QApplication.exec = run_briefly
 del sys.argv[0]
 sys.path[0] = os.path.dirname(os.path.abspath(sys.argv[0]))
-import_module("emulators.cli.terminal.display_check").no_display = lambda: ""  # offscreen will do
+# The offscreen platform will do as a display.
+import_module("emulators.cli.terminal.display_check").find_display_problem = lambda: ""
 try:
     runpy.run_path(sys.argv[0], run_name="__main__")
 finally:

@@ -83,7 +83,7 @@ COMMANDS = {
 In an example, ``{run}`` and ``{lecture}`` stand for the options of the course's first task."""
 
 
-def all_commands() -> dict[str, Command]:
+def collect_commands() -> dict[str, Command]:
     """Return the commands of the framework, then those of the lectures with their whole `home`."""
     course, commands = current_course(), dict(COMMANDS)
     for lecture in course.valid_lectures():

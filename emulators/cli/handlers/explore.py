@@ -6,31 +6,31 @@ import argparse
 import sys
 
 from emulators.cli.handlers.listing import print_if_asked
-from emulators.cli.options.parser import Parser, request_from
+from emulators.cli.options.parser import CommandParser, build_request
 from emulators.cli.options.run_options import (
-    OF_ONE_RUN,
-    UNUSED_BY_MANY,
-    add_request,
-    check_options_of_many,
+    IGNORED_IN_MANY_RUNS,
+    SINGLE_RUN_OPTIONS,
+    add_request_options,
+    check_single_run_options,
 )
-from emulators.cli.terminal.presenter import Printer, conclude, scratch_for_page
+from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
 from emulators.commands.explore import ExploreResult, explore
 from emulators.commands.explore_request import ExploreRequest
 
-_REFUSED = tuple(name for name in OF_ONE_RUN if name != "replay")
-_IGNORED = tuple(name for name in UNUSED_BY_MANY if name != "show_all")
+_REFUSED = tuple(name for name in SINGLE_RUN_OPTIONS if name != "replay")
+_IGNORED = tuple(name for name in IGNORED_IN_MANY_RUNS if name != "show_all")
 
 
-def parser() -> Parser:
+def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `explore`."""
-    made = Parser(
+    made = CommandParser(
         "explore",
         "Searches all schedules of an algorithm (every order in which its messages can arrive) "
         "for a counterexample: a run that fails, deadlocks or violates a property.",
         "0 no violation was found; 1 a counterexample was found; 3 the search was inconclusive "
         "(cannot tell)",
     )
-    add_request(
+    add_request_options(
         made,
         ExploreRequest,
         "the search",
@@ -46,10 +46,10 @@ def show(options: argparse.Namespace) -> ExploreResult | int:
     """Search for a violation, and print the answer."""
     if not options.list and print_if_asked(options):
         return 0
-    request = request_from(options, ExploreRequest)
-    check_options_of_many(options, request.what, _REFUSED, _IGNORED)
-    with scratch_for_page(options) as scratch:
-        result = explore(request, Printer(options, scratch))
+    request = build_request(options, ExploreRequest)
+    check_single_run_options(options, request.what, _REFUSED, _IGNORED)
+    with temporary_recording(options) as scratch:
+        result = explore(request, TerminalListener(options, scratch))
         answer, example = result.answer, result.counterexample
         if answer.interrupted and not (answer.moves or answer.walks or options.json):
             raise KeyboardInterrupt

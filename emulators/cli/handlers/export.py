@@ -8,7 +8,12 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.progress import Progress
-from emulators.cli.options.parser import Parser, add_program, confirm, simple_parser
+from emulators.cli.options.parser import (
+    CommandParser,
+    add_program_options,
+    build_simple_parser,
+    print_unless_quiet,
+)
 from emulators.cli.slide_export import export_slides, prepare_painting
 from emulators.export.formats import (
     FORMATS,
@@ -34,7 +39,7 @@ def main(arguments: list[str]) -> int:
         warnings, divergence = _write(options, options.to)
     except OSError as error:
         raise UsageError(f"cannot write {options.to}: {error.strerror}") from None
-    confirm(options, f"Written: {options.to}")
+    print_unless_quiet(options, f"Written: {options.to}")
     for warning in filter(None, warnings):
         warn(warning)
     if divergence:
@@ -61,10 +66,10 @@ def _write(options: argparse.Namespace, to: Path) -> tuple[list[str], str]:
     return [write_png(render_svg(data), to), describe_omitted_events(data, to)], divergence
 
 
-def _parser() -> Parser:
+def _parser() -> CommandParser:
     kinds = {ending: kind.description for ending, kind in FORMATS.items()} | SLIDE_FORMATS
     formats = ", ".join(f"{ending} ({text})" for ending, text in kinds.items())
-    parser = simple_parser(
+    parser = build_simple_parser(
         "export",
         "Converts a recording to an HTML replay, a diagram, slides or a table. The result can be "
         "opened without Exercise Runner.",
@@ -93,5 +98,5 @@ def _parser() -> Parser:
             "properties that the algorithm promises)"
         ),
     )
-    add_program(parser)
+    add_program_options(parser)
     return parser

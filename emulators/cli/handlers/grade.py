@@ -9,9 +9,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.options.parser import Parser, add_json, add_quiet, request_from, warn_of_ignored
+from emulators.cli.options.parser import (
+    CommandParser,
+    add_json_option,
+    add_quiet_option,
+    build_request,
+    warn_of_ignored,
+)
 from emulators.cli.terminal.closed_pipe import outlive_reader
-from emulators.cli.terminal.presenter import Printer
+from emulators.cli.terminal.presenter import TerminalListener
 from emulators.commands.grade import GradeListener, GradeResult, NotGraded, grade
 from emulators.commands.grade_request import (
     CLASS_GROUP,
@@ -40,9 +46,9 @@ _FORMS_IN_WORDS = {
 }
 
 
-def parser() -> Parser:
+def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `grade`."""
-    made = Parser(
+    made = CommandParser(
         "grade",
         "Runs the test suite of a lecture on your exercise files and awards points. With "
         "--submissions, it grades a whole class.",
@@ -57,14 +63,14 @@ def parser() -> Parser:
     declared = options_of(GradeRequest) | options_of(ClassRequest)
     first = {name: declared[name] for name in ("lecture", "algorithm", "exercises")}
     made.declare((first | declared).values(), own)
-    add_quiet(own, "print only the failures and the points, without a line for each case")
+    add_quiet_option(own, "print only the failures and the points, without a line for each case")
     own.add_argument(
         "--show-all",
         action="store_true",
         help="show what each passing case checked, and report every failed case in full",
     )
     made.add_help_option(own)
-    add_json(files, "the results")
+    add_json_option(files, "the results")
     for form, what in _FORMS_IN_WORDS.items():
         files.add_argument(f"--{form}", type=path, metavar="FILE", help=what)
     authors = made.group("for authors of test suites")
@@ -87,7 +93,7 @@ def parser() -> Parser:
 def show(options: argparse.Namespace) -> CommandResult | int:
     """Grade, print the verdicts, and write the files."""
     outlive_reader()
-    one, many = request_from(options, GradeRequest), request_from(options, ClassRequest)
+    one, many = build_request(options, GradeRequest), build_request(options, ClassRequest)
     if options.mutants or options.mutant_seeds:
         return _with_mutants(options, one)
     _check_together(options, many)
@@ -95,12 +101,14 @@ def show(options: argparse.Namespace) -> CommandResult | int:
 
 
 def _with_mutants(options: argparse.Namespace, request: GradeRequest) -> int:
-    from emulators.cli.handlers.grade_mutants import table, write_seeds
+    from emulators.cli.handlers.grade_mutants import print_mutant_table, write_seeds
 
     used = {"lecture", "mutants", "seeds"} if options.mutants else {"lecture", "mutant_seeds"}
     warn_of_ignored(options, [name for name in options.typed if name not in used], "for mutants")
     return (
-        table(request.lecture, request.seeds) if options.mutants else write_seeds(request.lecture)
+        print_mutant_table(request.lecture, request.seeds)
+        if options.mutants
+        else write_seeds(request.lecture)
     )
 
 
@@ -130,7 +138,7 @@ def _many(options: argparse.Namespace, request: ClassRequest) -> CommandResult |
     from emulators.commands.grade_class import Interrupted, grade_class
 
     try:
-        return grade_class(request, Printer(options))
+        return grade_class(request, TerminalListener(options))
     except Interrupted as how_to_go_on:
         print(f"Interrupted; {how_to_go_on}", file=sys.stderr)
         return 130
@@ -157,7 +165,7 @@ def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
     return result
 
 
-class _Printer(Printer, GradeListener):
+class _Printer(TerminalListener, GradeListener):
     """Prints a line for each case: at once to a terminal, in the order of the suite to a file.
 
     With ``--algorithm``, the list waits until it is known how much room the failures leave for it.

@@ -26,7 +26,7 @@ _MARKS = {
 _SEEDS = range(1, 201)
 
 
-def table(lecture: int, seeds: int | None) -> int:
+def print_mutant_table(lecture: int, seeds: int | None) -> int:
     """Print for each mutant which cases catch it; return 1 if a mutant passes them all."""
     cases = load_cases(lecture)
     chosen = _of(lecture)

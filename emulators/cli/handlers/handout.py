@@ -7,8 +7,12 @@ from pathlib import Path
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
-from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
-from emulators.cli.options.parser import Parser, confirm, simple_parser
+from emulators.cli.options.chosen_lectures import (
+    add_lectures_option,
+    format_lectures,
+    select_lectures,
+)
+from emulators.cli.options.parser import CommandParser, build_simple_parser, print_unless_quiet
 from emulators.handout.folder import plan_changes, write_handout
 from emulators.handout.front_pages import is_for_a_grader
 from emulators.handout.missing_files import find_missing_files
@@ -23,7 +27,7 @@ def main(arguments: list[str]) -> int:
     folder: Path | None = options.folder
     if folder is None:
         raise UsageError(f"handout needs a folder, as in: {command('handout', '../students')}")
-    numbers = chosen_lectures(options.lectures)
+    numbers = select_lectures(options.lectures)
     with Progress("Collecting the files for students"):
         files, warnings = collect_student_files(numbers, options.with_hidden_cases)
     try:
@@ -36,9 +40,9 @@ def main(arguments: list[str]) -> int:
         raise UsageError(f"cannot write {error.filename or folder}: {error.strerror}") from None
     whom = "A grader's copy, with hidden cases," if options.with_hidden_cases else "The handout"
     withdrawn = f", {len(changes.files_to_remove)} removed" if changes.files_to_remove else ""
-    confirm(
+    print_unless_quiet(
         options,
-        f"{whom} is in {folder.resolve()}: {in_words(numbers)}",
+        f"{whom} is in {folder.resolve()}: {format_lectures(numbers)}",
         f"{len(changes.files_to_write)} of {len(files)} files written{withdrawn}",
     )
     for name in changes.edited_files:
@@ -56,15 +60,15 @@ def _check_not_for_students(folder: Path) -> None:
         )
 
 
-def _parser() -> Parser:
-    parser = simple_parser(
+def _parser() -> CommandParser:
+    parser = build_simple_parser(
         "handout",
         "Creates the students' copy of the course: a project in which they can run and grade "
         "their work. It contains no solutions, mutants, answers or hidden cases.",
     )
     where = "a new folder, or an earlier handout to update"
     parser.add_argument("folder", type=path, nargs="?", metavar="DIR", help=where)
-    add_lectures(parser)
+    add_lectures_option(parser)
     parser.add_argument(
         "--with-hidden-cases",
         action="store_true",

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
-from emulators.cli.options.parser import confirm, simple_parser
+from emulators.cli.options.parser import build_simple_parser, print_unless_quiet
 from emulators.events.recorder import write_recording
 from emulators.processes.history import GlobalHistory
 from emulators.processes.history_files import CORRUPTION_ERRORS, join_history_parts
@@ -15,7 +15,7 @@ from emulators.runs.prepared_run import open_recording_for_writing
 
 def main(arguments: list[str]) -> int:
     """Merge the recordings of several machines into one; return the exit status."""
-    parser = simple_parser(
+    parser = build_simple_parser(
         "join",
         "Merges the partial recordings of a run on several machines into one recording that can "
         "be replayed.",
@@ -45,9 +45,9 @@ def main(arguments: list[str]) -> int:
         target.commit()
     if problem := merged.find_inconsistency():
         raise UsageError(f"join: the parts do not fit together: {problem}")
-    confirm(
+    print_unless_quiet(
         options,
         f"{options.file}: {len(merged.entries)} decisions and events of {header.devices} devices",
     )
-    confirm(options, f"Run it again: {command('--replay', options.file)}")
+    print_unless_quiet(options, f"Run it again: {command('--replay', options.file)}")
     return 0

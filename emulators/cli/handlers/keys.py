@@ -7,14 +7,14 @@ from pathlib import Path
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
-from emulators.cli.options.parser import confirm, simple_parser
+from emulators.cli.options.parser import build_simple_parser, print_unless_quiet
 from emulators.options.values import whole_number
 from emulators.processes.hosts import public_key_file, secret_key_file, write_keys
 
 
 def main(arguments: list[str]) -> int:
     """Create the key files for the devices; return the exit status."""
-    parser = simple_parser(
+    parser = build_simple_parser(
         "keys",
         "Generates a CURVE key pair for each device in a run on several machines.",
     )
@@ -30,10 +30,10 @@ def main(arguments: list[str]) -> int:
     )
     write_keys(options.folder, options.devices)
     last = options.devices - 1
-    confirm(
+    print_unless_quiet(
         options, f"Public keys, for every machine: {public_key_file(options.folder, 0)} … {last}"
     )
-    confirm(
+    print_unless_quiet(
         options,
         "Secret keys, each for its own machine only: "
         f"{secret_key_file(options.folder, 0)} … {last}",
@@ -43,5 +43,5 @@ def main(arguments: list[str]) -> int:
             "On Windows, anyone who can read the folder can read the keys: keep it inside your "
             "user folder"
         )
-    confirm(options, f'In hosts.toml: keys = "{options.folder.as_posix()}"')
+    print_unless_quiet(options, f'In hosts.toml: keys = "{options.folder.as_posix()}"')
     return 0

@@ -8,15 +8,15 @@ import inspect
 from emulators.base.usage_error import UsageError
 from emulators.cli.handlers import run
 from emulators.cli.handlers.listing import print_if_asked
-from emulators.cli.options.parser import Parser, request_from
+from emulators.cli.options.parser import CommandParser, build_request
 from emulators.cli.options.run_options import (
-    OF_ONE_RUN,
-    STATUSES,
-    UNUSED_BY_MANY,
-    add_request,
-    check_options_of_many,
+    IGNORED_IN_MANY_RUNS,
+    RUN_STATUSES,
+    SINGLE_RUN_OPTIONS,
+    add_request_options,
+    check_single_run_options,
 )
-from emulators.cli.terminal.presenter import Printer, conclude
+from emulators.cli.terminal.presenter import TerminalListener, conclude
 from emulators.commands.lecture_command import LectureCommand
 from emulators.commands.result import CommandResult, Table
 from emulators.commands.run_request import RunRequest
@@ -25,7 +25,7 @@ from emulators.course.catalog import current_course
 from emulators.experiments.report import align_columns
 from emulators.options.declaration import options_of
 
-_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html")
+_REFUSED, _IGNORED = (*SINGLE_RUN_OPTIONS, "record"), (*IGNORED_IN_MANY_RUNS, "html")
 
 
 class OfLecture:
@@ -37,17 +37,17 @@ class OfLecture:
             own.number for own in current_course().valid_lectures() if name in own.commands
         )
 
-    def parser(self) -> Parser:
+    def build_parser(self) -> CommandParser:
         """Return the parser for its command-line options."""
         kind, about = self._kind, inspect.cleandoc(self._kind.__doc__ or "")
         if issubclass(kind, RunRequest):
-            made = Parser(kind.command, about, STATUSES)
-            add_request(made, kind, f"options for {kind.command}")
+            made = CommandParser(kind.command, about, RUN_STATUSES)
+            add_request_options(made, kind, f"options for {kind.command}")
             made.set_defaults(quiet=kind.is_quiet)
         else:
-            made = Parser(kind.command, about, kind.statuses)
+            made = CommandParser(kind.command, about, kind.statuses)
             quiet = "do not print the heading above the report"
-            add_request(
+            add_request_options(
                 made, kind, f"options for {kind.command}", (*_REFUSED, *_IGNORED), quiet=quiet
             )
         return made
@@ -60,13 +60,13 @@ class OfLecture:
         if not (options.algorithm or options.replay or options.list):
             program = {"lecture": options.lecture, "exercises": options.exercises}
             options.algorithm = with_default_algorithm(program)["algorithm"]
-        request = request_from(options, self._kind)
+        request = build_request(options, self._kind)
         if isinstance(request, RunRequest):
             return 0 if print_if_asked(options) else run.present(request, options)
         if not options.list and print_if_asked(options):
             return 0
-        check_options_of_many(options, request.what or request.command, _REFUSED, _IGNORED)
-        result = request.do(Printer(options))
+        check_single_run_options(options, request.what or request.command, _REFUSED, _IGNORED)
+        result = request.do(TerminalListener(options))
         for line in () if options.json else result.report or _lines_of(result.table):
             print(line)
         conclude(result, options)

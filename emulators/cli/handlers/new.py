@@ -9,7 +9,12 @@ from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import IS_INSTALLED, PROVIDED_COURSE_DIR, command
 from emulators.cli.handlers import update_exercises
-from emulators.cli.options.parser import Parser, confirm, simple_parser, warn_of_ignored
+from emulators.cli.options.parser import (
+    CommandParser,
+    build_simple_parser,
+    print_unless_quiet,
+    warn_of_ignored,
+)
 from emulators.commands.example_commands import find_example_runs
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.editor_settings import RUFF_FILE, editor_settings_files
@@ -29,7 +34,7 @@ _PURPOSES = {
 
 def main(arguments: list[str]) -> int:
     """Run the command `new`. Without ``--update``, no file of the student is changed."""
-    options = parser().read(arguments)
+    options = build_parser().read(arguments)
     if options.lecture is not None:
         from emulators.cli.handlers.new_lecture import write_lecture
 
@@ -42,7 +47,8 @@ def main(arguments: list[str]) -> int:
         return 0
     if not IS_INSTALLED:
         raise UsageError(
-            f"new: the exercises are already in {PROVIDED_COURSE_DIR}{update_exercises.hint()}"
+            f"new: the exercises are already in {PROVIDED_COURSE_DIR}"
+            f"{update_exercises.format_update_hint()}"
         )
     _copy(options, StudentFolder(path(options.folder or ".")))
     return 0
@@ -68,15 +74,19 @@ def _copy(options: argparse.Namespace, folder: StudentFolder) -> None:
     if given is not None:
         given = _remember(folder, given, source, missing)
     place, kept = folder.path.resolve(), len(source.contents) - len(missing)
-    confirm(
+    print_unless_quiet(
         options,
         f"{len(missing)} new files in {place}; {kept} already existed and were left unchanged",
     )
-    confirm(options, *(f"  {name:<12}{purpose}" for name, purpose in _purposes(source)))
+    print_unless_quiet(options, *(f"  {name:<12}{purpose}" for name, purpose in _purposes(source)))
     there = "" if place == Path.cwd() else f"cd {folder.path}, then "
-    confirm(options, f"Start with: {there}{command(*find_example_runs()[0], '--type', 'async')}")
+    print_unless_quiet(
+        options, f"Start with: {there}{command(*find_example_runs()[0], '--type', 'async')}"
+    )
     if given is not None and not source.manifest.is_older_than(given):
-        update_exercises.announce(options, UpdatePlan(folder, given, source), source.manifest)
+        update_exercises.print_available_updates(
+            options, UpdatePlan(folder, given, source), source.manifest
+        )
 
 
 def _given_by_package(folder: StudentFolder, source: UpdateSource) -> Manifest | None:
@@ -121,9 +131,9 @@ def _purposes(source: UpdateSource) -> list[tuple[str, str]]:
     return [*_PURPOSES.items(), *(item for item in data.items() if item[0] not in _PURPOSES)]
 
 
-def parser() -> Parser:
+def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `new`."""
-    made = simple_parser(
+    made = build_simple_parser(
         "new",
         "Copies the lecture texts, the exercises with their data, and example networks into a "
         "folder, and lists the files in that folder for which a newer version is available. "

@@ -18,10 +18,10 @@ from emulators.bootstrap.file_locations import (
     PROVIDED_COURSE_DIR,
     command,
 )
-from emulators.cli.options.parser import confirm
+from emulators.cli.options.parser import print_unless_quiet
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 
-EXAMPLE = Path(PACKAGE_DIR, "course", "example")
+EXAMPLE_FOLDER = Path(PACKAGE_DIR, "course", "example")
 """The files of that lecture. They have its solution, so students get none of them."""
 _SHARED = "conftest.py"
 
@@ -38,17 +38,17 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
     new = {name: file for name, file in files.items() if not os.path.lexists(folder / name)}
     replaced = BUILTIN_COURSE.get(number)  # in a checkout, the new one is among them afterwards
     _write(folder, {name: text for name, (_, text) in new.items()})
-    confirm(options, f"Lecture {number}, {title.strip()}, is in {folder}:")
-    confirm(options, *(f"  {name:<36}{purpose}" for name, (purpose, _) in new.items()))
+    print_unless_quiet(options, f"Lecture {number}, {title.strip()}, is in {folder}:")
+    print_unless_quiet(options, *(f"  {name:<36}{purpose}" for name, (purpose, _) in new.items()))
     if replaced is not None:
-        confirm(options, f"It replaces {replaced}, {replaced.title}.")
+        print_unless_quiet(options, f"It replaces {replaced}, {replaced.title}.")
     if number not in Course(str(folder), PROVIDED_COURSE_DIR):
         warn(
             f"add {number} to the lectures in {folder / COURSE_SETTINGS_FILE}: "
             "until then it is left out"
         )
     solutions = display_path(str(folder / "tests" / "solutions"))
-    confirm(
+    print_unless_quiet(
         options,
         f"Run it:             {command('--lecture', number, '--algorithm', 'Largest')}",
         f"Grade its solution: {command('grade', '--lecture', number, '--exercises', solutions)}",
@@ -63,7 +63,7 @@ def _check(number: int, title: str) -> None:
     check_limit(len(title), MAX_TITLE_LENGTH, "characters in a title")
     if number > MAX_LECTURE_NUMBER:
         raise UsageError(f"new: the largest lecture number is {MAX_LECTURE_NUMBER:,}")
-    if not EXAMPLE.is_dir():
+    if not EXAMPLE_FOLDER.is_dir():
         raise UsageError("new --lecture is for instructors: this is a copy for students")
 
 
@@ -80,7 +80,9 @@ def _files(number: int, title: str) -> dict[str, tuple[str, str]]:
     common = {"number": number, "page": f"{number:02}"}
 
     def filled(name: str, **values: str) -> str:
-        return Template((EXAMPLE / f"{name}.in").read_text("utf-8")).substitute(common, **values)
+        return Template((EXAMPLE_FOLDER / f"{name}.in").read_text("utf-8")).substitute(
+            common, **values
+        )
 
     def exercise(kind: str, purpose: str, options: str, imports: str = "") -> str:
         escaped = title.replace("\\", "\\\\").replace('"""', r"\"\"\"")

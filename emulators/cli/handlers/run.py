@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.handlers.run_summary import announce, print_report
-from emulators.cli.options.parser import request_from, warn_of_ignored
+from emulators.cli.handlers.run_summary import print_heading, print_report
+from emulators.cli.options.parser import build_request, warn_of_ignored
 from emulators.cli.terminal.folded_output import FoldedOutput
-from emulators.cli.terminal.presenter import Printer, conclude, scratch_for_page
+from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
 from emulators.commands import run as running
 from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 
 def show(options: argparse.Namespace) -> CommandResult | int:
     """Run an algorithm with the options that were typed."""
-    return present(request_from(options, RunRequest), options)
+    return present(build_request(options, RunRequest), options)
 
 
 def present(request: RunRequest, options: argparse.Namespace) -> CommandResult | int:
@@ -52,7 +52,7 @@ def present(request: RunRequest, options: argparse.Namespace) -> CommandResult |
         from emulators.cli.stepping.step import run_stepped
 
         return run_stepped(request, options)
-    with scratch_for_page(options) as scratch:
+    with temporary_recording(options) as scratch:
         printer = _Printer(options, scratch)
         try:
             with printer.output(is_real=request.type in REAL_PROCESS_TYPES and not request.replay):
@@ -72,7 +72,7 @@ def _twice(request: RunRequest, options: argparse.Namespace) -> CommandResult:
     return result
 
 
-class _Printer(Printer, RunListener):
+class _Printer(TerminalListener, RunListener):
     """Prints a run while it happens, and its report. With ``--json`` it prints nothing."""
 
     def __init__(self, options: argparse.Namespace, scratch: Path | None) -> None:
@@ -103,7 +103,7 @@ class _Printer(Printer, RunListener):
         if self._folded is not None:
             self._folded.end()
 
-    def announce(self, line: str) -> None:
+    def print_heading(self, line: str) -> None:
         """Print a line below the heading."""
         if not self.options.json:
             print(line, flush=True)
@@ -111,7 +111,7 @@ class _Printer(Printer, RunListener):
     def on_begin(self, config: RunConfig, recorded: Recorded | None) -> None:
         """Print the heading."""
         if not self.options.json:
-            announce(config, recorded)
+            print_heading(config, recorded)
 
     def on_start(self, run: Run) -> None:
         """Look at the devices from now on."""
@@ -119,7 +119,7 @@ class _Printer(Printer, RunListener):
 
     def on_end(self, result: RunResult) -> None:
         """Print all but the verdict."""
-        self.options.host.judged(result)
+        self.options.host.on_verdict(result)
         self._unfold()
         if not self.options.json:
             print_report(result, self.options.show_all)

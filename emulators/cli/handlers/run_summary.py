@@ -27,7 +27,7 @@ _KINDS = {
 }
 
 
-def announce(config: RunConfig, recorded: Recorded | None) -> None:
+def print_heading(config: RunConfig, recorded: Recorded | None) -> None:
     """Print which algorithm is going to run, and how."""
     kind = _KINDS.get(config.type, f"{config.type} network")
     kind = OWN_CLOCKS_LABEL if config.has_own_clocks else kind

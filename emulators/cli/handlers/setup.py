@@ -5,13 +5,13 @@ from __future__ import annotations
 import sys
 
 from emulators.bootstrap.dependencies import ensure
-from emulators.cli.options.parser import confirm, simple_parser
+from emulators.cli.options.parser import build_simple_parser, print_unless_quiet
 
 
 def main(arguments: list[str]) -> int:
     """Run the command `setup`, and return the exit status."""
     about = "Installs the packages for all commands, so that you can work offline later."
-    options = simple_parser("setup", about).read(arguments)
+    options = build_simple_parser("setup", about).read(arguments)
     ensure("all")
-    confirm(options, f"The packages of all commands are installed for {sys.executable}")
+    print_unless_quiet(options, f"The packages of all commands are installed for {sys.executable}")
     return 0

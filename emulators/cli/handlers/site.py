@@ -15,8 +15,12 @@ from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import PROGRAM_NAME
 from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.status_line import hide_status_line
-from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
-from emulators.cli.options.parser import Parser, confirm, simple_parser
+from emulators.cli.options.chosen_lectures import (
+    add_lectures_option,
+    format_lectures,
+    select_lectures,
+)
+from emulators.cli.options.parser import CommandParser, build_simple_parser, print_unless_quiet
 from emulators.handout.missing_files import find_missing_files
 from emulators.handout.site_content import collect_site_content
 from emulators.handout.site_edition import (
@@ -36,7 +40,7 @@ def main(arguments: list[str]) -> int:
     options = _parser().read(arguments)
     if options.folder is None and not options.open:
         raise UsageError(f"site needs a folder, as in: {PROGRAM_NAME} site my-course; or --open")
-    numbers = chosen_lectures(options.lectures)
+    numbers = select_lectures(options.lectures)
     with temporary_folder() as temporary:
         folder: Path = options.folder or temporary / "site"
         check_folder(folder)
@@ -45,8 +49,8 @@ def main(arguments: list[str]) -> int:
         except OSError as error:
             where = error.filename or folder
             raise UsageError(f"cannot write {where}: {error.strerror or error}") from None
-        what = f"{in_words(numbers)}, {size / 1e6:.1f} MB for any web server"
-        confirm(options, f"The course is in {folder.resolve()}: {what}")
+        what = f"{format_lectures(numbers)}, {size / 1e6:.1f} MB for any web server"
+        print_unless_quiet(options, f"The course is in {folder.resolve()}: {what}")
         for warning in find_solved_templates(numbers):
             warn(warning)
         with hide_status_line():
@@ -55,7 +59,7 @@ def main(arguments: list[str]) -> int:
 
 def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     """Write the site with some lectures or all, and return how many bytes its files have."""
-    numbers = numbers or chosen_lectures(None)
+    numbers = numbers or select_lectures(None)
     with Progress("Collecting the files for students"):
         given, warnings = collect_student_files(numbers)
     course, content = collect_site_content(numbers, given)
@@ -88,8 +92,8 @@ def _serve(folder: Path) -> int:
     return 0
 
 
-def _parser() -> Parser:
-    parser = simple_parser(
+def _parser() -> CommandParser:
+    parser = build_simple_parser(
         "site",
         "Builds a static website for the course, with the lectures, an editor, and Python running "
         "in the browser. Any web server can host it, and students' code never leaves their "
@@ -98,7 +102,7 @@ def _parser() -> Parser:
     parser.add_argument(
         "folder", type=path, nargs="?", metavar="FOLDER", help="the folder to write the site to"
     )
-    add_lectures(parser)
+    add_lectures_option(parser)
     parser.add_argument(
         "--open",
         action="store_true",

@@ -8,15 +8,15 @@ from dataclasses import replace
 from functools import partial
 
 from emulators.cli.handlers.listing import print_if_asked
-from emulators.cli.options.parser import Parser, request_from, write_json
+from emulators.cli.options.parser import CommandParser, build_request, write_json
 from emulators.cli.options.run_options import (
-    OF_ONE_RUN,
-    UNUSED_BY_MANY,
-    add_request,
-    check_options_of_many,
+    IGNORED_IN_MANY_RUNS,
+    SINGLE_RUN_OPTIONS,
+    add_request_options,
+    check_single_run_options,
 )
 from emulators.cli.terminal.closed_pipe import outlive_reader
-from emulators.cli.terminal.presenter import Printer
+from emulators.cli.terminal.presenter import TerminalListener
 from emulators.commands.sweep import (
     NothingMeasured,
     SweepResult,
@@ -27,7 +27,7 @@ from emulators.commands.sweep import (
 from emulators.commands.sweep_request import SweepRequest, list_variable_options, parse_choices
 from emulators.options.declaration import Option
 
-_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html")
+_REFUSED, _IGNORED = (*SINGLE_RUN_OPTIONS, "record"), (*IGNORED_IN_MANY_RUNS, "html")
 _LISTS = (
     "Run options accept lists (`--algorithm A,B`) and inclusive ranges: `--devices 3:30`, "
     "`--devices 5:50:5` (in steps of 5), `--devices 4:64:x2` (doubling) or `--loss 0:0.5:0.1`. "
@@ -35,14 +35,14 @@ _LISTS = (
 )
 
 
-def parser() -> Parser:
+def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `sweep`."""
     about = (
         "Measures many runs and reports a table of means, their growth rates and, with --plot, a "
         f"figure. {_LISTS}"
     )
-    made = Parser("sweep", about, "0 success; 1 a run failed or violated a property")
-    add_request(
+    made = CommandParser("sweep", about, "0 success; 1 a run failed or violated a property")
+    add_request_options(
         made,
         SweepRequest,
         "the experiment",
@@ -65,7 +65,7 @@ def parser() -> Parser:
     return made
 
 
-def _take_several(made: Parser, known: Option) -> None:
+def _take_several(made: CommandParser, known: Option) -> None:
     """Let an option of a run take a list. Its value is then the option with that text."""
     if known.is_switch:
         about = f"{known.help}; `--fifo no,yes` compares runs with and without FIFO channels"
@@ -81,7 +81,7 @@ def _checked(known: Option, text: str) -> tuple[Option, str]:
     return known, text
 
 
-def request_of(options: argparse.Namespace) -> SweepRequest:
+def build_sweep_request(options: argparse.Namespace) -> SweepRequest:
     """Return the request of some options; they keep the first value of each, for the lists."""
     vary = {}
     for name in list_variable_options():
@@ -91,20 +91,20 @@ def request_of(options: argparse.Namespace) -> SweepRequest:
             setattr(options, name, parse_choices(known, text)[0].option_value)
     has_laws = not options.quiet or options.plot or options.json or options.json_file
     own = argparse.Namespace(**{**vars(options), "json": options.json_file})
-    request = request_from(own, SweepRequest)
+    request = build_request(own, SweepRequest)
     return replace(request, vary=vary, settings=options.settings, fit=bool(has_laws))
 
 
 def show(options: argparse.Namespace) -> SweepResult | int:
     """Measure, print the table and the laws, and write the files."""
-    request = request_of(options)
+    request = build_sweep_request(options)
     if not options.list and print_if_asked(options):
         return 0
-    check_options_of_many(options, "a sweep", _REFUSED, _IGNORED)
+    check_single_run_options(options, "a sweep", _REFUSED, _IGNORED)
     if request.plot:
         outlive_reader()
     try:
-        result = sweep(request, Printer(options))
+        result = sweep(request, TerminalListener(options))
     except NothingMeasured as interrupted:
         print(interrupted, file=sys.stderr)
         return 130

@@ -17,7 +17,7 @@ from emulators.bootstrap.file_locations import (
     command,
     format_command_line,
 )
-from emulators.cli.options.parser import confirm
+from emulators.cli.options.parser import print_unless_quiet
 from emulators.course.manifest import MANIFEST_NAME, Manifest, content_digest
 from emulators.course.update.plan import FileOutcome, UpdatePlan
 from emulators.course.update.sources import UpdateSource, read_handout, read_installed_package
@@ -42,7 +42,7 @@ def update(options: argparse.Namespace) -> int:
     # This may replace the framework that is running, so nothing is imported from here on.
     apply_file_changes(folder.path, plan.changes)
     has_changed = any(outcome.action != "waiting" for outcome in plan.outcomes)
-    confirm(options, f"{place} {'now has' if has_changed else 'already has'} {offered}")
+    print_unless_quiet(options, f"{place} {'now has' if has_changed else 'already has'} {offered}")
     if waiting:
         lines.append(
             "Where a new version was saved next to your file, your file is unchanged. Copy what "
@@ -69,21 +69,23 @@ def preview(options: argparse.Namespace) -> bool:
     ):
         return False
     plan, offered = _plan(options, folder, path)
-    if not announce(options, plan, offered):
-        confirm(options, f"{folder.path.resolve()} already has {offered}")
+    if not print_available_updates(options, plan, offered):
+        print_unless_quiet(options, f"{folder.path.resolve()} already has {offered}")
     return True
 
 
-def announce(options: argparse.Namespace, plan: UpdatePlan, offered: Manifest) -> bool:
+def print_available_updates(
+    options: argparse.Namespace, plan: UpdatePlan, offered: Manifest
+) -> bool:
     """Say which files an update would bring, and how to start it. Return whether there are any."""
     paths = (outcome.name for outcome in plan.outcomes if outcome.is_new_version)
     names = {_FRAMEWORK if name.startswith(_FRAMEWORK) else name for name in paths}
     if names:
-        confirm(options, "", f"There are newer files in {offered}:")
-        confirm(options, *(f"  {name}" for name in sorted(names)))
-        confirm(options, f"To get them and keep your work: {_update_command(options)}")
+        print_unless_quiet(options, "", f"There are newer files in {offered}:")
+        print_unless_quiet(options, *(f"  {name}" for name in sorted(names)))
+        print_unless_quiet(options, f"To get them and keep your work: {_update_command(options)}")
     for line in _lines([outcome for outcome in plan.outcomes if outcome.action == "waiting"]):
-        confirm(options, line)
+        print_unless_quiet(options, line)
     return bool(names)
 
 
@@ -98,7 +100,7 @@ def _update_command(options: argparse.Namespace) -> str:
     return typed.replace(f" {RUNNER_SCRIPT} new ", f" {running} new ", 1)
 
 
-def hint() -> str:
+def format_update_hint() -> str:
     """Return how a framework that is not installed gets newer files, as the end of a sentence."""
     typed = command("new", "--update", "--from", "NEWER")
     return f"; to update from a newer handout: {typed}" if _is_handout(PROVIDED_COURSE_DIR) else ""

@@ -17,11 +17,11 @@ from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.status_line import hide_status_line
 from emulators.cli.options import run_options
 from emulators.cli.options.parser import (
-    Parser,
-    add_program,
-    confirm,
-    request_from,
-    simple_parser,
+    CommandParser,
+    add_program_options,
+    build_request,
+    build_simple_parser,
+    print_unless_quiet,
     warn_of_ignored,
 )
 from emulators.cli.slide_export import export_slides
@@ -31,7 +31,7 @@ from emulators.cli.stepping.step_text import (
     format_headline,
     format_sentence,
 )
-from emulators.cli.terminal.display_check import has_window
+from emulators.cli.terminal.display_check import can_open_window
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.result import CommandResult
 from emulators.commands.run_request import RunRequest
@@ -111,7 +111,7 @@ def _export(story: Story, target: Path, options: argparse.Namespace) -> None:
         warning = export_slides(story, target)
     else:
         _write(target, render_page(story_to_data(story)).encode())
-    confirm(options, f"Written: {target}")
+    print_unless_quiet(options, f"Written: {target}")
     if warning:
         warn(warning)
 
@@ -140,12 +140,12 @@ def _record(lecture: Lecture, options: argparse.Namespace) -> None:
         raise UsageError(f"{lecture} needs a declaration, with its watch.toml next to it")
     path, stored = files
     watched = read_watch_file(path)
-    config = config_of_watched(lecture, watched, path, options.exercises)
+    config = build_watch_config(lecture, watched, path, options.exercises)
     _write(stored, record_captioned_run(config, watched, path))
-    confirm(options, f"Written: {stored}, with a run of {exercise_file(config)}")
+    print_unless_quiet(options, f"Written: {stored}, with a run of {exercise_file(config)}")
 
 
-def config_of_watched(
+def build_watch_config(
     lecture: Lecture, watched: WatchFile, path: Path, exercises: Path | None = None
 ) -> RunConfig:
     """Return the run of the watch.toml at `path`; by default that of the lecture's solution."""
@@ -158,9 +158,11 @@ def config_of_watched(
     solution = course.solution_path(lecture.number)
     given = {name: getattr(watched, name) for name in _OWN_KEYS if hasattr(watched, name)}
     try:
-        options = run_options.parser().read(watched.options, {"lecture": lecture.number, **given})
+        options = run_options.build_parser().read(
+            watched.options, {"lecture": lecture.number, **given}
+        )
         options.exercises = exercises or (solution.parent if solution.is_file() else None)
-        config = build_run_config(request_from(options, RunRequest))
+        config = build_run_config(build_request(options, RunRequest))
     except UsageError as error:
         raise UsageError(f"{path}: {error}") from None
     prepare_data(config)
@@ -171,7 +173,7 @@ def config_of_watched(
 
 
 def _play(story: Story, gui: bool | None) -> int:
-    if gui is not False and has_window(bool(gui), "watching"):
+    if gui is not False and can_open_window(bool(gui), "watching"):
         from emulators.window.app import play_story
 
         return play_story(story)
@@ -214,9 +216,9 @@ def _waited(prompt: str) -> bool:
     return bool(sys.stdin.readline())
 
 
-def parser() -> Parser:
+def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `watch`."""
-    made = simple_parser(
+    made = build_simple_parser(
         "watch",
         "Plays a correct run of a lecture's algorithm, with captions. It does not need a solution "
         "and does not reveal one. If you pass a file, it plays the run saved in that file, from "
@@ -258,5 +260,5 @@ def parser() -> Parser:
         "reference solution is used by default"
     )
     add("--record", action="store_true", help=record)
-    add_program(made)
+    add_program_options(made)
     return made

@@ -7,11 +7,11 @@ import re
 from itertools import groupby
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.options.parser import Parser
+from emulators.cli.options.parser import CommandParser
 from emulators.course.catalog import current_course
 
 
-def add_lectures(parser: Parser) -> None:
+def add_lectures_option(parser: CommandParser) -> None:
     """Add ``--lectures`` to the options of a command."""
     words = "include only these lectures, as in 0-4,7 (default: all)"
     parser.add_argument("--lectures", type=_ranges, metavar="LIST", help=words)
@@ -27,7 +27,7 @@ def _ranges(text: str) -> list[range]:
     return ranges
 
 
-def chosen_lectures(ranges: list[range] | None) -> list[int]:
+def select_lectures(ranges: list[range] | None) -> list[int]:
     """Return the lectures of the course in some ranges, or all. Raises `UsageError` for none."""
     course = current_course()
     for numbers in ranges or ():
@@ -38,7 +38,7 @@ def chosen_lectures(ranges: list[range] | None) -> list[int]:
     return [number for number in course if not ranges or any(number in span for span in ranges)]
 
 
-def in_words(numbers: list[int]) -> str:
+def format_lectures(numbers: list[int]) -> str:
     """Return lectures as in ``lectures 0-4, 7``."""
     groups = groupby(enumerate(numbers), lambda pair: pair[1] - pair[0])
     spans = [[number for _, number in group] for _, group in groups]

@@ -12,7 +12,7 @@ from emulators.course.catalog import using_course
 
 
 @contextmanager
-def course_of(arguments: list[str]) -> Iterator[list[str]]:
+def select_course(arguments: list[str]) -> Iterator[list[str]]:
     """Context manager: work with the course that a command line names; yield its other words."""
     folder, others = _without_course(arguments)
     with using_course(folder, may_be_new=others[:1] == ["new"]) if folder else nullcontext():

@@ -1,4 +1,4 @@
-"""Parser of the command line of any command, and the options that all commands name alike."""
+"""The parser that every command uses."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from emulators.base.usage_error import UnknownArgument, UsageError, warn
 from emulators.bootstrap.file_locations import PROGRAM_NAME, command
-from emulators.cli.handlers.command_table import all_commands
+from emulators.cli.handlers.command_table import collect_commands
 from emulators.cli.host import Host
-from emulators.cli.options.suggestions import filled, suggestion, without_spaces
+from emulators.cli.options.suggestions import fill_example, suggest_correction, suggest_joined_list
 from emulators.cli.terminal.closed_pipe import outlive_reader
 from emulators.commands.example_commands import find_example_runs
 from emulators.options.declaration import Option, options_of
@@ -28,8 +28,8 @@ if TYPE_CHECKING:
 _Request = TypeVar("_Request", bound="Request")
 
 
-class Parser(argparse.ArgumentParser):
-    """Parser of the options of the command `name`, which reports an error in one line.
+class CommandParser(argparse.ArgumentParser):
+    """CommandParser of the options of the command `name`, which reports an error in one line.
 
     `statuses` says what exit statuses mean, beside those that all commands have. The options that
     it returns have `typed`: for each that was given, its name.
@@ -67,7 +67,7 @@ class Parser(argparse.ArgumentParser):
             self._declared[known.name] = known
             group = self.group(known.group) if known.group else others
             if known.name == "exercises":
-                add_program(group)
+                add_program_options(group)
             elif known.name != "file":
                 _add(group, known)
 
@@ -111,7 +111,7 @@ class Parser(argparse.ArgumentParser):
         message = f"unknown argument {' '.join(word.split()) or repr(word)}"
         known, option = self._option_string_actions, word.partition("=")[0]
         lists = [name for name, action in known.items() if "," in str(action.metavar)]
-        if joined := without_spaces(word, arguments, lists):
+        if joined := suggest_joined_list(word, arguments, lists):
             self.error(f"{message}: write a list with commas and no spaces, as in {joined}")
         if option == "--seed" and self._command == "grade":
             raise UsageError(
@@ -119,7 +119,7 @@ class Parser(argparse.ArgumentParser):
                 "repeat a run, use the command shown with a failed case, or leave out the "
                 "word grade: " + command(*_of_run(arguments))
             )
-        meant = suggestion(word, known)
+        meant = suggest_correction(word, known)
         if meant.split(" ")[0] in arguments and word.isdecimal():
             meant = ""
         advice = f". Did you mean {meant}?" if meant else self._help
@@ -134,8 +134,8 @@ class Parser(argparse.ArgumentParser):
         name = [] if self._command == "run" else [self._command]
         task = find_example_runs()[1]
         typed = [
-            command(*name, *filled(example, task).split())
-            for example in all_commands()[self._command].examples or ("",)
+            command(*name, *fill_example(example, task).split())
+            for example in collect_commands()[self._command].examples or ("",)
         ]
         places = [one for one in self._actions if not one.option_strings]
         words = (
@@ -190,7 +190,7 @@ def warn_of_ignored(options: argparse.Namespace, names: Iterable[str], where: st
             warn(f"{options.typed[name]} is ignored {where}")
 
 
-def request_from(options: argparse.Namespace, kind: type[_Request]) -> _Request:
+def build_request(options: argparse.Namespace, kind: type[_Request]) -> _Request:
     """Return the request that some options make. Raises `UsageError`."""
     found = {name: getattr(options, name, None) for name in options_of(kind) if name != "course"}
     given: dict[str, Any] = {
@@ -210,13 +210,13 @@ def _add(group: Options, known: Option) -> None:
         more |= {"action": "append", "default": []}
     elif known.is_switch:
         more = {"action": "store_true"}
-    add_spelled(group, *known.flags, help=known.help, dest=known.name, **more)
+    add_option_with_aliases(group, *known.flags, help=known.help, dest=known.name, **more)
 
 
 # -- one name for one thing
 
 
-def add_spelled(group: Options, *names: str, help: str, **more: Any) -> None:  # noqa: A002
+def add_option_with_aliases(group: Options, *names: str, help: str, **more: Any) -> None:  # noqa: A002
     """Add an option under its name, the first one, and under its other spellings."""
     name, *others = names
     about = f"{help}; also spelled {' or '.join(others)}" if others else help
@@ -225,7 +225,7 @@ def add_spelled(group: Options, *names: str, help: str, **more: Any) -> None:  #
         group.add_argument(other, help=argparse.SUPPRESS, **{**more, "dest": action.dest})
 
 
-def add_program(group: Options) -> None:
+def add_program_options(group: Options) -> None:
     """Add ``--exercises`` and ``--file``, which both set `exercises`."""
     either, declared = group.add_mutually_exclusive_group(), options_of(RunOptions)
     for name in ("exercises", "file"):
@@ -240,7 +240,7 @@ class _Json(argparse.Action):
         options.json_file = None if options.json else file
 
 
-def add_json(group: Options, what: str) -> None:
+def add_json_option(group: Options, what: str) -> None:
     """Add ``--json``, with and without a file."""
     group.add_argument(
         "--json",
@@ -254,22 +254,22 @@ def add_json(group: Options, what: str) -> None:
     group.set_defaults(json=False)
 
 
-def add_quiet(group: Options, what: str = "print only errors and warnings") -> None:
+def add_quiet_option(group: Options, what: str = "print only errors and warnings") -> None:
     """Add ``--quiet``."""
     group.add_argument("--quiet", action="store_true", help=what)
 
 
-def simple_parser(
+def build_simple_parser(
     name: str, description: str, statuses: str = "0 success", more: str = ""
-) -> Parser:
+) -> CommandParser:
     """Return the parser of a command that writes files, and prints only that it has done so."""
-    parser = Parser(name, description, statuses, more)
+    parser = CommandParser(name, description, statuses, more)
     parser.add_help_option(parser)
-    add_quiet(parser)
+    add_quiet_option(parser)
     return parser
 
 
-def confirm(options: argparse.Namespace, *lines: str) -> None:
+def print_unless_quiet(options: argparse.Namespace, *lines: str) -> None:
     """Print what a command has done, unless it shall be quiet."""
     if not options.quiet:
         print(*lines, sep="\n", flush=True)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap import file_locations
 from emulators.bootstrap.version import __version__
-from emulators.cli.options.parser import Parser, add_json, warn_of_ignored
+from emulators.cli.options.parser import CommandParser, add_json_option, warn_of_ignored
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.run_request import MACHINES_GROUP, OUTPUT_GROUP, RunRequest
 from emulators.options import values
@@ -19,14 +19,14 @@ from emulators.options.run_options import PROGRAM_GROUP, ConfigOptions, RunOptio
 if TYPE_CHECKING:
     from emulators.cli.options.parser import Options
 
-STATUSES = (
+RUN_STATUSES = (
     "0 the run finished or was stopped by a limit; 1 a device failed, the devices deadlocked, a "
     "property named by --check was violated or could not be decided, or a replay diverged from "
     "its recording or reproduced a failure"
 )
-OF_ONE_RUN = ("replay", "gui", "live", "remote", "check_determinism", "pace", "list")
+SINGLE_RUN_OPTIONS = ("replay", "gui", "live", "remote", "check_determinism", "pace", "list")
 """Options that a command with many runs refuses …"""
-UNUSED_BY_MANY = ("log", "show_all", "hosts", "index")
+IGNORED_IN_MANY_RUNS = ("log", "show_all", "hosts", "index")
 """… and those that it ignores."""
 _ABBREVIATED = (
     "lecture algorithm type devices seed check set exercises script list version help quiet "
@@ -36,20 +36,20 @@ _ABBREVIATED = (
 """The flags of the first release: a beginning that has meant one of them goes on to mean it."""
 
 
-def parser() -> Parser:
+def build_parser() -> CommandParser:
     """Return the parser for the command-line options of a run."""
-    made = Parser(
+    made = CommandParser(
         "run",
         "Runs an algorithm in a simulated network or in real processes, and checks the properties "
         "that it promises.",
-        STATUSES,
+        RUN_STATUSES,
     )
-    add_options_of_run(made)
+    add_run_options(made)
     return made
 
 
-def add_options_of_run(
-    parser: Parser, title: str = "", hidden: Collection[str] = (), **helps: str
+def add_run_options(
+    parser: CommandParser, title: str = "", hidden: Collection[str] = (), **helps: str
 ) -> Options:
     """Add all options of a run to the parser of a command, a student's options first.
 
@@ -81,15 +81,19 @@ def add_options_of_run(
     return own
 
 
-def add_request(
-    parser: Parser, kind: type[Request], title: str, hidden: Collection[str] = (), **helps: str
+def add_request_options(
+    parser: CommandParser,
+    kind: type[Request],
+    title: str,
+    hidden: Collection[str] = (),
+    **helps: str,
 ) -> None:
     """Add the options of a run and those of a `kind` of request, which get a group of their own."""
     of_run, declared = options_of(RunOptions), options_of(kind)
     refused = [name for name, known in of_run.items() if kind.command in known.not_for]
     helps = {**(kind.helps if issubclass(kind, ProgramRequest) else {}), **helps}
     hidden = (*hidden, *refused, *(name for name, text in helps.items() if not text))
-    own = add_options_of_run(parser, title, hidden, **helps)
+    own = add_run_options(parser, title, hidden, **helps)
     inherited = options_of(RunRequest)
     new = [known for name, known in declared.items() if name not in inherited]
     changed = [known for name, known in declared.items() if known != inherited.get(name, known)]
@@ -100,7 +104,7 @@ def add_request(
     parser.set_defaults(**{known.name: known.default for known in defaults})
 
 
-def check_options_of_many(
+def check_single_run_options(
     options: argparse.Namespace, what: str, refused: Collection[str], ignored: Collection[str]
 ) -> None:
     """Raise `UsageError` for an option that `what` refuses, and warn of those that it ignores."""
@@ -157,7 +161,7 @@ def _add_output(group: Options) -> None:
         metavar="FILE",
         help="write the run as an HTML replay that plays in any browser",
     )
-    add_json(group, "the result")
+    add_json_option(group, "the result")
     add(
         "--check-determinism",
         action="store_true",

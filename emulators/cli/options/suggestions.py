@@ -28,7 +28,7 @@ _MEANT = {
 """What is meant by words that are no options and no commands."""
 
 
-def suggestion(typed: str, known: Collection[str]) -> str:
+def suggest_correction(typed: str, known: Collection[str]) -> str:
     """Return what is probably meant by an unknown option or command, or an empty text."""
     from emulators.base.usage_error import closest_match
 
@@ -37,7 +37,7 @@ def suggestion(typed: str, known: Collection[str]) -> str:
         return f"--lecture {word}"
     exact = next((one for one in known if one.lstrip("-") == word.lower()), "")
     meant = _MEANT.get(word.lower(), "")
-    meant = filled(meant, find_example_runs()[1]) if "{program}" in meant else meant
+    meant = fill_example(meant, find_example_runs()[1]) if "{program}" in meant else meant
     meant = meant.replace("{program}", command()).replace("{}", word.lower())
     meant = "" if meant in ("--budget", "--max-time") and meant not in known else meant
     misspelt = closest_match(word, known, 0.9)
@@ -49,7 +49,7 @@ def suggestion(typed: str, known: Collection[str]) -> str:
     return exact or misspelt or nearest
 
 
-def without_spaces(word: str, arguments: list[str], lists: Collection[str]) -> str:
+def suggest_joined_list(word: str, arguments: list[str], lists: Collection[str]) -> str:
     """Return an option and its values as one list, if a space has cut `word` off it; else "".
 
     Of the options in `lists` the commas may be missing, too.
@@ -65,6 +65,6 @@ def without_spaces(word: str, arguments: list[str], lists: Collection[str]) -> s
     return ""
 
 
-def filled(example: str, run: list[str]) -> str:
+def fill_example(example: str, run: list[str]) -> str:
     """Return an example with the options of a run in place of ``{run}`` and ``{lecture}``."""
     return example.replace("{run}", " ".join(run)).replace("{lecture}", " ".join(run[:2]))

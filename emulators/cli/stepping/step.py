@@ -11,7 +11,7 @@ from emulators.cli.handlers import run_summary
 from emulators.cli.options.parser import warn_of_ignored
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.step_in_terminal import run_in_terminal
-from emulators.cli.terminal.display_check import has_window
+from emulators.cli.terminal.display_check import can_open_window
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.run import open_replay
 from emulators.commands.run_request import RunRequest
@@ -49,7 +49,7 @@ def _should_open_window(options: argparse.Namespace) -> bool:
     if options.gui is False or options.json or options.json_file:
         return False
     is_demanded = bool(options.gui)
-    return has_window(is_demanded, "stepping")
+    return can_open_window(is_demanded, "stepping")
 
 
 def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | None:
@@ -61,7 +61,7 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
         return None
     config = _build_config(request, options)
     if not options.replay:
-        run_summary.announce(config, None)
+        run_summary.print_heading(config, None)
     can_answer_debugger = sys.stdin is not None and sys.stdin.isatty()
     if can_answer_debugger:
         replay_for_debugger(config, options.replay, options.quiet, "the window opens")

@@ -106,7 +106,7 @@ def _open_run(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig
     The stepper is at the start of a new run, or at the end of a recording.
     """
     if not options.replay:
-        run_summary.announce(config, None)
+        run_summary.print_heading(config, None)
         return in_steps(config, quiet=options.quiet, operations=True)
     replay_for_debugger(config, options.replay, options.quiet, "stepping begins")
     recorded_config, stepper = open_recording(
@@ -117,7 +117,7 @@ def _open_run(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig
         operations=True,
     )
     with contextlib.closing(Recorded(options.replay)) as recording:
-        run_summary.announce(recorded_config, recording)
+        run_summary.print_heading(recorded_config, recording)
     return recorded_config, stepper
 
 

@@ -7,22 +7,26 @@ import sys
 from collections.abc import Mapping
 from importlib.util import find_spec
 
-_TRY = "import sys; del sys.path[0]; from PyQt6.QtWidgets import QApplication; QApplication([])"
+_QT_PROBE = (
+    "import sys; del sys.path[0]; from PyQt6.QtWidgets import QApplication; QApplication([])"
+)
 _PATIENCE = 20
 
 
-def has_window(is_wanted: bool, doing: str) -> bool:
+def can_open_window(is_wanted: bool, doing: str) -> bool:
     """Return whether a window can be opened; else say why one is `doing` it in the terminal.
 
     One that `is_wanted` is tried even where no display is known.
     """
-    reason = ("" if is_wanted else no_display()) or no_window()
+    reason = ("" if is_wanted else find_display_problem()) or find_qt_problem()
     if reason:
         print(f"No window, {doing} in the terminal: {reason}", file=sys.stderr)
     return not reason
 
 
-def no_display(platform: str = sys.platform, environment: Mapping[str, str] = os.environ) -> str:
+def find_display_problem(
+    platform: str = sys.platform, environment: Mapping[str, str] = os.environ
+) -> str:
     """Return in words why this machine has no display, or an empty text."""
     if environment.get("QT_QPA_PLATFORM", "").partition(":")[0] in ("offscreen", "minimal"):
         return f"QT_QPA_PLATFORM is {environment['QT_QPA_PLATFORM']}"
@@ -32,7 +36,7 @@ def no_display(platform: str = sys.platform, environment: Mapping[str, str] = os
     return ""
 
 
-def no_window() -> str:
+def find_qt_problem() -> str:
     """Return in words why Qt cannot open a window, or an empty text.
 
     It is tried in a process of its own: where a display does not answer or a library of the system
@@ -44,7 +48,7 @@ def no_window() -> str:
         return "PyQt6 is not installed"
     try:
         tried = subprocess.run(
-            [sys.executable, "-c", _TRY],
+            [sys.executable, "-c", _QT_PROBE],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE,

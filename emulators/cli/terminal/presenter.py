@@ -16,7 +16,7 @@ from emulators.commands.result import CommandResult
 from emulators.events.text_output import colorize
 
 
-class Printer(Listener):
+class TerminalListener(Listener):
     """Listener that prints; with ``--quiet`` or ``--json`` it announces nothing."""
 
     def __init__(self, options: argparse.Namespace, scratch: Path | None = None) -> None:
@@ -30,7 +30,7 @@ class Printer(Listener):
 
     def on_counterexample(self, result: CommandResult) -> None:
         """Let the host know the verdict."""
-        self.options.host.judged(result)
+        self.options.host.on_verdict(result)
 
     def tell(self, line: str) -> None:
         """Print a line of the report."""
@@ -42,7 +42,7 @@ class Printer(Listener):
 
 
 @contextlib.contextmanager
-def scratch_for_page(options: argparse.Namespace) -> Iterator[Path | None]:
+def temporary_recording(options: argparse.Namespace) -> Iterator[Path | None]:
     """Context manager: where to record the run for ``--html``; None without that option."""
     if options.html is None:
         yield None
@@ -61,14 +61,14 @@ def conclude(result: CommandResult, options: argparse.Namespace, has_page: bool 
         if has_page and not _is_page_written(result, options):
             result.status = result.status or 1
     finally:
-        options.host.concluded(result)
+        options.host.on_result(result)
         if not options.json:
-            print_last(result.summary, result.tone)
+            print_verdict(result.summary, result.tone)
     if options.json or options.json_file:
         write_json(options, result.as_dict())
 
 
-def print_last(text: str, tone: str) -> None:
+def print_verdict(text: str, tone: str) -> None:
     """Print a verdict in the color of its tone, after all else that was written."""
     sys.stderr.flush()
     print(colorize(text, TERMINAL_COLORS[tone], sys.stdout), flush=True)

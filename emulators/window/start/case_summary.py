@@ -63,7 +63,7 @@ class CaseSummary:
         """Return the sentence that describes the case, preceded by its task if that is another."""
         outline = self._work.outline
         title = strip_markdown(outline.cases[self._name].sentence)
-        task = outline.task_of(self._name)
+        task = outline.find_task(self._name)
         if task is not None and task is not self._work.task:
             return f"Task {task.label}: {title}"
         return title

@@ -14,7 +14,7 @@ from PyQt6.QtCore import QObject, QTimer
 
 from emulators.base.outcomes import BAD
 from emulators.checklists.job import Concluded, Explanation, News, PassedAhead
-from emulators.checklists.lecture_version import lecture_digest
+from emulators.checklists.lecture_version import compute_lecture_digest
 from emulators.checklists.program_version import ProgramVersion
 from emulators.checklists.results import CaseNews, CaseResult, Place, Verdict
 from emulators.course.catalog import current_course
@@ -96,7 +96,7 @@ class Checker(QObject):
         process.news_received.connect(self._on_news)
         process.output_received.connect(self._on_output)
         process.ended.connect(self._on_ended)
-        process.job.ask(
+        process.job.write_order(
             {
                 "lecture": work.lecture.number,
                 "program": str(work.program),
@@ -145,7 +145,7 @@ class Checker(QObject):
     def _is_spare_outdated(self) -> bool:
         """Return whether a lecture has been edited since the spare process imported it."""
         return any(
-            lecture_digest(work.lecture, work.file) != digest
+            compute_lecture_digest(work.lecture, work.file) != digest
             for work, digest in self._preloaded_digests.items()
         )
 
@@ -154,7 +154,7 @@ class Checker(QObject):
         work = self._work_to_preload
         assert work is not None
         spare = self._ensure_spare()
-        self._preloaded_digests[work] = lecture_digest(work.lecture, work.file)
+        self._preloaded_digests[work] = compute_lecture_digest(work.lecture, work.file)
         spare.write_line(str(work.lecture.number))
 
     def _discard_spare(self) -> None:
@@ -167,7 +167,7 @@ class Checker(QObject):
     def _on_news(self, news: News) -> None:
         work = self.work
         assert work is not None
-        if ProgramVersion.of(work.file) != self._origin.version:
+        if ProgramVersion.read(work.file) != self._origin.version:
             # The program was saved during the check, so the result could be of either version.
             self._end_check()
         elif isinstance(news, CaseNews):

@@ -75,7 +75,7 @@ class FileWatcher(QObject):
         if old_version is None:
             return
         self._register_paths()
-        new_version = ProgramVersion.of(old_version.file)
+        new_version = ProgramVersion.read(old_version.file)
         if _has_lost_file(old_version, new_version) and not self._has_waited_for_missing_file:
             self._has_waited_for_missing_file = True
             self._settle_timer.start(_MISSING_FILE_GRACE_MS)

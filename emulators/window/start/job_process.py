@@ -153,7 +153,7 @@ class JobProcess(QObject):
             self.output_received.emit(stderr, True)
 
     def _read_news(self) -> None:
-        for news in self.job.news():
+        for news in self.job.read_news():
             self.news_received.emit(news)
 
     def _on_finished(self, exit_code: int, exit_status: QProcess.ExitStatus) -> None:

@@ -65,7 +65,7 @@ class Locator(QObject):
         self._process = process
         process.news_received.connect(self._on_news)
         process.ended.connect(self._on_ended)
-        process.job.ask(
+        process.job.write_order(
             {
                 "lecture": work.lecture.number,
                 "program": str(work.program),

@@ -15,7 +15,7 @@ from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 from emulators.base.outcomes import NEUTRAL, SIGNS
 from emulators.checklists.job import Explanation
 from emulators.checklists.results import Place
-from emulators.checklists.wording import sentences
+from emulators.checklists.wording import to_sentences
 from emulators.course.catalog import current_course
 from emulators.explanation.answer import Why, WhyLine
 from emulators.window.start.student_work import ResultOrigin
@@ -73,7 +73,7 @@ class CardContent(NamedTuple):
         code = ""
         if self.origin is not None:
             path = Path(current_course().folder, location.file)
-            code = self.origin.version.line(path, location.line)
+            code = self.origin.version.get_line(path, location.line)
         return replace(why, lines=(WhyLine(location.file, location.line, "", code),))
 
     @property
@@ -244,7 +244,7 @@ class ResultCard(QWidget):
 def _format_hint(hint: str) -> str:
     """Return a hint as HTML. Its first line is prose, and any further lines are preformatted."""
     first_line, _, further_lines = hint.partition("\n")
-    prose = _CODE_SPAN.sub(r"<code>\1</code>", escape(sentences(first_line)))
+    prose = _CODE_SPAN.sub(r"<code>\1</code>", escape(to_sentences(first_line)))
     html = f"<p><b>Hint:</b> {prose}</p>"
     if further_lines:
         html += f"<pre>{escape(further_lines)}</pre>"

@@ -173,7 +173,9 @@ class RunForm(QWidget):
         self._default_type = "sync"
         if work is not None:
             algorithm_name = self.algorithm.currentText()
-            task_type = work.outline.timing(work.lecture.number, work.task, algorithm_name)
+            task_type = work.outline.find_network_type(
+                work.lecture.number, work.task, algorithm_name
+            )
             with contextlib.suppress(UsageError, SyntaxError, OSError):  # a run will report it
                 config = self._build_basic_config(work)
                 self._default_type = default_network_type(config)

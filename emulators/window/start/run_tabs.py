@@ -164,6 +164,6 @@ def _restore_program(origin: ResultOrigin) -> Path:
     """
     if origin.folder is None or not origin.is_outdated():
         return origin.program
-    restored_file = origin.version.write(Path(origin.folder.path(), "earlier"))
+    restored_file = origin.version.copy_to(Path(origin.folder.path(), "earlier"))
     is_single_file = origin.program == origin.version.file
     return restored_file if is_single_file else restored_file.parent

@@ -161,7 +161,7 @@ class RunView(QWidget):
             runner_arguments = ["-m", "emulators"]
         else:
             runner_arguments = [str(Path(PROVIDED_COURSE_DIR, RUNNER_SCRIPT))]
-        self.process.job.ask(self._options, self.initial_step, self.is_outdated)
+        self.process.job.write_order(self._options, self.initial_step, self.is_outdated)
         self.process.start(runner_arguments + self._process_arguments)
         self.process.start_reading_news()
 

@@ -403,7 +403,7 @@ class StartWindow(WindowLayout):
         for lecture in self.lectures.lectures:
             if lecture.number == lecture_number:
                 work = self._workspace.get_work(lecture)
-                return ResultOrigin(work.program, ProgramVersion.of(work.file))
+                return ResultOrigin(work.program, ProgramVersion.read(work.file))
         return None
 
     def _on_command_started(self, view: RunView) -> None:

@@ -18,8 +18,8 @@ import msgspec
 
 from emulators.base.usage_error import UsageError
 from emulators.checklists.job import Explanation
-from emulators.checklists.lecture_version import lecture_digest
-from emulators.checklists.outline import Outline, outline_of
+from emulators.checklists.lecture_version import compute_lecture_digest
+from emulators.checklists.outline import Outline, build_outline
 from emulators.checklists.program_version import ProgramVersion
 from emulators.checklists.results import CaseResult, Verdict
 from emulators.course.catalog import current_course, using_course
@@ -44,7 +44,7 @@ class ResultOrigin(NamedTuple):
 
     def is_outdated(self) -> bool:
         """Return whether the program has been edited since it produced the result."""
-        return ProgramVersion.of(self.version.file) != self.version
+        return ProgramVersion.read(self.version.file) != self.version
 
 
 class _StoredResult(msgspec.Struct):
@@ -122,12 +122,12 @@ class StudentWork:
     @cached_property
     def version(self) -> ProgramVersion:
         """The program as it was last read."""
-        return ProgramVersion.of(self.file)
+        return ProgramVersion.read(self.file)
 
     @cached_property
     def _lecture_digest(self) -> str:
         """A hash of the lecture's files as they were last read."""
-        return lecture_digest(self.lecture, self.file)
+        return compute_lecture_digest(self.lecture, self.file)
 
     @cached_property
     def digest(self) -> str:
@@ -140,7 +140,7 @@ class StudentWork:
 
     def refresh_lecture(self) -> bool:
         """Reload the lecture if any of its files has changed, and return whether one has."""
-        latest_digest = lecture_digest(self.lecture, self.file)
+        latest_digest = compute_lecture_digest(self.lecture, self.file)
         if latest_digest == self._lecture_digest:
             return False
         self._lecture_digest = latest_digest
@@ -153,7 +153,7 @@ class StudentWork:
     def refresh(self) -> None:
         """Read the program and the lecture from the disk again."""
         previous_version = self.version
-        self.version = ProgramVersion.of(self.file)
+        self.version = ProgramVersion.read(self.file)
         self._invalidate_digest()
         self.refresh_lecture()
         if self.version != previous_version:
@@ -164,8 +164,8 @@ class StudentWork:
     @cached_property
     def outline(self) -> Outline:
         """The lecture's text, tasks and test cases."""
-        outline = outline_of(self.lecture, self.version)
-        if outline.remark and not outline.cases:
+        outline = build_outline(self.lecture, self.version)
+        if outline.note and not outline.cases:
             # The cases could not be loaded. They may need a newer lecture than the imported one.
             outline = self._reload_outline()
         self._sync_stored_results(outline)
@@ -181,7 +181,7 @@ class StudentWork:
         with using_course(folder, may_be_new=True) as course:
             with suppress(UsageError):  # the outline will report the error
                 self.lecture = course.lecture(self.lecture.number)
-            return outline_of(self.lecture, self.version)
+            return build_outline(self.lecture, self.version)
 
     def _sync_stored_results(self, outline: Outline) -> None:
         """Update the maximum points from an outline, and drop the results of removed cases."""

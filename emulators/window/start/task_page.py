@@ -138,8 +138,8 @@ class TaskPage(QScrollArea):
             self._replace_cards(case_names)
         self._update_cards(work)
         self._update_summary(work)
-        if work.outline.remark or case_names:
-            self.note.setText(work.outline.remark)
+        if work.outline.note or case_names:
+            self.note.setText(work.outline.note)
         else:
             self.note.setText(_NO_CHECKS_NOTE)
         self._scroll_timer.start()
@@ -314,7 +314,7 @@ def _list_relevant_cases(work: StudentWork) -> list[str]:
         result = work.get_result(name)
         if result is None or not result.blocker:
             continue
-        blocking_task = work.outline.task_of(result.blocker)
+        blocking_task = work.outline.find_task(result.blocker)
         if blocking_task is not None and blocking_task != work.task:
             blocking_cases.append(result.blocker)
     return list(dict.fromkeys(blocking_cases + task_cases))

@@ -5,7 +5,7 @@ import pytest
 from emulators.api.scripts import grade
 from emulators.checklists.check_process import check
 from emulators.checklists.job import Concluded, Explanation, Job, PassedAhead
-from emulators.checklists.outline import outline_of
+from emulators.checklists.outline import build_outline
 from emulators.checklists.program_version import ProgramVersion
 from emulators.checklists.results import CaseNews, Verdict
 from emulators.course.catalog import current_course, using_course
@@ -26,7 +26,7 @@ def news_of(file, source, cases, others=()):
     file.write_text(source, encoding="utf-8")
     job = Job(str(file.parents[1]))
     check(job, 42, str(file.parent), cases, [*others])
-    return job.news()
+    return job.read_news()
 
 
 def results(news):
@@ -71,11 +71,11 @@ def test_a_file_that_does_not_load_gets_its_line_and_no_results(file):
 
 def test_news_arrive_whole_and_once_whatever_their_text(tmp_path):
     job = Job(str(tmp_path))
-    job.tell(Concluded(Verdict("a\nb \ud800", "bad")))
+    job.send(Concluded(Verdict("a\nb \ud800", "bad")))
     with (tmp_path / "news").open("ab") as news:
         news.write(b'{"kind": "concl')
-    assert job.news() == [Concluded(Verdict("a\nb \\ud800", "bad"))]
-    assert job.news() == []
+    assert job.read_news() == [Concluded(Verdict("a\nb \\ud800", "bad"))]
+    assert job.read_news() == []
 
 
 @pytest.mark.parametrize(
@@ -93,18 +93,18 @@ def test_a_version_has_the_files_that_are_imported_through_others(file, tmp_path
     (file.parent / "tools").mkdir()
     for name, text in {"helper.py": "import tools.deep", "tools/deep.py": "(", "no.py": ""}.items():
         (file.parent / name).write_text(text, encoding="utf-8")
-    copy = ProgramVersion.of(file).write(tmp_path / "copy")
+    copy = ProgramVersion.read(file).copy_to(tmp_path / "copy")
     assert {one.name for one in copy.parent.rglob("*.py")} == {file.name, "helper.py", "deep.py"}
 
 
 def test_the_outline_has_every_case_of_the_suite_also_for_a_broken_program(file):
     file.write_bytes(b"\0x = (")
-    outline = outline_of(current_course()[42], ProgramVersion.of(file))
+    outline = build_outline(current_course()[42], ProgramVersion.read(file))
     assert [[case.name for case in task.cases] for task in outline.tasks] == [ALL[:2], ALL[2:]]
 
 
 def test_the_outline_of_a_handout_says_what_is_hidden(file):
     hidden = "HIDDEN_CASES = {'cases': 2, 'points': 3}\n"
     current_course().suite_path(42).write_text(SUITE + hidden, encoding="utf-8")
-    outline = outline_of(current_course()[42], ProgramVersion.of(file))
-    assert "2 cases with 3 points are hidden" in outline.remark
+    outline = build_outline(current_course()[42], ProgramVersion.read(file))
+    assert "2 cases with 3 points are hidden" in outline.note

@@ -133,7 +133,7 @@ def window(monkeypatch):
     opened = []
     monkeypatch.setenv("DISPLAY", ":0")
     monkeypatch.delenv("QT_QPA_PLATFORM")
-    monkeypatch.setattr(display_check, "_TRY", "")  # Qt opens a window there
+    monkeypatch.setattr(display_check, "_QT_PROBE", "")  # Qt opens a window there
     monkeypatch.setattr(
         app, "run_stepping", lambda config, recorded, *_: opened.append((config, recorded)) or 0
     )
@@ -166,7 +166,7 @@ def test_json_and_no_gui_open_none(call, window):
     ],
 )
 def test_when_there_is_a_display(platform, environment, there):
-    assert (display_check.no_display(platform, environment) == "") is there
+    assert (display_check.find_display_problem(platform, environment) == "") is there
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="Windows and macOS have no X display")
@@ -174,16 +174,17 @@ def test_a_display_that_does_not_exist_ends_no_run(monkeypatch):
     monkeypatch.setenv("DISPLAY", "nowhere")
     monkeypatch.delenv("WAYLAND_DISPLAY", raising=False)
     monkeypatch.setenv("QT_QPA_PLATFORM", "xcb")
-    assert display_check.no_window() != ""
+    assert display_check.find_qt_problem() != ""
 
 
 def test_the_reason_is_an_import_that_fails_or_a_display_that_hangs(monkeypatch):
     def hang(*arguments, **options):
         raise subprocess.TimeoutExpired("python", 20)
 
-    monkeypatch.setattr(display_check, "_TRY", "import nothing_of_that_name")
+    monkeypatch.setattr(display_check, "_QT_PROBE", "import nothing_of_that_name")
     assert (
-        display_check.no_window() == "ModuleNotFoundError: No module named 'nothing_of_that_name'"
+        display_check.find_qt_problem()
+        == "ModuleNotFoundError: No module named 'nothing_of_that_name'"
     )
     monkeypatch.setattr(subprocess, "run", hang)
-    assert display_check.no_window() == "the display does not respond"
+    assert display_check.find_qt_problem() == "the display does not respond"

@@ -6,7 +6,7 @@ import os
 import pytest
 
 from emulators.bootstrap import dependencies
-from emulators.cli.handlers.sweep import parser, request_of
+from emulators.cli.handlers.sweep import build_parser, build_sweep_request
 from emulators.commands.sweep_plan import plan_sweep
 from emulators.experiments.journal import ExperimentJournal
 from emulators.experiments.sampler import Sample
@@ -123,8 +123,8 @@ def test_a_journal_ends_with_a_change_of_a_file_that_its_scenario_names(program,
 
     def resumed(edges):
         (tmp_path / "edges.txt").write_text(edges)
-        options = parser().read([*words, "--devices", "3"])
-        journal = ExperimentJournal(plan_sweep(request_of(options)))
+        options = build_parser().read([*words, "--devices", "3"])
+        journal = ExperimentJournal(plan_sweep(build_sweep_request(options)))
         finished = journal.begin(anew=False)
         journal.add((0, 1, Sample(uses=[(str(tmp_path / "none"), "")])))
         return len(finished)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.cli.handlers.watch import config_of_watched
+from emulators.cli.handlers.watch import build_watch_config
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.captioned_run import load_captioned_run, record_captioned_run
 from emulators.export.watch_file import read_watch_file
@@ -40,7 +40,7 @@ def test_a_stored_run_is_what_the_solution_does_today(number):
     path, stored = BUILTIN_COURSE.captioned_run_paths(number)
     watched = read_watch_file(path)
     again = record_captioned_run(
-        config_of_watched(BUILTIN_COURSE[number], watched, path), watched, path
+        build_watch_config(BUILTIN_COURSE[number], watched, path), watched, path
     )
     assert json.loads(again)["story"]["pool"] == json.loads(stored.read_bytes())["story"]["pool"]
 

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from emulators.checklists.case_results import result_of
+from emulators.checklists.case_results import build_case_result
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 from tests.framework.command_line import command, write_exercise
@@ -74,7 +74,7 @@ def test_a_search_is_complete_beside_a_debugger_that_is_not_installed(tmp_path, 
 def test_a_checklist_shows_the_note(tmp_path):
     submission = handed_in(tmp_path, "breakpoint()", seeds=1)
     first, _ = verdicts(submission)
-    assert "line 11 was skipped" in result_of(first, Grader([first.case], submission)).hint
+    assert "line 11 was skipped" in build_case_result(first, Grader([first.case], submission)).hint
 
 
 @pytest.mark.slow

@@ -272,7 +272,7 @@ def test_a_finished_checklist_has_the_note(hand_in, tmp_path):
     checklist = Checklist(hand_in(without_writes(RIGHT)))
     cases = list(checklist.cases.values())
     checklist.check(cases, lambda news: None, tmp_path)
-    assert "Provided code was changed: Client.run" in checklist.all_pass(cases).hint
+    assert "Provided code was changed: Client.run" in checklist.summarize_passed_cases(cases).hint
 
 
 def test_the_harness_gets_back_the_imports_that_it_needs(hand_in):

@@ -7,9 +7,9 @@ import re
 import pytest
 
 from emulators.api.scripts import RunConfig, UsageError, run
-from emulators.cli.handlers.watch import config_of_watched
-from emulators.cli.options.parser import request_from
-from emulators.cli.options.run_options import parser
+from emulators.cli.handlers.watch import build_watch_config
+from emulators.cli.options.parser import build_request
+from emulators.cli.options.run_options import build_parser
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.watch_file import WatchFile
@@ -63,7 +63,7 @@ def test_a_sweep_varies_it(option):
 def test_a_captioned_run_can_have_it(option, tmp_path):
     value = other_value(option)
     watched = WatchFile("PingPong", 3, "async", 1, tuple(option.to_arguments(value)))
-    assert getattr(config_of_watched(BUILTIN_COURSE[0], watched, tmp_path), option.name) == value
+    assert getattr(build_watch_config(BUILTIN_COURSE[0], watched, tmp_path), option.name) == value
 
 
 def test_a_request_is_made_again_from_its_words_and_from_its_json():
@@ -72,7 +72,7 @@ def test_a_request_is_made_again_from_its_words_and_from_its_json():
         lecture=1, seed=-4, settings=settings, latency=(1, 2.5), crashes=["1@2", "0@3"], fifo=True
     )
     assert (
-        request_from(parser().read(request.to_arguments()), RunRequest).given_options()
+        build_request(build_parser().read(request.to_arguments()), RunRequest).given_options()
         == request.given_options()
     )
     assert (

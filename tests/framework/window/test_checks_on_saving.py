@@ -121,7 +121,7 @@ def by_emptying(file, content):
 def test_each_way_of_saving_is_noticed_again_and_again(app, file, write):
     watcher, seen = FileWatcher(), []
     watcher.saved.connect(lambda: seen.append(file.read_bytes()))
-    watcher.watch(ProgramVersion.of(file))
+    watcher.watch(ProgramVersion.read(file))
     for content in (b"x = 1", b"x = 2"):
         write(file, content)
         wait(lambda content=content: content in seen)
@@ -134,7 +134,7 @@ def test_saving_a_helper_counts_and_saving_another_file_does_not(app, file):
     helper.write_bytes(b"x = 1")
     file.write_bytes(b"import helper")
     watcher.saved.connect(lambda: seen.append(helper.read_bytes()))
-    watcher.watch(ProgramVersion.of(file))
+    watcher.watch(ProgramVersion.read(file))
     file.with_name("notes.py").write_bytes(b"x = 1")
     QTest.qWait(60)
     helper.write_bytes(b"x = 2")

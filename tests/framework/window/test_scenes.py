@@ -46,7 +46,7 @@ class QtHand:
 def as_if_typed(monkeypatch):
     """Let commands run in the project's folder, and open their window without a display."""
     monkeypatch.chdir(ROOT)
-    monkeypatch.setattr("emulators.cli.stepping.step.has_window", lambda *_: True)
+    monkeypatch.setattr("emulators.cli.stepping.step.can_open_window", lambda *_: True)
 
 
 def events_of(session):
