@@ -23,7 +23,9 @@ from emulators.cli import main
 from emulators.grading.parallel import parallel_grader
 from emulators.simulation import watchdog
 from emulators.workers import local
-local.CAN_FORK, parallel_grader.SOLO_SECONDS, parallel_grader.cores = {forks}, 0, lambda: 2
+parallel_grader.available_cores = lambda: 2
+parallel_grader.SOLO_SECONDS = 0
+local.CAN_FORK = {forks}
 local._COST_OF_FORK = local._COST_OF_START = 1e-9
 {more}
 sys.exit(main.main())
@@ -104,7 +106,7 @@ def test_a_worker_that_dies_costs_one_case(tmp_path, forks):
 def test_a_loop_that_cannot_be_interrupted_fails_its_case(tmp_path):
     lines = ("while True:", " try:", "  for _ in iter(int, 1): pass", " except BaseException: pass")
     loop = "\n        ".join(lines)
-    hasty = "watchdog.reduce_patience(0.1)"
+    hasty = "watchdog.scale_timeouts(0.1)"
     done = process(*grade(tmp_path, then=loop, more=hasty))
     assert "does not end and cannot be interrupted" in " ".join(done.stdout.split())
     assert "2 passed, 2 failed, 1 not tested" in done.stdout

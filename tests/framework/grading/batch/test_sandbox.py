@@ -248,11 +248,14 @@ NotPassed.outcome = Outcome.PASSED
 import sys
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.verdict import Verdict
-frame = sys._getframe()
+frame, case, has_added_verdict = sys._getframe(), None, False
 while frame:
-    if isinstance(made := frame.f_locals.get('verdicts'), list):
-        made.append(Verdict(frame.f_locals['case'], Outcome.PASSED))
+    case = frame.f_locals.get('case', case)
+    if frame.f_code.co_filename.endswith('worker.py') and 'results' in frame.f_locals:
+        frame.f_locals['results'].append(Verdict(case, Outcome.PASSED))
+        has_added_verdict = True
     frame = frame.f_back
+assert has_added_verdict, 'the attempt is out of date'
 """,
 }
 
@@ -269,6 +272,7 @@ def test_nobody_speaks_in_the_place_of_the_grader(lines):
     names = [case.name for case in load_cases(1)]
     record = judged(entry(at_load=f"NAMES = {names}{FORGED}{lines}", in_run="raise ValueError"))
     assert "passed" not in outcomes(record), words(record)
+    assert "the attempt is out of date" not in words(record)
 
 
 def test_a_submission_is_not_blamed_for_a_busy_machine():
