@@ -61,8 +61,8 @@ _CLUSTER_ERROR_TEXT = ClusterErrorText(
 def _get_user_course_folder() -> str:
     """Return the folder of the current course, or "" if it is the framework's own course."""
     # The last root is always the framework's course, and at most one root comes before it.
-    user_roots = current_course().roots[:-1]
-    return "".join(user_roots)
+    *user_roots, _framework_root = current_course().roots
+    return user_roots[0] if user_roots else ""
 
 
 @dataclass(frozen=True)

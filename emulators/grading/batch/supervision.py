@@ -44,6 +44,9 @@ _MAX_ERROR_LENGTH = 300
 _STARTUP_TIMEOUT = 300
 """Seconds that a worker may take to load the framework. They are not charged to the submission."""
 _POLL_INTERVAL = 0.05
+# A process that only waits uses at most this share of a core, or these few CPU seconds in all.
+_IDLE_CPU_SHARE = 0.01
+_IDLE_CPU_SECONDS = 0.1
 
 _running_workers: set[subprocess.Popen[bytes]] = set()
 
@@ -219,7 +222,7 @@ def _is_starved(real_seconds: float, cpu_seconds: float, cpu_at_half_time: float
 
     A process that merely waits for something uses next to no CPU time in the second half.
     """
-    max_idle_cpu_seconds = max(0.1, real_seconds / 100)
+    max_idle_cpu_seconds = max(_IDLE_CPU_SECONDS, _IDLE_CPU_SHARE * real_seconds)
     is_computing = cpu_seconds - cpu_at_half_time > max_idle_cpu_seconds
     return is_computing and cpu_seconds < real_seconds / 2
 
@@ -256,6 +259,7 @@ class WorkerExit:
                 "other programs"
             )
         was_killed = self.status in _KILLED_STATUSES or last_line.startswith(_UNSHARE_KILLED_PREFIX)
+        # The CPU time is not exact, so the last second before the limit counts as exceeding it.
         was_within_limits = not self.exceeded_limit and self.cpu_seconds < limits.cpu - 1
         if was_killed and was_within_limits:
             seconds = self.cpu_seconds

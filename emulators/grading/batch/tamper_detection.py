@@ -171,9 +171,9 @@ def _run_probes(probes: list[Probe]) -> set[str]:
 
 
 def make_restorer() -> Callable[[], bool]:
-    """Return a function that resets the standard library's functions and classes to what they are.
+    """Record the standard library's functions and classes. Return a function that puts them back.
 
-    That function returns whether any of them had been replaced.
+    That function returns whether any of them had been replaced in the meantime.
     """
     originals = []
     for namespace, write in _list_stdlib_namespaces():

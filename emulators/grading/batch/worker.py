@@ -273,7 +273,7 @@ def _run_student_code(
     thread = threading.Thread(target=call, daemon=True)
     thread.start()
     thread.join(timeout)
-    # Student code can reach the list and add to it, but the real result is appended last.
+    # Student code can reach the list and add to it. If the function returns, its result is last.
     return results[-1] if results else None
 
 

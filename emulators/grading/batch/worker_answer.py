@@ -103,7 +103,7 @@ def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noq
             record.uses = value
         case "done":
             record.done = True
-        case _:
+        case _:  # The line has the secret, so this is a bug in the worker.
             raise KeyError(kind)
 
 

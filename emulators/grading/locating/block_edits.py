@@ -46,7 +46,10 @@ def _detach_else(statement: ast.If) -> Iterator[Edit]:
 
 
 def _repeat_after_loop(loop: ast.While) -> Iterator[Edit]:
-    """Yield the edits that repeat a statement after its loop, which may end half a turn early."""
+    """Yield the edits that execute a statement of a loop once more after the loop.
+
+    This repairs a loop that ends before the result of its last iteration has been processed.
+    """
     for statement in loop.body:
         if isinstance(statement, (ast.Expr, ast.For)) and not is_cosmetic(statement):
             yield Edit("repeat", old=[loop], new=[loop, statement])

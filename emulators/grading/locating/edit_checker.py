@@ -156,7 +156,11 @@ class EditChecker:
         return self._learn_from_rejection(blocker, blocker_trial)
 
     def _learn_from_rejection(self, case: Case, trial: CaseTrial) -> EditRejection:
-        """Let later edits meet a case that has not passed early on. Return how it has rejected."""
+        """Return the rejection for a case that has not passed with an edit.
+
+        The case and its failing run may well refute later edits too, so these are tested on them
+        early.
+        """
         if case in self._cases:
             _move_to_front(self._cases, case)
         if trial.verdict is None:  # It has timed out.

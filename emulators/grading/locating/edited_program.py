@@ -160,6 +160,7 @@ def _apply_edit(node: Any, edit: Edit) -> Any:
     fields: dict[str, object] = {}
     for name, value in ast.iter_fields(node):
         if isinstance(value, ast.AST):
+            # A single child can only be replaced with a single node.
             fields[name] = _apply_edit_to_siblings([value], edit)[0]
         elif isinstance(value, list):
             fields[name] = _apply_edit_to_siblings(value, edit)

@@ -114,7 +114,7 @@ def _edit_comparison(node: ast.AST) -> Iterator[Edit]:
 def _find_alternative_comparisons(
     operator: type[ast.cmpop],
 ) -> Iterator[tuple[str, type[ast.cmpop]]]:
-    """Yield the operators that may have been meant instead of one, each after the kind of edit."""
+    """Yield `(kind of edit, alternative)` for each operator that may have been meant instead."""
     boundary = _BOUNDARIES.get(operator)
     opposite = _OPPOSITE_COMPARISONS[operator]
     if boundary is not None:
@@ -284,13 +284,15 @@ def _swap_neighbors(values: list[ast.expr]) -> Iterator[list[ast.expr]]:
 def _shift_values_by_one(node: ast.AST) -> Iterator[Edit]:
     """Yield the edits that add 1 to a value in a node, or subtract 1 from it.
 
-    At a bound that is a common slip, so there the edit has a kind of its own.
+    Off-by-one errors are most common in bounds, so these edits have a kind that is tried earlier.
     """
-    values = _find_bounds(node)
-    kind = "off-by-one"
-    if values is None:
-        values = [node.slice] if isinstance(node, ast.Subscript) else _list_passed_values(node)
+    bounds = _find_bounds(node)
+    if bounds is not None:
+        kind = "off-by-one"
+        values = bounds
+    else:
         kind = "other-value"
+        values = [node.slice] if isinstance(node, ast.Subscript) else _list_passed_values(node)
     for value in values:
         if isinstance(value, _POSSIBLE_NUMBERS):
             yield _make_edit(kind, value, ast.BinOp(value, ast.Add(), ast.Constant(1)))

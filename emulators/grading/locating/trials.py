@@ -225,7 +225,7 @@ class TrialRunner:
         result = self._call_with_edit(repeat, edit, time_factor * run.time_limit)
         if self._meter.has_aborted:
             return RepeatResult.TAKES_LONG
-        if result is None:
+        if result is None:  # The run has raised an exception, so its checks were not reached.
             return RepeatResult.CHECKS_LESS
         if result.violations:
             return RepeatResult.FAILS

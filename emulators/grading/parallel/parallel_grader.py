@@ -142,7 +142,8 @@ def choose_next_case(
 ) -> Case | None:
     """Return the case to begin now, or None if all that are left have to wait.
 
-    `asked` are the requested cases, and `at_work` names the cases that are already running.
+    `judging` is the grader that has the verdicts so far. `asked` are the requested cases, and
+    `at_work` names the cases that are already running.
 
     The earliest case of the suite goes first, so that its line in the report is not held up. While
     it runs, we prefer the start of the longest chain of dependent cases. Among equals the last one

@@ -45,6 +45,11 @@ def _get_course_folder(suite_file: Path) -> Path:
     return suite_file.resolve().parent.parent.parent
 
 
+def get_lecture_number(suite_file: Path) -> int:
+    """Return the number of the lecture in the name of a suite's file, or 0 if it has none."""
+    return parse_lecture_number(suite_file) or 0
+
+
 def get_case(item: pytest.Item) -> Case | None:
     """Return the case that a test stands for, or None if it is an ordinary test."""
     if not hasattr(item, "callspec"):  # Only parametrized tests have one.
@@ -75,13 +80,11 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     """Ignore the suites that are not asked for, and other courses inside this one."""
     lecture = parse_lecture_number(collection_path)
     if lecture is None:
-        if _is_other_course(collection_path) and _collects_whole_course(config):
-            return True
-    elif _collects_whole_course(config) and lecture not in current_course():
-        return True  # The course leaves this lecture out.
-    elif not _is_lecture_selected(config, lecture):
-        return True
-    return None  # False would keep other plugins from ignoring the path.
+        is_ignored = _is_other_course(collection_path) and _collects_whole_course(config)
+    else:
+        is_left_out_of_course = _collects_whole_course(config) and lecture not in current_course()
+        is_ignored = is_left_out_of_course or not _is_lecture_selected(config, lecture)
+    return True if is_ignored else None  # False would keep other plugins from ignoring the path.
 
 
 def _is_other_course(path: Path) -> bool:

@@ -14,11 +14,10 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.grading.cases.algorithm_option import parse_algorithm_option
 from emulators.grading.cases.case import Case
-from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
-from emulators.grading.pytest_hooks.collection import get_case, using_course_of
+from emulators.grading.pytest_hooks.collection import get_case, get_lecture_number, using_course_of
 from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
 from emulators.grading.reports.causes import compute_mistake_key
 from emulators.grading.reports.text_report import format_verdict
@@ -183,8 +182,7 @@ def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
     """Return the grader that all tests of a suite share, and create it on first use."""
     graders = config.stash.setdefault(_GRADERS_KEY, {})
     if suite_file not in graders:
-        lecture = parse_lecture_number(suite_file) or 0
-        graders[suite_file] = _create_grader(config, lecture)
+        graders[suite_file] = _create_grader(config, get_lecture_number(suite_file))
     return graders[suite_file]
 
 

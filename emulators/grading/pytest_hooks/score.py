@@ -9,10 +9,9 @@ from typing import Any
 import pytest
 
 from emulators.base.outcomes import NOT_IMPLEMENTED, outcome_name
-from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.outcome import Outcome
-from emulators.grading.pytest_hooks.collection import using_course_of
+from emulators.grading.pytest_hooks.collection import get_lecture_number, using_course_of
 from emulators.grading.pytest_hooks.options import get_exercises_folder, is_xdist_worker
 from emulators.grading.pytest_hooks.outcomes import GRADE_ATTRIBUTE, CaseGrade, get_line_number
 from emulators.grading.reports import text_report
@@ -82,7 +81,7 @@ class ScorePlugin:
         """Add up the points, for the terminal and for the file of ``--junitxml``."""
         suite_files = [Path(suite) for suite in self._grades_by_suite]
         all_verdicts: list[Verdict] = []
-        for file in sorted(suite_files, key=_get_lecture_number):
+        for file in sorted(suite_files, key=get_lecture_number):
             with using_course_of(file):
                 report, missing_count = self._build_report(file)
                 if report.verdicts:
@@ -96,7 +95,7 @@ class ScorePlugin:
 
     def _build_report(self, suite_file: Path) -> tuple[Report, int]:
         """Return a report on the graded cases of a suite, and how many of its cases did not run."""
-        lecture = _get_lecture_number(suite_file)
+        lecture = get_lecture_number(suite_file)
         grades = self._grades_by_suite[str(suite_file)]
         cases = load_cases(lecture)
         verdicts = []
@@ -179,8 +178,3 @@ class ScorePlugin:
             terminalreporter.section("points")
         for line in self._summary_lines:
             terminalreporter.line(line)
-
-
-def _get_lecture_number(suite_file: Path) -> int:
-    """Return the number of the lecture in the name of a suite's file, or 0 if it has none."""
-    return parse_lecture_number(suite_file) or 0
