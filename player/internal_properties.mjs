@@ -4,27 +4,14 @@
  *
  * The minifier renames by name, regardless of types. A name is therefore internal only if a class or interface of the
  * player declares it, and none of these applies:
- * - It is part of a format that the player shares with Python or with the site.
+ * - It belongs to data that enters or leaves the player, such as JSON from Python or a message to the site. No list of
+ *   these formats is needed: such data always passes through `any`, `unknown` or a type assertion.
  * - It is also used as a property of a type from the standard library or the DOM, or of an untyped value.
  * - It occurs as a string, and so might be looked up at run time.
  */
 
-import { basename, dirname } from "node:path";
+import { dirname } from "node:path";
 import ts from "typescript";
-
-/** The source files that declare the types of data from or to Python and the site. Add any new one here. */
-const FORMAT_FILES = [
-  "board.ts",
-  "description.ts",
-  "drawing.ts",
-  "main.ts",
-  "offers.ts",
-  "packing.ts",
-  "partitions.ts",
-  "questions.ts",
-  "site_messages.ts",
-  "why.ts",
-];
 
 /** Return the internal property names of the program that starts at `entryPoint`. */
 export function findInternalProperties(entryPoint, configPath) {
@@ -32,24 +19,81 @@ export function findInternalProperties(entryPoint, configPath) {
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, dirname(configPath));
   const program = ts.createProgram([entryPoint], { ...options, types: [] });
   const checker = program.getTypeChecker();
-  const declaredNames = new Set();
-  const reservedNames = new Set();
+  const sourceFiles = program.getSourceFiles().filter((file) => !file.isDeclarationFile);
+  const nodes = sourceFiles.flatMap((file) => [...walk(file)]);
 
-  for (const file of program.getSourceFiles().filter((candidate) => !candidate.isDeclarationFile)) {
-    const isFormatFile = FORMAT_FILES.includes(basename(file.fileName));
-    for (const node of walk(file)) {
-      if (ts.isStringLiteralLike(node)) {
-        reservedNames.add(node.text);
-      } else if (isMemberDeclaration(node)) {
-        declaredNames.add(node.name.text);
-        if (isFormatFile) reservedNames.add(node.name.text);
-      } else {
-        const use = findPropertyUse(node, checker);
-        if (use && !isDeclaredByPlayer(use.property)) reservedNames.add(use.name);
-      }
+  const externalTypes = nodes.flatMap((node) => findExternalTypes(node, checker));
+  const reservedNames = collectPropertyNames(externalTypes, checker);
+  for (const node of nodes) {
+    if (ts.isStringLiteralLike(node)) reservedNames.add(node.text);
+    const use = findPropertyUse(node, checker);
+    if (use && !isDeclaredByPlayer(use.property)) reservedNames.add(use.name);
+  }
+
+  const declaredNames = new Set(nodes.filter(isMemberDeclaration).map((node) => node.name.text));
+  return [...declaredNames].filter((name) => !reservedNames.has(name));
+}
+
+/** Return the types that values get or lose at a node. Such values may come from the outside, or go there. */
+function findExternalTypes(node, checker) {
+  // `value as T`, and `value is T`
+  if (ts.isAssertionExpression(node)) return [checker.getTypeAtLocation(node)];
+  if (ts.isTypePredicateNode(node) && node.type) return [checker.getTypeFromTypeNode(node.type)];
+  if (!ts.isExpression(node)) return [];
+
+  const type = checker.getTypeAtLocation(node);
+  if (ts.isCallExpression(node) && letsCallerChooseType(node, checker)) return [type];
+  const expectedType = checker.getContextualType(node);
+  if (!expectedType) return [];
+
+  // `const data: T = JSON.parse(text)`, and `JSON.stringify(data)`
+  if (isUntyped(type, checker)) return [expectedType];
+  if (isUntyped(expectedType, checker)) return [type];
+  // `addEventListener("message", (event: MessageEvent<T>) => …)`
+  const getsUntypedArgument = listParameterTypes(expectedType, checker).some((part) => isUntyped(part, checker));
+  return getsUntypedArgument ? listParameterTypes(type, checker) : [];
+}
+
+/** Return whether a type is `any` or `unknown`, or a container of these such as `any[]` or `Promise<any>`. */
+function isUntyped(type, checker) {
+  return [type, ...listTypeParts(type, checker)].some(({ flags }) => flags & (ts.TypeFlags.Any | ts.TypeFlags.Unknown));
+}
+
+/** Return the types of a function type's parameters. Any other type has none. */
+function listParameterTypes(type, checker) {
+  const parameters = type.getNonNullableType().getCallSignatures().flatMap((signature) => signature.parameters);
+  return parameters.map((parameter) => checker.getTypeOfSymbol(parameter));
+}
+
+/** Return whether a call goes to a function such as `unpack<T>(packed): T`, which returns any type that is asked for. */
+function letsCallerChooseType(call, checker) {
+  const declaration = checker.getResolvedSignature(call)?.declaration;
+  if (!declaration?.typeParameters) return false;
+  const parameterNodes = declaration.parameters.flatMap((parameter) => [...walk(parameter)]);
+  const namesInParameters = new Set(parameterNodes.filter(ts.isIdentifier).map((identifier) => identifier.text));
+  return declaration.typeParameters.some(({ name }) => !namesInParameters.has(name.text));
+}
+
+/** Return the names of the player's properties in some types, and in all the types that these contain. */
+function collectPropertyNames(rootTypes, checker) {
+  const names = new Set();
+  // The loop also visits the types that it adds to the set.
+  const types = new Set(rootTypes);
+  for (const type of types) {
+    for (const part of listTypeParts(type, checker)) types.add(part);
+    for (const property of checker.getPropertiesOfType(type).filter(isDeclaredByPlayer)) {
+      names.add(property.name);
+      types.add(checker.getTypeOfSymbol(property));
     }
   }
-  return [...declaredNames].filter((name) => !reservedNames.has(name));
+  return names;
+}
+
+/** Return the members of a union or an intersection, or the element types of an array, a tuple, a map or a record. */
+function listTypeParts(type, checker) {
+  if (type.isUnionOrIntersection()) return type.types;
+  if (type.objectFlags & ts.ObjectFlags.Reference) return checker.getTypeArguments(type);
+  return checker.getIndexInfosOfType(type).map((index) => index.type);
 }
 
 /** Yield a syntax node and all its descendants. */

@@ -40,18 +40,23 @@ interface PendingMove {
   wasPlaying: boolean;
 }
 
-/** What the student has opened and chosen. It is handed from one page to the next as JSON. */
+/**
+ * What the student has opened and chosen. It is handed from one page to the next as JSON.
+ * The keys differ from the player's fields, because the build cannot shorten a name that is also a key of JSON.
+ */
 interface SavedView {
   picture: string;
-  isChoiceListOpen: boolean;
-  isStateOpen: boolean;
-  selectedDevice: number;
+  showsChoices: boolean;
+  showsState: boolean;
+  /** The selected device, or `NOBODY`. */
+  selection: number;
   listFilterDevice: number;
   listFocus: ListFocus | null;
   filter: StepFilter;
-  stepsPerSecond: number;
-  /** Left out unless the student has chosen a speed, because the next run may have another default. */
-  timeRate?: number;
+  /** In steps per second. */
+  speed: number;
+  /** The time rate. It is left out unless the student has chosen a speed, as the next run may have another default. */
+  rate?: number;
   pendingMove?: PendingMove;
 }
 
@@ -106,14 +111,14 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
 
   private restoreView(view: SavedView): void {
     this.picture = view.picture;
-    this.isChoiceListOpen = view.isChoiceListOpen && this.opening.canAct;
-    this.isStateOpen = view.isStateOpen;
-    this.selectedDevice = view.selectedDevice;
+    this.isChoiceListOpen = view.showsChoices && this.opening.canAct;
+    this.isStateOpen = view.showsState;
+    this.selectedDevice = view.selection;
     this.choiceList.filterDevice = view.listFilterDevice;
     this.pendingListFocus = view.listFocus;
     this.filter = view.filter;
-    this.stepsPerSecond = view.stepsPerSecond;
-    this.timeRate = view.timeRate ?? this.timeRate;
+    this.stepsPerSecond = view.speed;
+    this.timeRate = view.rate ?? this.timeRate;
     this.pendingMove = view.pendingMove;
   }
 
@@ -122,14 +127,14 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     const hasDefaultSpeed = stepsPerSecond === 1 && this.timeRate === this.clock.defaultRate;
     return {
       picture,
-      isChoiceListOpen,
-      isStateOpen,
-      selectedDevice: isStateOpen ? this.selectedDevice : NOBODY,
+      showsChoices: isChoiceListOpen,
+      showsState: isStateOpen,
+      selection: isStateOpen ? this.selectedDevice : NOBODY,
       listFilterDevice: choiceList.filterDevice,
       listFocus: choiceList.getFocus(),
       filter,
-      stepsPerSecond,
-      timeRate: hasDefaultSpeed ? undefined : this.timeRate,
+      speed: stepsPerSecond,
+      rate: hasDefaultSpeed ? undefined : this.timeRate,
     };
   }
 
