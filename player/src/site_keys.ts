@@ -6,11 +6,19 @@ import type { SitePlayer } from "./site_player";
 /** Listen for the site's keys. They are captured, so that they do not reach the shortcuts of the standalone player. */
 export function connectSiteKeys(player: SitePlayer): void {
   const interceptKey = (event: KeyboardEvent) => {
-    const hasCommandKey = event.ctrlKey || event.metaKey;
-    const isHandled = hasCommandKey ? handleCommandKey(player, event) : handlePlainKey(player, event);
+    const isHandled = handleKey(player, event);
     if (isHandled || isLeftToBrowser(event)) event.stopPropagation();
   };
   addEventListener("keydown", interceptKey, { capture: true });
+}
+
+/** Handle a key, and return whether it is one of the site's shortcuts. */
+function handleKey(player: SitePlayer, event: KeyboardEvent): boolean {
+  if (event.key === "Escape") return closeFocusedCard(player, event);
+  if (event.ctrlKey || event.metaKey) return handleCommandKey(player, event);
+  if (normalizeKey(event) !== "x" || event.altKey || !player.offersActions || isTyping(event)) return false;
+  player.toggleChoiceList();
+  return true;
 }
 
 /** Handle a key that is pressed with Ctrl or Cmd, and return whether it is a shortcut. */
@@ -28,14 +36,11 @@ function handleCommandKey(player: SitePlayer, event: KeyboardEvent): boolean {
   return true;
 }
 
-/** Handle a key that is pressed without Ctrl or Cmd, and return whether it is a shortcut. */
-function handlePlainKey(player: SitePlayer, event: KeyboardEvent): boolean {
-  const key = normalizeKey(event);
-  if (key === "x" && !event.altKey && player.offersActions && !isTyping(event)) {
+/** Close the list of choices or the Why card if a key was pressed in it, and return whether it was. */
+function closeFocusedCard(player: SitePlayer, event: KeyboardEvent): boolean {
+  if (isEventWithin(event, "#choices:not([hidden])")) {
     player.toggleChoiceList();
-  } else if (key === "Escape" && isEventWithin(event, "#choices:not([hidden])")) {
-    player.toggleChoiceList();
-  } else if (key === "Escape" && isEventWithin(event, "#why")) {
+  } else if (isEventWithin(event, "#why")) {
     player.toggleWhyCard();
     getElement("#show-why").focus();
   } else {
