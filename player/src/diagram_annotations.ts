@@ -16,7 +16,7 @@ import { BOLD, measureText } from "./text_layout";
 
 /**
  * What the user's actions are called, by the kind of event. A request has its own text.
- * `test_wording.py` checks that these are the labels of `emulators/events/wording.py`.
+ * `tests/framework/events/test_wording.py` checks that these are the labels of `emulators/events/wording.py`.
  */
 const ACTION_LABELS: Record<string, string> = {
   timeout: "time out",

@@ -1,4 +1,7 @@
-/** Draws the arrows that diagram_arrows.ts has laid out, and tells the label placer what they cover. */
+/**
+ * Draws the arrows that diagram_arrows.ts has laid out, and tells the label placer what they cover.
+ * The Python counterpart is `emulators/visualization/diagram/arrow_shapes.py`.
+ */
 
 import {
   CROSS_RADIUS, CROWDED_ARROW_COUNT, Emphasis, getMidpoint, OPACITY_BY_AGE, type PlacedArrow,

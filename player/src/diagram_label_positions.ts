@@ -1,4 +1,7 @@
-/** Proposes positions for the labels of the space-time diagram. diagram_labels.ts picks the cheapest free one. */
+/**
+ * Proposes positions for the labels of the space-time diagram. diagram_labels.ts picks the cheapest free one.
+ * The Python counterpart is `emulators/visualization/diagram/label_places.py`.
+ */
 
 import { type Box, createBoxAround, type Point } from "./geometry";
 

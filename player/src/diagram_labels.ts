@@ -2,7 +2,8 @@
  * Places the labels of the space-time diagram. Each label takes its cheapest free position, or is left out.
  *
  * A label never covers another label, an arrowhead or the marker of an event. It may cover lines at a cost, which is
- * about 1 for a recent arrow. The Python counterpart is `emulators/visualization/diagram/labels.py`.
+ * about 1 for a recent arrow.
+ * The Python counterparts are `labels.py` and `line_breaking.py` in `emulators/visualization/diagram`.
  */
 
 import { minBy, sum } from "./collections";

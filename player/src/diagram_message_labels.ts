@@ -1,4 +1,7 @@
-/** Chooses which messages of the space-time diagram get a label, and what it says. diagram_annotations.ts calls it. */
+/**
+ * Chooses which messages of the space-time diagram get a label, and what it says. diagram_annotations.ts calls it.
+ * The Python counterpart is `emulators/visualization/diagram/message_labels.py`.
+ */
 
 import { appendTo, compareTrueFirst } from "./collections";
 import { CROWDED_ARROW_COUNT, Emphasis, getMidpoint, type PlacedArrow } from "./diagram_arrows";

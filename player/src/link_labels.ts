@@ -1,4 +1,7 @@
-/** Finds places for the labels of links and for the pills that show the content of messages, and draws them. */
+/**
+ * Finds places for the labels of links and for the pills that show the content of messages, and draws them.
+ * The Python counterpart is `emulators/visualization/network/link_labels.py`.
+ */
 
 import type { Link, Pill, PillVariant } from "./board";
 import { range } from "./collections";

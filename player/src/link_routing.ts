@@ -1,4 +1,7 @@
-/** Chooses the curve along which a link or a message runs from one device to another. */
+/**
+ * Chooses the curve along which a link or a message runs from one device to another.
+ * The Python counterpart is `emulators/visualization/network/curves.py`.
+ */
 
 import type { Table } from "./board";
 import { minBy } from "./collections";

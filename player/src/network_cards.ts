@@ -1,4 +1,7 @@
-/** Places the cards with the annotations of devices: beside their discs, or enlarged in a panel. */
+/**
+ * Places the cards with the annotations of devices: beside their discs, or enlarged in a panel.
+ * The Python counterparts are `card_layout.py` and `detail_panel.py` in `emulators/visualization/network`.
+ */
 
 import { type Board, type CardVariant, isCrowd, type PlacedTile, type Tile } from "./board";
 import { deduplicate, sum } from "./collections";

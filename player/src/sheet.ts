@@ -1,6 +1,6 @@
 /**
  * Collects the pieces of the network picture during layout, and tracks which areas they occupy. Lengths are in em.
- * The Python counterpart is in `emulators/visualization/network`.
+ * The Python counterpart is `emulators/visualization/network/layout_canvas.py`.
  */
 
 import type { Tile } from "./board";

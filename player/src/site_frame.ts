@@ -96,7 +96,7 @@ export function showPreviousCaption(captions: Caption[], stepNumber: number): vo
 }
 
 /**
- * Return the step of a failure with a headline that does not repeat the failure, for when the site's verdict describes it.
+ * Return the step of a failure with a headline that leaves the failure out, because the site's verdict describes it.
  *
  * `failureStep` is the same step with the failure as its headline. Its aside says what led to the failure, and the part
  * of that up to the first "·" becomes the new headline.

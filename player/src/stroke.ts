@@ -57,11 +57,12 @@ export class Stroke {
    */
   divideDevices({ centers, radius, clients }: StrokeTargets): number[][] {
     const segments = pairwise(this.completedPath);
+    const isOnStroke = (center: Point) =>
+      segments.some((segment) => measureDistanceToSegment(center, segment) <= radius);
     const nearSide: number[] = [];
     const farSide: number[] = [];
     for (const [device, center] of centers.entries()) {
-      const isOnStroke = segments.some((segment) => measureDistanceToSegment(center, segment) <= radius);
-      if (isOnStroke && clients.includes(device)) continue;
+      if (clients.includes(device) && isOnStroke(center)) continue;
       if (this.isOnFarSide(center, centers[0]!, segments)) farSide.push(device);
       else nearSide.push(device);
     }
