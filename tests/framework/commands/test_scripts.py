@@ -243,6 +243,13 @@ def test_the_copy_of_a_class_does_what_the_class_does(way, tmp_path):
         ("TABLE = {}\ndef fill(): TABLE[1] = len\nfill()", "TABLE[1]"),
         ("K = 1\ndef first(k=K): return k\nK = 2", "first()"),
         ("def hidden(): pass", "globals().get('hidden')"),
+        (
+            (
+                "class Box:\n n = 0\n def get(self): return self.n\n def fill(self): self.n = 7\n"
+                "box = Box()\nget = box.get\nbox.fill()"
+            ),
+            "get()",
+        ),
     ],
 )
 def test_a_class_whose_copy_may_differ_is_refused(before, found, tmp_path):
