@@ -116,9 +116,10 @@ class _SuiteParts:
 
         private_parts = self._slice(hidden_cases) - visible_slice
         # An import reveals little, so it may stay if a part that no case uses needs it.
-        secrets = hidden_cases | {
-            part for part in private_parts if not isinstance(part, ImportNode)
-        }
+        private_code = {part for part in private_parts if not isinstance(part, ImportNode)}
+        secrets = hidden_cases | private_code
+
+        # Every other part stays with all that it needs, unless that would include a secret.
         public_parts: set[ast.stmt] = set()
         for part in set(self._parts) - private_parts:
             dependencies = self._slice([part])
@@ -157,16 +158,21 @@ def _find_mutated_names(node: ast.AST) -> Iterator[str]:
     """Yield the variables whose objects a statement changes, as ``SEEDS.append(7)`` does."""
     if isinstance(node, DefinitionNode):
         return
-    match node:
-        case (
-            ast.Expr(value=ast.Call(func=ast.Attribute(value=owner) | ast.Subscript(value=owner)))
-            | ast.Attribute(value=owner, ctx=ast.Store())
-            | ast.Subscript(value=owner, ctx=ast.Store())
-        ):
-            if variable := find_root_variable(owner):
-                yield variable
+    target = _get_mutation_target(node)
+    if target is not None and (variable := find_root_variable(target)):
+        yield variable
     for child in ast.iter_child_nodes(node):
         yield from _find_mutated_names(child)
+
+
+def _get_mutation_target(node: ast.AST) -> ast.expr | None:
+    """Return the attribute or item that a node assigns, or calls without using the result."""
+    match node:
+        case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
+            return node
+        case ast.Expr(value=ast.Call(func=ast.Attribute() | ast.Subscript() as method)):
+            return method
+    return None
 
 
 # -- writing what stays
@@ -200,7 +206,10 @@ def _format_public_source(
 def _find_public_versions(
     statements: list[ast.stmt], public_parts: set[ast.stmt]
 ) -> dict[ast.stmt, ast.stmt]:
-    """Map each statement that stays to itself or, for an import that loses names, to the rest."""
+    """Map each statement that stays in a suite to the version of it that students get.
+
+    That is the statement itself, except for an import of which only some names stay.
+    """
     public_aliases = set()
     for part in public_parts:
         if isinstance(part, ImportNode):
@@ -217,13 +226,15 @@ def _find_public_versions(
                 versions[statement] = _restrict_import(statement, aliases)
         elif statement in public_parts:
             # A string below a statement is its documentation, and goes away with it.
-            is_string = isinstance(statement, ast.Expr) and isinstance(
-                statement.value, ast.Constant
-            )
-            if not (is_string and follows_removed_statement):
+            documents_removed_code = follows_removed_statement and _is_bare_constant(statement)
+            if not documents_removed_code:
                 versions[statement] = statement
         follows_removed_statement = statement not in versions
     return versions
+
+
+def _is_bare_constant(statement: ast.stmt) -> bool:
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
 def _select_leading_comments(lines: list[str]) -> list[str]:

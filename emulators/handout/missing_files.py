@@ -52,9 +52,8 @@ def find_missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> It
         for number in with_progress("Looking for missing files", numbers, "lectures"):
             suite_source = given.get(f"tests/lectures/test_lecture{number}.py", b"")
             runs_cases = has_undeclared_data or not course.has_provided_suite(number)
-            future = pool.submit(
-                _observe_used_paths, _LectureTrial(number, suite_source, runs_cases)
-            )
+            trial = _LectureTrial(number, suite_source, runs_cases)
+            future = pool.submit(_observe_used_paths, trial)
             if error := future.exception():
                 yield f"lecture {number} was not checked for missing files: {error}"
                 continue

@@ -69,10 +69,9 @@ def _check_links(selection: FileSelection) -> Iterator[str]:
         for path, is_embedded in links.find_link_targets(name, selection.contents[name]):
             if is_embedded and is_media_file(path):  # The selection has warned about these.
                 continue
-            is_left_behind = path not in selection.contents and os.path.isfile(
-                selection.locate(path)
-            )
-            if is_left_behind and not _is_optional_page(path):
+            if path in selection.contents:
+                continue
+            if os.path.isfile(selection.locate(path)) and not _is_optional_page(path):
                 yield (
                     f"{name} links to {path}, which is not handed out; "
                     "name it in `data` of the lecture's declaration"

@@ -156,7 +156,7 @@ def _find_class_body_reads(definition: ast.ClassDef) -> set[str]:
     for statement in definition.body:
         statement_reads = find_read_names(statement)
         names |= statement_reads - members
-        if statement_reads & members:
+        if statement_reads & members:  # A method still sees the outer variable of that name.
             names |= _find_nested_scope_reads(statement)
         if isinstance(statement, (ast.Assign, DefinitionNode)):
             members |= find_bound_names(statement)

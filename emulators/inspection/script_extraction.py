@@ -161,9 +161,10 @@ class _Extractor:
         return "__init_subclass__" in getattr(base_class, "__dict__", ())
 
     def _provide_name(self, name: str) -> list[ast.stmt]:
-        """Make the extracted source define a name, and return the statements that this takes.
+        """Decide how the extracted source gets a name, and return the script's statements to copy.
 
-        It takes none if the source can assign a literal, or shares the script's own object.
+        No statement is needed if the name is bound to a literal or to the script's own object.
+        That binding is added to the prologue instead.
         """
         if name.startswith("__"):
             return []

@@ -156,7 +156,9 @@ def _select_student_items(items: list[DownloadItem]) -> list[DownloadItem]:
     # A student may have created a virtual environment in the very folder that holds the work.
     is_environment = not names.isdisjoint(_ENVIRONMENT_MARKERS)
     is_project = RUNNER_SCRIPT in names or {"emulators", "exercises"} <= names
-    skipped_folders = _TOOL_FOLDERS | _PROJECT_FOLDERS if is_project else _TOOL_FOLDERS
+    skipped_folders = set(_TOOL_FOLDERS)
+    if is_project:
+        skipped_folders.update(_PROJECT_FOLDERS)
 
     def is_skipped(item: DownloadItem) -> bool:
         if item.name.startswith("."):

@@ -97,7 +97,7 @@ def _is_hidden_or_system_file(name: str) -> bool:
 def _list_student_level(
     path: Path, exit_stack: contextlib.ExitStack, ignored_paths: Collection[Path]
 ) -> list[DownloadItem]:
-    """Return the items of a download at the depth at which each student has some of their own."""
+    """Open a download, and return the students' items without any folders that wrap them all."""
     ignored_names = {file.name for file in ignored_paths if file.resolve().parent == path.resolve()}
     items = [item for item in _open_download(path, exit_stack) if item.name not in ignored_names]
     if system_items := _unwrap_system_download(items, exit_stack, _MAX_WRAPPER_DEPTH):
@@ -168,7 +168,7 @@ def _unwrap_system_download(
 def _search_wrappers(
     wrappers: list[DownloadItem], exit_stack: contextlib.ExitStack, max_depth: int
 ) -> dict[str, list[DownloadItem]]:
-    """Look for a system's download inside some folders and archives, and return it by their names.
+    """Map the name of each folder or archive to the items of a system's download inside it.
 
     Many wrappers are probably the students themselves. Opening all their archives would be slow, so
     we then look only into folders, and only one level down.
@@ -189,7 +189,7 @@ def _search_wrappers(
 def _replace_wrappers(
     items: list[DownloadItem], items_by_wrapper: dict[str, list[DownloadItem]]
 ) -> list[DownloadItem]:
-    """Replace each folder or archive in which a download was found by the items of that."""
+    """Return `items`, with each folder or archive that holds a download replaced by its items."""
     unwrapped_items = []
     for item in items:
         if inner_items := items_by_wrapper.get(item.name):

@@ -134,7 +134,7 @@ def _append_once(content: bytes, addition: bytes) -> bytes:
 
 
 def _split_arguments(line: str) -> list[str]:
-    """Split the arguments of a magic as IPython does, keeping quotes. Return none if it fails."""
+    """Split the arguments of a magic as IPython does, keeping quotes. Return [] on failure."""
     try:
         return [word for word in shlex.split(line, posix=False) if word != "--"]
     except ValueError:

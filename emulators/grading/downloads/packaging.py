@@ -80,7 +80,11 @@ class ProgramPackage:
         return notes
 
     def is_as_handed_in(self) -> bool:
-        """Return whether nothing that we changed or left out can keep the program from loading."""
+        """Return whether a failure to load would be the student's, and not caused by packaging.
+
+        That is so if we have changed and left out nothing, or if the unchanged program has a syntax
+        error.
+        """
         contents = self._contents
         path = self._program.path
         if contents.get_origin(path) != path:  # A notebook writes the program.

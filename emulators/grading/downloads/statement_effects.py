@@ -103,9 +103,10 @@ class StatementEffects:
             self.assigned_names[statement] = bound_names | _find_store_targets(nodes)
 
     def _add_trials(self, trials: list[ast.stmt]) -> None:
-        """Record that trials write only the variables that no other statement provides.
+        """Record the effects of the statements that seem only to try the devices out.
 
-        If a device reads such a variable, the statement was not a trial after all.
+        Such a statement counts as writing only the variables that no other one assigns. So it
+        stays out of the program, unless the program needs a variable that only it can provide.
         """
         provided_names = set[str]().union(*self.assigned_names.values())
         for trial in trials:
@@ -334,21 +335,19 @@ def _find_store_targets(nodes: Iterable[ast.AST]) -> set[str]:
 def _find_assignments(nodes: Iterable[ast.AST]) -> Iterator[tuple[str, ast.expr]]:
     """Yield each variable that some nodes assign, with the expression that provides its value."""
     for node in nodes:
-        match node:
-            case ast.Assign(targets=targets, value=value):
-                pass
-            case (
-                ast.AugAssign(target=target, value=value)
-                | ast.AnnAssign(target=target, value=ast.expr() as value)
-                | ast.NamedExpr(target=target, value=value)
-                | ast.For(target=target, iter=value)
-                | ast.AsyncFor(target=target, iter=value)
-                | ast.comprehension(target=target, iter=value)
-                | ast.withitem(optional_vars=ast.expr() as target, context_expr=value)
-            ):
-                targets = [target]
-            case _:
-                continue
-        for assigned_target in targets:
-            for name in find_bound_names(assigned_target):
+        for target, value in _list_targets_and_values(node):
+            for name in find_bound_names(target):
                 yield name, value
+
+
+def _list_targets_and_values(node: ast.AST) -> list[tuple[ast.expr, ast.expr]]:
+    """Return each target of an assignment, a loop or a ``with``, and the source of its value."""
+    if isinstance(node, ast.Assign):
+        return [(target, node.value) for target in node.targets]
+    if isinstance(node, (ast.AugAssign, ast.AnnAssign, ast.NamedExpr)) and node.value is not None:
+        return [(node.target, node.value)]
+    if isinstance(node, (ast.For, ast.AsyncFor, ast.comprehension)):
+        return [(node.target, node.iter)]
+    if isinstance(node, ast.withitem) and node.optional_vars is not None:
+        return [(node.optional_vars, node.context_expr)]
+    return []

@@ -88,7 +88,8 @@ def _find_title(prefixes: list[str], identities: Mapping[str, _Identity]) -> str
             return prefix.removesuffix(identity.login)
 
     title = ""
-    word_lists = [prefix.split("_")[:-1] for prefix in prefixes]  # The last word is of the login.
+    # The last word always belongs to the login.
+    word_lists = [prefix.split("_")[:-1] for prefix in prefixes]
     for words in zip(*word_lists, strict=False):
         if len(set(words)) > 1:
             break

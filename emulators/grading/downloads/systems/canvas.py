@@ -93,7 +93,7 @@ def _parse_name(name: str) -> _CanvasName | None:
         match = _AFTER_STUDENT_NAME.fullmatch(name, position)
         if match and not _IMPLAUSIBLE_STUDENT_NAME.search(name[:position]):
             readings.append(_build_name(name[:position], match))
-    # Real ids are longer than such numbers.
+    # Real ids have more digits than a number within a name, so the longest ones win.
     return max(readings, key=_measure_shorter_id, default=None)
 
 
@@ -109,4 +109,5 @@ def _build_name(student: str, match: re.Match[str]) -> _CanvasName:
 
 
 def _measure_shorter_id(name: _CanvasName) -> int:
+    """Return the number of digits in the user id or the file id, whichever has fewer."""
     return min(len(name.user_id), len(name.file_id))
