@@ -688,6 +688,7 @@ MOVED = {
     "grading.verdicts.report",
     "grading.parallel.case_worker": "workers.worker",
     "grading.parallel.parallel_grader": "workers.local",
+    "grading.reports.html_parts": "grading.reports.text_report",
     "grading.reports.text_report": "grading.reports.terminal_layout",
     "grading.series.coverage": "grading.execution.graded_run",
     "grading.series.long_runs": "grading.execution.graded_run",
@@ -2073,6 +2074,8 @@ RENAMED = {
         "note": "compose_note",
     },
     "grading.gradebook.table": {
+        "BEFORE_CASES": "LEADING_COLUMNS",
+        "Cell": "CellValue",
         "table": "format_table",
     },
     "grading.grader": {
@@ -2116,6 +2119,26 @@ RENAMED = {
         "junit_text": "format_junit",
         "write": "write_report",
     },
+    "grading.reports.equal_files": {
+        "EqualFiles.compared": "compared_count",
+        "EqualFiles.largest_first": "list_groups",
+        "LEAST_ADDED": "MIN_ADDED_STATEMENTS",
+    },
+    "grading.reports.failure_groups": {
+        "FailureGroups.largest_first": "list_groups",
+        "Group": "FailureGroup",
+        "MOST_RUNS": "MAX_EXAMPLES",
+        "Member": "ClassMember",
+    },
+    "grading.reports.html_parts": {
+        "bar": "render_bar",
+        "escaped": "escape_text",
+        "page": "render_page",
+        "row": "render_row",
+        "run": "render_run",
+        "style_of": "get_css_class",
+        "terms": "render_terms",
+    },
     "grading.reports.json_report": {
         "VERSION": "FORMAT_VERSION",
         "as_case": "serialize_verdict",
@@ -2128,12 +2151,15 @@ RENAMED = {
     },
     "grading.reports.student_project": {
         "OwnProject": "StudentProject",
+        "StudentProject.report": "rewrite_report",
+        "StudentProject.text": "rewrite_text",
     },
     "grading.reports.terminal_layout": {
         "rest": "format_failures_and_total",
     },
     "grading.reports.text_report": {
         "about_template": "describe_template",
+        "counted": "format_quantity",
         "details": "format_failure",
         "line": "format_case_line",
         "not_judged": "describe_hidden_cases",
@@ -2156,10 +2182,58 @@ RENAMED = {
         "Runs.one": "run_without_adversary",
         "SENTENCES_OF_ANY_RUN": "GENERAL_EXPECTATIONS",
     },
+    "grading.sheets.delimited": {
+        "Delimited": "DelimitedTable",
+        "DelimitedTable.changed": "encode_with_changes",
+    },
     "grading.sheets.filling": {
         "Filled": "FilledSheet",
         "GradeSheet.filled": "fill",
         "Sheet": "GradeSheet",
+    },
+    "grading.sheets.joining": {
+        "Join": "RowMatch",
+        "joined": "match_students",
+    },
+    "grading.sheets.layout": {
+        "Column": "SheetColumn",
+        "Layout": "SheetLayout",
+        "Row": "StudentRow",
+        "SheetColumn.mostly": "is_mostly",
+        "SheetColumn.only": "select_rows",
+        "SheetColumn.tells_rows_apart": "is_distinctive",
+        "SheetColumn.usual": "most_common_value",
+        "headed": "find_columns",
+    },
+    "grading.sheets.moodle": {
+        "moodle_layout": "detect_moodle_layout",
+    },
+    "grading.sheets.names": {
+        "agree": "are_names_compatible",
+        "as_in_file_name": "fold_as_file_name",
+        "folded": "fold_text",
+        "spellings": "spell_name",
+        "words": "split_name",
+    },
+    "grading.sheets.systems": {
+        "any_layout": "guess_layout",
+        "blackboard_layout": "detect_blackboard_layout",
+        "brightspace_layout": "detect_brightspace_layout",
+        "canvas_layout": "detect_canvas_layout",
+    },
+    "grading.sheets.table": {
+        "Cells": "CellChanges",
+        "MOST_CELLS": "MAX_CELLS",
+        "SHEET_BYTES": "MAX_SHEET_BYTES",
+        "Table.changed": "encode_with_changes",
+        "number_in": "parse_number",
+        "number_text": "format_number",
+        "one_line": "sanitize_message",
+        "replaced": "open_for_replacing",
+    },
+    "grading.sheets.workbook": {
+        "Workbook": "WorkbookTable",
+        "WorkbookTable.changed": "encode_with_changes",
     },
     "grading.stories.stage": {
         "Otherwise": "TextSource",

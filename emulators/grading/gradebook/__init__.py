@@ -1,5 +1,9 @@
 """The gradebook of a class: stored results, the instructor's decisions, and the table of grades.
 
-Start with `class_results`, which stores the result of each submission. `rows` combines a result
-with the instructor's `decisions` into a grade, and `table` writes the grades.
+Start with `class_results`, which grades the submissions and stores each result. `rows` combines a
+result with the instructor's `decisions` into a grade, and `table` writes the grades. `paths`
+chooses where the files go, and `written_files` keeps a copy of any that a person has edited.
+
+The sentences of the column "note" and of the comment for a student are in `rows`. How a decision
+reads is in `decisions`, and the reasons to check a grade are in `concerns`.
 """

@@ -1,4 +1,4 @@
-"""Grades that an instructor should check, although the grader did give points for them."""
+"""Finds the grades that an instructor should check, although the grader has given them."""
 
 from __future__ import annotations
 
@@ -11,30 +11,36 @@ from emulators.grading.reports.student_project import StudentProject
 from emulators.grading.verdicts.report import Report
 
 
-def concerns_about(record: GradingRecord, report: Report) -> dict[Concern, str]:
+def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
     """Return the concerns about a graded submission, each with its reason in one line."""
-    project = StudentProject(record.lecture, record.file)
     concerns = {}
-    if report.points == 0 and report.max_points + report.max_bonus > 0:
-        reason = record.load_error or record.problem or _first_cause(report)
-        concerns[Concern.ZERO] = project.text(reason).partition("\n")[0]
+    has_points_to_earn = report.max_points + report.max_bonus > 0
+    if report.points == 0 and has_points_to_earn:
+        reason = record.load_error or record.problem or _describe_first_cause(report)
+        concerns[Concern.ZERO] = _shorten_reason(reason, record)
     if record.load_error:
-        concerns[Concern.DOES_NOT_LOAD] = project.text(record.load_error).partition("\n")[0]
+        concerns[Concern.DOES_NOT_LOAD] = _shorten_reason(record.load_error, record)
     if record.ungraded_classes:
-        concerns[Concern.UNGRADED_CLASSES] = _ungraded_classes(record)
+        ungraded_classes = listed(record.ungraded_classes)
+        missing_classes = listed(record.missing_classes)
+        concerns[Concern.UNGRADED_CLASSES] = (
+            f"not graded: {ungraded_classes}; missing: {missing_classes}"
+        )
     return concerns
 
 
-def _first_cause(report: Report) -> str:
-    for cause in group_by_cause(report.verdicts):
-        verdict = cause.verdict
-        if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
-            return f"{verdict.outcome.label}: {verdict.happened}"
-        return verdict.happened
-    return "no case was tested"
+def _describe_first_cause(report: Report) -> str:
+    causes = group_by_cause(report.verdicts)
+    if not causes:
+        return "no case was tested"
+    verdict = causes[0].verdict
+    if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
+        return f"{verdict.outcome.label}: {verdict.happened}"
+    return verdict.happened
 
 
-def _ungraded_classes(record: GradingRecord) -> str:
-    return (
-        f"not graded: {listed(record.ungraded_classes)}; missing: {listed(record.missing_classes)}"
-    )
+def _shorten_reason(reason: str, record: GradingRecord) -> str:
+    """Return the first line of a reason, with the student's paths in place of the grader's."""
+    project = StudentProject(record.lecture, record.file)
+    first_line, _, _ = project.rewrite_text(reason).partition("\n")
+    return first_line

@@ -1,8 +1,7 @@
-"""The paths of a gradebook and its files, chosen so that no other grades are overwritten."""
+"""Chooses the paths of a gradebook and its files, so that no other lecture's grades are lost."""
 
 from __future__ import annotations
 
-import contextlib
 import json
 import re
 from collections.abc import Callable, Collection, Sequence
@@ -13,8 +12,8 @@ from pathlib import Path
 from emulators.base.errors import UsageError
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.grading.cases.case import Case
-from emulators.grading.gradebook.table import BEFORE_CASES, read_gradebook
-from emulators.grading.gradebook.written_files import renamed
+from emulators.grading.gradebook.table import LEADING_COLUMNS, read_gradebook
+from emulators.grading.gradebook.written_files import append_to_stem
 
 
 @dataclass(frozen=True)
@@ -27,58 +26,111 @@ class GradebookPaths:
     decisions: Path
 
     def count_missing_students(self, submissions: Collection[str]) -> int:
-        """Return the number of students in the gradebook who are none of these."""
-        there = {name.strip().lstrip("'") for name in submissions}  # a quote keeps off formulas
+        """Return how many students in the existing gradebook are not among `submissions`."""
+        # The gradebook has an apostrophe before a name that looks like a formula.
+        names = {name.strip().lstrip("'") for name in submissions}
         rows = read_gradebook(self.gradebook)
-        return sum(row["submission"].lstrip("'") not in there for row in rows)
+        return sum(1 for row in rows if row["submission"].lstrip("'") not in names)
 
 
 def choose_paths(
     lecture: int, cases: Sequence[Case], gradebook: Path | None, results: Path | None
 ) -> GradebookPaths:
-    """Return the places that were asked for, and the usual ones for all else.
+    """Return the paths for grading a class: those that the user gave, and defaults for the rest.
 
-    Where another lecture has a usual name, the number of this one is added to it. Raises
-    `UsageError` if another lecture has a place that was asked for.
+    If another lecture's grades are at a default path, this lecture's number is added to the name.
+    If they are at a path that the user gave, `UsageError` is raised.
     """
-
-    def free(asked: Path | None, usual: Path, other: Callable[[Path], str], option: str) -> Path:
-        own = renamed(usual, f"lecture{lecture}")
-        path = asked or (own if own.exists() or other(usual) else usual)
-        if whose := other(path):
-            advice = format_command_line([option, renamed(path, f"lecture{lecture}")])
-            raise UsageError(
-                f"{path} has the grades of {whose}: choose a different name, as in {advice}"
-            )
-        return path
-
     if gradebook is not None and gradebook.is_dir():
         raise UsageError(f"--gradebook: {gradebook} is a folder")
-    in_book = partial(_other_in_book, lecture, cases)
-    book = free(gradebook, Path("grades.csv"), in_book, "--gradebook")
-    in_folder = partial(_other_in_results, lecture)
-    folder = free(results, book.with_suffix(".results"), in_folder, "--results")
-    stem = book if results and (book.suffix or not folder.stem) else folder
-    return GradebookPaths(book, folder, stem.with_suffix(".html"), stem.with_suffix(".toml"))
+    gradebook_path = _choose_free_path(
+        lecture,
+        option="--gradebook",
+        requested_path=gradebook,
+        default_path=Path("grades.csv"),
+        find_other_lecture=partial(_find_other_lecture_in_gradebook, lecture, cases),
+    )
+    results_path = _choose_free_path(
+        lecture,
+        option="--results",
+        requested_path=results,
+        default_path=gradebook_path.with_suffix(".results"),
+        find_other_lecture=partial(_find_other_lecture_in_results, lecture),
+    )
+    # A default folder lies beside the gradebook, and may have the lecture's number in its name.
+    # A folder that the user gave lends its name only if the gradebook's has no suffix to replace.
+    if results is not None and (gradebook_path.suffix or not results_path.stem):
+        base_path = gradebook_path
+    else:
+        base_path = results_path
+    return GradebookPaths(
+        gradebook=gradebook_path,
+        results=results_path,
+        overview=base_path.with_suffix(".html"),
+        decisions=base_path.with_suffix(".toml"),
+    )
 
 
-def _other_in_book(lecture: int, cases: Sequence[Case], path: Path) -> str:
-    """Return in words which other lecture a gradebook is for, or an empty text."""
+def _choose_free_path(
+    lecture: int,
+    option: str,
+    requested_path: Path | None,
+    default_path: Path,
+    find_other_lecture: Callable[[Path], str],
+) -> Path:
+    """Return the path for an option. Raises `UsageError` if it has another lecture's grades.
+
+    `find_other_lecture` names the other lecture whose grades are at a path, if there is one.
+    """
+    lecture_tag = f"lecture{lecture}"
+    numbered_path = append_to_stem(default_path, lecture_tag)
+    if requested_path is not None:
+        path = requested_path
+    elif numbered_path.exists() or find_other_lecture(default_path):
+        path = numbered_path
+    else:
+        path = default_path
+
+    if other_lecture := find_other_lecture(path):
+        advice = format_command_line([option, append_to_stem(path, lecture_tag)])
+        raise UsageError(
+            f"{path} has the grades of {other_lecture}: choose a different name, as in {advice}"
+        )
+    return path
+
+
+def _find_other_lecture_in_gradebook(lecture: int, cases: Sequence[Case], path: Path) -> str:
+    """Return a text such as ``lecture 3`` if a gradebook is another lecture's, or else ``""``."""
     rows = read_gradebook(path)
-    numbers = (re.match(r"\d+", row.get("lecture", "")) for row in rows)
-    if told := next(filter(None, numbers), None):
-        return "" if told[0] == str(lecture) else f"lecture {told[0]}"
-    columns = set(rows[0]).difference(BEFORE_CASES) if rows else set()
-    shared = columns.intersection(case.name.lower() for case in cases)
-    return "another lecture" if 2 * len(shared) < min(len(columns), len(cases)) else ""
+    if not rows:
+        return ""
+    for row in rows:
+        if match := re.match(r"\d+", row.get("lecture", "")):
+            number = match.group()
+            return "" if number == str(lecture) else f"lecture {number}"
+
+    # Without a column that names the lecture, at least half of the cases must be this lecture's.
+    case_columns = set(rows[0]).difference(LEADING_COLUMNS)
+    shared_columns = case_columns.intersection(case.name.lower() for case in cases)
+    if len(shared_columns) < min(len(case_columns), len(cases)) / 2:
+        return "another lecture"
+    return ""
 
 
-def _other_in_results(lecture: int, folder: Path) -> str:
-    """Return in words which other lecture a folder of results is for, or an empty text."""
-    told = []
-    for file in folder.glob("*.json") if folder.is_dir() else ():
-        with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
-            told.append(json.loads(file.read_bytes())["lecture"])
-        if lecture in told:
+def _find_other_lecture_in_results(lecture: int, folder: Path) -> str:
+    """Return a text such as ``lecture 3`` if a folder has only other lectures' results.
+
+    The text is empty if the folder has a result for `lecture`, or no results at all.
+    """
+    if not folder.is_dir():
+        return ""
+    other_lectures = []
+    for file in folder.glob("*.json"):
+        try:
+            stored_lecture = json.loads(file.read_bytes())["lecture"]
+        except (OSError, ValueError, LookupError, TypeError):
+            continue  # the file is not a result
+        if stored_lecture == lecture:
             return ""
-    return f"lecture {told[0]}" if told else ""
+        other_lectures.append(stored_lecture)
+    return f"lecture {other_lectures[0]}" if other_lectures else ""

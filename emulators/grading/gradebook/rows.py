@@ -1,4 +1,7 @@
-"""Makes the grade of a student from the result of their submission, and a person's decision."""
+"""Computes a student's row in the gradebook from their result and the instructor's decision.
+
+Besides the points, a row has a note for the instructor and a comment for the student.
+"""
 
 from __future__ import annotations
 
@@ -7,109 +10,149 @@ from dataclasses import replace
 
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading.batch.record import GradingRecord
-from emulators.grading.gradebook.concerns import concerns_about
-from emulators.grading.gradebook.decisions import Decision
+from emulators.grading.gradebook.concerns import find_concerns
+from emulators.grading.gradebook.decisions import POINT_DECIMALS, Decision
 from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.reports.student_project import StudentProject
-from emulators.grading.reports.text_report import format_total
+from emulators.grading.reports.text_report import format_quantity, format_total
 from emulators.grading.verdicts.report import Report
 
-_LONGEST_COMMENT = 900
-"""Characters; Blackboard takes 1,000."""
+_MAX_COMMENT_LENGTH = 900
+"""Blackboard accepts 1,000 characters."""
+_MAX_NOTED_OFFENCES = 5
 
 
 def compute_grade(
     student: Student, record: GradingRecord, report: Report, decision: Decision | None = None
 ) -> Grade:
-    """Return the row of a student in the gradebook."""
-    grade = Grade(student, _status(record), report.max_points, note=compose_note(record))
-    if grade.status in (Status.GRADED, Status.NO_PROGRAM):
+    """Return a student's row in the gradebook, given the result and the report built from it."""
+    status = _determine_status(record)
+    grade = Grade(student, status, report.max_points, note=compose_note(record))
+    if status in (Status.GRADED, Status.NO_PROGRAM):
         bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
         grade = replace(
             grade,
-            points=round(report.points - bonus, 6),
-            bonus=round(bonus, 6),
-            total=round(report.points, 6),
-            comment=_comment(record, report),
+            points=round(report.points - bonus, POINT_DECIMALS),
+            bonus=round(bonus, POINT_DECIMALS),
+            total=round(report.points, POINT_DECIMALS),
+            comment=_compose_comment(record, report),
             counts=report.counts,
             by_case={verdict.case.name: verdict.points for verdict in report.verdicts},
         )
-    if grade.status is Status.GRADED:
-        concerns = concerns_about(record, report)
-        grade = replace(grade, concerns=concerns, note=_note_of_graded(record, report))
-    if decision is None:
-        return grade
+    if status is Status.GRADED:
+        project = StudentProject(record.lecture, record.file)
+        case_notes = [project.rewrite_text(note) for note in report.notes]
+        full_note = _join_notes([grade.note, *case_notes])
+        grade = replace(grade, concerns=find_concerns(record, report), note=full_note)
+    if decision is not None:
+        grade = _apply_decision(grade, decision)
+    return grade
+
+
+def _apply_decision(grade: Grade, decision: Decision) -> Grade:
+    """Return a grade as the instructor's decision changes it."""
     if decision.total is not None:
-        words = grade.note.removeprefix(f"{grade.status}: ")
-        grade = replace(grade, status=Status.GRADED, note=words, comment="", concerns={})
+        # A total that is set by hand settles whatever the grader has left open.
+        note = grade.note.removeprefix(f"{grade.status}: ")
+        grade = replace(grade, status=Status.GRADED, note=note, comment="", concerns={})
+    description = str(decision)
+    comment = f"Decided by your instructor: {description.rstrip('.')}. {grade.comment}"
     return replace(
         grade,
         total=decision.apply_to(grade.total),
-        comment=f"Decided by your instructor: {str(decision).rstrip('.')}. {grade.comment}".strip(),
-        decision=str(decision),
+        comment=comment.strip(),
+        decision=description,
         deducted=max(0, -decision.add),
     )
 
 
-def _status(record: GradingRecord) -> Status:
+def _determine_status(record: GradingRecord) -> Status:
     if record.trouble:
         return Status.NOT_GRADED
     if record.undecided:
         return Status.NEEDS_A_LOOK
-    return Status.GRADED if record.file or record.verdicts else Status.NO_PROGRAM
+    if record.file or record.verdicts:
+        return Status.GRADED
+    return Status.NO_PROGRAM
+
+
+# -- the note for the instructor
 
 
 def compose_note(record: GradingRecord) -> str:
-    """Return remarks about a submission for the instructor, such as why it could not run."""
-    status = _status(record)
-    if status in (Status.NOT_GRADED, Status.NEEDS_A_LOOK):
-        problem = StudentProject(record.lecture, record.file).text(record.problem)
-        return f"{status}: {record.trouble or problem}"
-    cause = record.problem or _cause(record)
-    tried = [f"not allowed: {offence}" for offence in record.offences[:5] if offence not in cause]
-    shortcuts = dict.fromkeys(str(verdict.get("shortcut", "")) for verdict in record.verdicts)
-    remarks = [cause, *shortcuts, record.remark, record.note, _template(record), *tried]
-    return "; ".join(filter(None, remarks))
+    """Return what the instructor should know about a submission, such as why it could not run."""
+    status = _determine_status(record)
+    if status is Status.NOT_GRADED:
+        return f"{status}: {record.trouble}"
+    if status is Status.NEEDS_A_LOOK:
+        project = StudentProject(record.lecture, record.file)
+        return f"{status}: {project.rewrite_text(record.problem)}"
+
+    problem = record.problem or _find_common_error(record)
+    shortcuts = [str(verdict.get("shortcut", "")) for verdict in record.verdicts]
+    distinct_shortcuts = dict.fromkeys(shortcuts)
+    notes = [problem, *distinct_shortcuts, record.remark, record.note]
+    if record.template == ORIGINAL:
+        notes.append(_describe_original_template(record))
+    notes.extend(
+        f"not allowed: {offence}"
+        for offence in record.offences[:_MAX_NOTED_OFFENCES]
+        if offence not in problem
+    )
+    return _join_notes(notes)
 
 
-def _note_of_graded(record: GradingRecord, report: Report) -> str:
-    """Return the `note` on a submission, followed by the notes of its cases."""
+def _join_notes(notes: list[str]) -> str:
+    return "; ".join(note for note in notes if note)
+
+
+def _describe_original_template(record: GradingRecord) -> str:
+    """Return the note that a file was graded by the tasks of the original course."""
+    note = "based on the original course's template"
+    outcomes = [verdict["outcome"] for verdict in record.verdicts]
+    if not_asked_count := outcomes.count(str(Outcome.NOT_ASKED)):
+        note += f", which does not ask for {format_quantity(not_asked_count, 'case')}"
+    return note
+
+
+def _find_common_error(record: GradingRecord) -> str:
+    """Return the one error that has kept all cases from running, or an empty string."""
+    outcomes = {verdict["outcome"] for verdict in record.verdicts}
+    reasons = {verdict["happened"] for verdict in record.verdicts}
+    if outcomes != {str(Outcome.COULD_NOT_RUN)} or len(reasons) != 1:
+        return ""
     project = StudentProject(record.lecture, record.file)
-    return "; ".join(filter(None, [compose_note(record), *map(project.text, report.notes)]))
+    return project.rewrite_text(str(reasons.pop()))
 
 
-def _template(record: GradingRecord) -> str:
-    """Return that a file was judged by the original course's tasks, or an empty text."""
-    unasked = sum(verdict["outcome"] == str(Outcome.NOT_ASKED) for verdict in record.verdicts)
-    cases = f", which does not ask for {unasked} case{'s' * (unasked > 1)}" if unasked else ""
-    return f"based on the original course's template{cases}" if record.template == ORIGINAL else ""
+# -- the comment for the student
 
 
-def _cause(record: GradingRecord) -> str:
-    """Return the error that kept all cases from running, or an empty text."""
-    ends = {(verdict["outcome"], verdict["happened"]) for verdict in record.verdicts}
-    outcome, happened = ends.pop() if len(ends) == 1 else ("", "")
-    is_cause = outcome == str(Outcome.COULD_NOT_RUN)
-    return StudentProject(record.lecture, record.file).text(str(happened)) if is_cause else ""
-
-
-def _comment(record: GradingRecord, report: Report) -> str:
+def _compose_comment(record: GradingRecord, report: Report) -> str:
     """Return a few sentences for the student: the points, and why some are missing."""
-    own = StudentProject(record.lecture, record.file)
-    found = (cause.verdict for cause in group_by_cause(report.verdicts))
-    reasons = (
-        f"{verdict.outcome.label}: {own.text(verdict.happened_with_names)}" for verdict in found
-    )
-    lines = [record.problem] if not record.verdicts else [line.split("\n")[0] for line in reasons]
-    sentences = (
-        f"{line.rstrip('.')}." for line in [format_total(report), *map(_as_sentence, lines)]
-    )
-    return textwrap.shorten(" ".join(sentences), _LONGEST_COMMENT, placeholder=" …")
+    reasons = _list_reasons(record, report) if record.verdicts else [record.problem]
+    sentences = [format_total(report)]
+    sentences.extend(_capitalize_first_word(reason) for reason in reasons)
+    comment = " ".join(f"{sentence.rstrip('.')}." for sentence in sentences)
+    return textwrap.shorten(comment, _MAX_COMMENT_LENGTH, placeholder=" …")
 
 
-def _as_sentence(line: str) -> str:
-    """Return a line with a capital letter, unless it begins with the name of a file."""
-    first, blank, rest = line.partition(" ")
-    return f"{first.capitalize()}{blank}{rest}" if "." not in first else line
+def _list_reasons(record: GradingRecord, report: Report) -> list[str]:
+    """Return one line for each cause of lost points, with the student's name for the file."""
+    project = StudentProject(record.lecture, record.file)
+    reasons = []
+    for cause in group_by_cause(report.verdicts):
+        verdict = cause.verdict
+        first_line, _, _ = project.rewrite_text(verdict.happened_with_names).partition("\n")
+        reasons.append(f"{verdict.outcome.label}: {first_line}")
+    return reasons
+
+
+def _capitalize_first_word(line: str) -> str:
+    """Capitalize the first word of a line, unless it looks like the name of a file."""
+    first_word, space, rest = line.partition(" ")
+    if "." in first_word:
+        return line
+    return f"{first_word.capitalize()}{space}{rest}"

@@ -1,4 +1,8 @@
-"""The files that grading a class has written, so that it replaces nobody else's without a copy."""
+"""Keeps a copy of any file that grading a class would overwrite, unless the grader wrote it.
+
+To recognize its own files, the grader lists their hashes in the folder of results. It also lists
+hashes of their names, to tell a file that a person has edited from one that was never the grader's.
+"""
 
 from __future__ import annotations
 
@@ -9,87 +13,126 @@ import os
 import shutil
 from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 from emulators.base.errors import UsageError
 
-_HASHES = ".written"
-_OF_GRADEBOOKS = ".gradebooks"
-"""The list of releases that noted only gradebooks. They wrote it after all results and pages."""
-_COPY = "before"
+_HASH_LIST_NAME = ".written"
+_LEGACY_HASH_LIST_NAME = ".gradebooks"
+"""Earlier releases listed only gradebooks, in this file. They wrote it after all other files."""
+_HASH_LENGTH = 16
+
+
+class FileCopy(NamedTuple):
+    """The copy that was kept of a replaced file."""
+
+    path: Path
+    reason: str
+    """Why it was kept, as a phrase that follows the name of the file."""
 
 
 class WrittenFiles:
-    """The hashes of all files that were written from a folder of results, which keeps them.
+    """Tracks the files that grading a class writes. All writing must happen within `replacing`.
 
-    `copies` has the copy of each other file that was replaced, and the reason in words. `page` is
-    that of the class.
+    `results` is the folder of results, and `page` is the path of the instructor's page.
     """
 
     def __init__(self, results: Path, page: Path) -> None:
-        self._list = results / _HASHES
-        self._known = _listed(self._list)
-        self._old_list, self._page = results / _OF_GRADEBOOKS, page
-        self._has_begun = self._list.exists()
-        self.copies: dict[Path, tuple[Path, str]] = {}
+        self.copies: dict[Path, FileCopy] = {}
+        """The copies that have been kept so far, by the path of the replaced file."""
+        self._results = results
+        self._page = page
+        self._hash_list = results / _HASH_LIST_NAME
+        self._known_hashes = _read_hash_list(self._hash_list)
+        self._needs_migration = not self._hash_list.exists()
 
     @contextlib.contextmanager
     def replacing(self, *paths: Path, always_copy: bool = False) -> Iterator[None]:
-        """Context manager: write or remove files, or those in folders. Raises `UsageError`.
+        """Guard a block of code that writes or removes the given files or folders.
 
-        A copy stays of each that changes, if somebody else wrote or edited it, or it `always_copy`.
+        If the block changes a file that somebody else has written or edited, a copy of the old
+        content is kept. With `always_copy`, that holds for the grader's own files too. Raises
+        `UsageError` if a copy cannot be made.
         """
-        self._take_over()
-        before = _hashes(paths)
-        foreign = (file for file in before if always_copy or before[file] not in self._known)
-        copies = {file: _copied(file) for file in foreign}
+        if self._needs_migration:
+            self._adopt_legacy_files()
+            self._needs_migration = False
+        old_hashes = _hash_files(paths)
+        copies = {
+            file: _make_copy(file)
+            for file, digest in old_hashes.items()
+            if always_copy or digest not in self._known_hashes
+        }
         try:
             yield
         finally:
-            after = _hashes(paths)
-            for file, copy in copies.items():
-                after.pop(copy, None)
-                if after.get(file) == before[file]:
-                    copy.unlink(missing_ok=True)
-                else:
-                    was_own = _hash_of_name(file) in self._known
-                    self.copies[file] = copy, "was edited" if was_own else "already existed"
-            written = [file for file in after if after[file] != before.get(file)]
-            self._note([*map(after.__getitem__, written), *map(_hash_of_name, written)])
+            self._record_changes(old_hashes, _hash_files(paths), copies)
 
-    def _take_over(self) -> None:
-        """Note what an earlier release has written, unless it was changed since."""
-        if not self._has_begun and self._old_list.is_file():
-            time = self._old_list.stat().st_mtime
-            hashes = _hashes([self._list.parent, self._page])
-            own = (hashes[file] for file in hashes if file.stat().st_mtime <= time)
-            self._note([*_listed(self._old_list), *own])
-        self._has_begun = True
+    def _record_changes(
+        self, old_hashes: dict[Path, str], new_hashes: dict[Path, str], copies: dict[Path, Path]
+    ) -> None:
+        """Delete the copies of files that have not changed, and remember the files that have."""
+        for file, copy in copies.items():
+            if new_hashes.get(file) == old_hashes[file]:
+                copy.unlink(missing_ok=True)
+            elif _hash_file_name(file) in self._known_hashes:
+                self.copies[file] = FileCopy(copy, "was edited")
+            else:
+                self.copies[file] = FileCopy(copy, "already existed")
 
-    def _note(self, hashes: Iterable[str]) -> None:
-        if new := set(hashes) - self._known:
-            self._known |= new
-            with contextlib.suppress(OSError):  # then there will be a copy too many
-                self._list.parent.mkdir(parents=True, exist_ok=True)
-                with self._list.open("a", encoding="ascii") as file:
-                    file.writelines(f"{digest}\n" for digest in sorted(new))
+        copy_paths = set(copies.values())
+        written_hashes = set()
+        for file, digest in new_hashes.items():
+            if digest != old_hashes.get(file) and file not in copy_paths:
+                written_hashes.add(digest)
+                written_hashes.add(_hash_file_name(file))
+        self._remember(written_hashes)
+
+    def _adopt_legacy_files(self) -> None:
+        """Remember the files that an earlier release has written, unless they changed since."""
+        legacy_list = self._results / _LEGACY_HASH_LIST_NAME
+        if not legacy_list.is_file():
+            return
+        last_grading_time = legacy_list.stat().st_mtime
+        hashes = _read_hash_list(legacy_list)
+        for file, digest in _hash_files([self._results, self._page]).items():
+            if file.stat().st_mtime <= last_grading_time:
+                hashes.add(digest)
+        self._remember(hashes)
+
+    def _remember(self, hashes: set[str]) -> None:
+        """Add hashes to the known ones, in memory and on disk."""
+        new_hashes = hashes - self._known_hashes
+        if not new_hashes:
+            return
+        self._known_hashes |= new_hashes
+        with contextlib.suppress(OSError):  # at worst, a later run keeps a needless copy
+            self._results.mkdir(parents=True, exist_ok=True)
+            with self._hash_list.open("a", encoding="ascii") as file:
+                file.writelines(f"{digest}\n" for digest in sorted(new_hashes))
 
 
-def renamed(path: Path, addition: str) -> Path:
-    """Return a path with a word before its ending."""
+def append_to_stem(path: Path, addition: str) -> Path:
+    """Add a word to a file's name, so that ``grades.csv`` becomes ``grades-ADDITION.csv``."""
     return path.with_name(f"{path.stem}-{addition}{path.suffix}")
 
 
 def list_copies(path: Path) -> list[Path]:
-    """Return the copies that were kept of a file."""
-    return [*itertools.takewhile(os.path.lexists, _names_of_copies(path))] if path.name else []
+    """Return the copies that have been kept of a file, the oldest first."""
+    if not path.name:
+        return []
+    return list(itertools.takewhile(os.path.lexists, _generate_copy_paths(path)))
 
 
-def _names_of_copies(path: Path) -> Iterator[Path]:
-    return (renamed(path, f"{_COPY}{number}") for number in itertools.count(1))
+def _generate_copy_paths(path: Path) -> Iterator[Path]:
+    """Yield the paths for the copies of a file, such as ``grades-before1.csv``, without end."""
+    for number in itertools.count(1):
+        yield append_to_stem(path, f"before{number}")
 
 
-def _copied(file: Path) -> Path:
-    copy = next(itertools.filterfalse(os.path.lexists, _names_of_copies(file)))
+def _make_copy(file: Path) -> Path:
+    """Copy a file to the first path for a copy that is free, and return that path."""
+    copy = next(path for path in _generate_copy_paths(file) if not os.path.lexists(path))
     try:
         shutil.copyfile(file, copy)
     except OSError as error:
@@ -97,28 +140,33 @@ def _copied(file: Path) -> Path:
     return copy
 
 
-def _listed(path: Path) -> set[str]:
+def _read_hash_list(path: Path) -> set[str]:
     try:
-        return set(path.read_text("ascii", "replace").split())
+        return set(path.read_text(encoding="ascii", errors="replace").split())
     except OSError:
         return set()
 
 
-def _hashes(paths: Iterable[Path]) -> dict[Path, str]:
-    """Return the hash of each file that is not empty; an empty text if it cannot be read."""
+def _hash_files(paths: Iterable[Path]) -> dict[Path, str]:
+    """Return the hash of each of the given files, and of each file in the given folders.
+
+    Empty files are left out. A file that cannot be read has an empty string as its hash.
+    """
     hashes = {}
     for path in paths:
-        for file in path.rglob("*") if os.path.isdir(path) else [path]:
-            if os.path.isfile(file) and os.path.getsize(file):
-                hashes[file] = ""
-                with contextlib.suppress(OSError):
-                    hashes[file] = _hash(file.read_bytes())
+        files = path.rglob("*") if os.path.isdir(path) else [path]
+        for file in files:
+            if os.path.isfile(file) and os.path.getsize(file) > 0:
+                try:
+                    hashes[file] = _hash_bytes(file.read_bytes())
+                except OSError:
+                    hashes[file] = ""
     return hashes
 
 
-def _hash_of_name(file: Path) -> str:
-    return f"name:{_hash(os.fsencode(file.name))}"
+def _hash_file_name(file: Path) -> str:
+    return f"name:{_hash_bytes(os.fsencode(file.name))}"
 
 
-def _hash(content: bytes) -> str:
-    return hashlib.sha256(content).hexdigest()[:16]
+def _hash_bytes(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()[:_HASH_LENGTH]

@@ -1,7 +1,32 @@
-"""Turns the verdicts of graded submissions into reports for students, instructors and tools.
+"""Turns the verdicts on graded submissions into reports for students, instructors and tools.
 
-Start with `text_report`, whose parts `terminal_layout` arranges on a screen. `student_page` is the
-report for one student, `class_page` the instructor's overview, and `course_platforms` has the
-formats of build servers and course platforms. `causes` groups failed cases by what went wrong
-first.
+Each sentence is in the module that lays it out. To change one, find it in this list:
+
+- `text_report`: the line of a case, the explanation of a failure ("expected:", "look at:"), the
+  total ("7 of 11 points"), "Graded as a file based on …" and "Not graded here: …". The terminal,
+  pytest, the pages and the course platforms all share these.
+- `terminal_layout`: what only `grade` prints, such as "Also failed", "2 more cases fail in the same
+  way" and the headings of sections.
+- `student_page`: the HTML page about one submission, with "The cause", "costs 2 points" and "Not
+  graded yet".
+- `class_page`: the headings and paragraphs of the instructor's HTML page about a class.
+- `failure_groups`: the comment that this page offers for copying ("Your program fails the case …").
+- `html_parts`: what both pages show about a run ("replay", "Play the run"). The style is in
+  ``page.css``.
+- `student_project`: the commands on a student's page, and "with your program saved as …".
+- `course_platforms`: JUnit, Gradescope and the two classrooms ("Hidden case 1", "Not asked: …").
+
+These texts appear in reports, but come from elsewhere:
+
+- The sentence of a case and its hint are in the lecture's suite, ``tests/lectures/``.
+- What has happened in a failed case is worded by the check that failed: a property in
+  ``lectures/``, or the suite. `emulators.grading.failures` and `emulators.grading.verdicts` word
+  the failures that any case can have, such as an exception.
+- The steps that lead to a failure are from `emulators.explanation`.
+- The names of outcomes, such as "not tested", are in `emulators.base.outcomes`. Those of a
+  student's status, such as "needs a look", are in `emulators.grading.grades`.
+- The note and the comment in a gradebook are in `emulators.grading.gradebook.rows`.
+
+The other modules have no sentences. `json_report` writes JSON, `causes` groups failed cases by what
+went wrong first, and `equal_files` finds equal submissions by their `program_fingerprint`.
 """

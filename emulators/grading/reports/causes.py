@@ -1,4 +1,8 @@
-"""Causes in a report: what is wrong in the first place, and the cases that follow from it."""
+"""Groups the cases that did not pass by their cause, so that a report explains each mistake once.
+
+A case belongs to an earlier cause if it builds on a case that did not pass, or if it fails in the
+same way.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +15,21 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.verdict import Verdict
 
 OK_OUTCOMES = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
-"""The outcomes that need no cause."""
+"""The outcomes that need no explanation."""
+
+_TRAILING_LOCATION = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")
+"""How the text about an exception ends, as in ``, at exercise1.py, line 7, in run``."""
+_LOCATION = re.compile(
+    r"^(?:Device \d+|The run) failed[^:]*: "
+    r"|^[^,:]+, line \d+(?:, in \S+)?: "
+    r"| \([^(),]+, line \d+(?:, in \S+)?\)"
+    rf"|{_TRAILING_LOCATION.pattern}"
+)
+_NUMBER = r"(?<![\w.])-?\d+(?:[.,]\d+)*(?:e[-+]?\d+)?\b|\b0x[\da-f]+\b"
+_VALUE = rf"(?:{_NUMBER}|\{{[^{{}}]*\}}|(?<!\w)\[[^\[\]]*\])"
+"""A number, or anything in braces or square brackets."""
+_VALUE_LIST = re.compile(rf"{_VALUE}(?:(?:, | and ){_VALUE}(?: more)?)*")
+_SEVERAL_DEVICES = re.compile(r"\b([Dd]evice)s …")
 
 
 @dataclass
@@ -28,90 +46,88 @@ class Cause:
 
     @property
     def is_about_bonus(self) -> bool:
-        """Whether it costs nothing but bonus points."""
+        """Whether the mistake costs only bonus points."""
         return all(verdict.case.bonus for verdict in self.verdicts)
 
 
 def group_by_cause(verdicts: Iterable[Verdict]) -> list[Cause]:
-    """Return why cases did not pass, the most useful cause first.
+    """Group the verdicts that did not pass by their cause, with the most useful cause first.
 
-    Tasks keep the order of the suite, and what costs only a bonus is last. Within a task, the
-    failure that points most directly at its bug is first.
+    Tasks keep the order of the suite, and causes that cost only bonus points come last. Within a
+    task, the failure that points most directly at its bug comes first.
     """
     task_positions: dict[str, int] = {}
-    found: dict[tuple[object, ...], Cause] = {}
-    of_case: dict[str, Cause] = {}
+    causes_by_mistake: dict[tuple[object, ...], Cause] = {}
+    causes_by_case: dict[str, Cause] = {}
     for verdict in verdicts:
         task_positions.setdefault(get_task(verdict), len(task_positions))
         if verdict.outcome in OK_OUTCOMES:
             continue
-        key = compute_mistake_key(verdict)
-        if cause := _earlier_cause(verdict, of_case) or found.get(key):
-            cause.consequences.append(verdict)
+        mistake = compute_mistake_key(verdict)
+        cause = _find_blocking_cause(verdict, causes_by_case)
+        if cause is None:
+            cause = causes_by_mistake.get(mistake)
+        if cause is None:
+            cause = Cause(verdict)
+            causes_by_mistake[mistake] = cause
         else:
-            cause = found[key] = Cause(verdict)
-        of_case[verdict.case.name] = cause
+            cause.consequences.append(verdict)
+        causes_by_case[verdict.case.name] = cause
 
-    def usefulness(cause: Cause) -> tuple[bool, int, int]:
-        verdict = cause.verdict
-        return cause.is_about_bonus, task_positions[get_task(verdict)], verdict.failure_kind
+    def rank(cause: Cause) -> tuple[bool, int, int]:
+        task_position = task_positions[get_task(cause.verdict)]
+        return cause.is_about_bonus, task_position, cause.verdict.failure_kind
 
-    return sorted(found.values(), key=usefulness)
+    return sorted(causes_by_mistake.values(), key=rank)
 
 
 def get_task(verdict: Verdict) -> str:
-    """Return the task of a case. In a suite without tasks, each algorithm is one."""
+    """Return the task of a verdict's case. In a suite without tasks, each algorithm is a task."""
     return verdict.case.task or verdict.case.algorithm
 
 
-def _earlier_cause(verdict: Verdict, of_case: dict[str, Cause]) -> Cause | None:
-    """Return the cause of an earlier case, if this verdict is its consequence."""
+def _find_blocking_cause(verdict: Verdict, causes_by_case: dict[str, Cause]) -> Cause | None:
+    """Return the cause of an earlier case that kept this verdict's case from passing, if any."""
     if verdict.outcome is Outcome.FAILED:
-        return of_case.get(verdict.blocker)
-    if verdict.outcome is not Outcome.COULD_NOT_RUN:
-        return None
-    # Results of earlier releases were stored without their blockers.
-    earlier = (verdict.blocker, *verdict.case.needs)
-    return next((of_case[name] for name in earlier if name in of_case), None)
+        return causes_by_case.get(verdict.blocker)
+    if verdict.outcome is Outcome.COULD_NOT_RUN:
+        # Results stored by earlier releases name no blocker, so try the prerequisites too.
+        for case_name in (verdict.blocker, *verdict.case.needs):
+            if case_name in causes_by_case:
+                return causes_by_case[case_name]
+    return None
 
 
 def compute_mistake_key(verdict: Verdict) -> tuple[object, ...]:
-    """Return a value that is equal for the verdicts on one submission that show one mistake."""
+    """Return a key that is equal for two verdicts on a submission if they show the same mistake."""
     if verdict.outcome is not Outcome.FAILED:
         return verdict.outcome, verdict.happened
     if verdict.shortcut:
         return (verdict.shortcut,)
     if is_exception(verdict):
-        return normalize_reason(verdict.happened), _PLACE.findall(verdict.happened)[-1]
+        location = _TRAILING_LOCATION.findall(verdict.happened)[-1]
+        return normalize_reason(verdict.happened), location
     # Different mistakes often pass through the same lines, so the sentences must agree too.
-    if lines := list_shown_lines(verdict.why):
-        return verdict.only_rule, normalize_reason(verdict.happened), lines
+    if source_lines := list_shown_lines(verdict.why):
+        return verdict.only_rule, normalize_reason(verdict.happened), source_lines
     return verdict.only_rule, verdict.expected, verdict.happened
 
 
-_PLACE = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")
-_WHERE = re.compile(
-    r"^(?:Device \d+|The run) failed[^:]*: "
-    r"|^[^,:]+, line \d+(?:, in \S+)?: "
-    r"| \([^(),]+, line \d+(?:, in \S+)?\)"
-    rf"|{_PLACE.pattern}"
-)
-_NUMBER = r"(?<![\w.])-?\d+(?:[.,]\d+)*(?:e[-+]?\d+)?\b|\b0x[\da-f]+\b"
-_VALUE = rf"(?:{_NUMBER}|\{{[^{{}}]*\}}|(?<!\w)\[[^\[\]]*\])"
-_VALUES = re.compile(rf"{_VALUE}(?:(?:, | and ){_VALUE}(?: more)?)*")
-_DEVICES = re.compile(r"\b([Dd]evice)s …")
-
-
 def is_exception(verdict: Verdict) -> bool:
-    """Return whether a case failed at a line of the program, and not by what the case judges."""
-    return verdict.outcome is Outcome.FAILED and bool(_PLACE.search(verdict.happened))
+    """Return whether a case failed by an exception in the program, rather than by a check."""
+    return verdict.outcome is Outcome.FAILED and bool(_TRAILING_LOCATION.search(verdict.happened))
 
 
 def strip_location(reason: str) -> str:
-    """Return the first line of a reason without the file, line, device and time of an error."""
-    return _WHERE.sub("", reason.partition("\n")[0])
+    """Return the first line of a failure's reason, without the file, line, device and time."""
+    first_line, _, _ = reason.partition("\n")
+    return _LOCATION.sub("", first_line)
 
 
 def normalize_reason(reason: str) -> str:
-    """Return a reason without its place, and with ``…`` for numbers, devices and collections."""
-    return _DEVICES.sub(r"\1 …", _VALUES.sub("…", strip_location(reason)))
+    """Remove from a failure's reason what differs between runs, so that reasons can be compared.
+
+    The location is dropped, and ``…`` replaces numbers, devices and collections.
+    """
+    without_values = _VALUE_LIST.sub("…", strip_location(reason))
+    return _SEVERAL_DEVICES.sub(r"\1 …", without_values)

@@ -1,11 +1,15 @@
-"""The instructor's page about a class: points, cases, groups by symptom, and equal files."""
+"""The instructor's HTML page about a class.
+
+It lists the students whose grades need attention, and then shows the distribution of points, the
+cases that fail most often, submissions with the same symptom, and equal files.
+"""
 
 from __future__ import annotations
 
-import math
 import statistics
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 from urllib.parse import quote
 
 from emulators.course.earlier_templates import ORIGINAL
@@ -13,25 +17,33 @@ from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade, Status
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.equal_files import EqualFiles
-from emulators.grading.reports.failure_groups import FailureGroups, Group, Member
+from emulators.grading.reports.failure_groups import ClassMember, FailureGroup, FailureGroups
 from emulators.grading.reports.html_parts import (
-    bar,
-    chain,
-    counted,
-    escaped,
-    page,
-    row,
-    run,
-    style_of,
-    terms,
+    escape_text,
+    get_css_class,
+    render_bar,
+    render_chain,
+    render_details_tag,
+    render_page,
+    render_row,
+    render_run,
+    render_terms,
 )
+from emulators.grading.reports.text_report import format_quantity
 from emulators.grading.verdicts.report import Report
 
-_MOST_BARS = 21
-_FEW = 12
-"""A longer list of names is folded."""
-_COLUMNS = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED, Outcome.PASSED)
-_COPY = """<script>
+_MAX_BARS = 21
+_MAX_BAR_HEIGHT_REM = 8
+_MAX_UNFOLDED_NAMES = 12
+_LISTED_STATUSES = (Status.NEEDS_A_LOOK, Status.NOT_GRADED, Status.NO_PROGRAM)
+_TABLE_OUTCOMES = (
+    Outcome.FAILED,
+    Outcome.COULD_NOT_RUN,
+    Outcome.NOT_YET_IMPLEMENTED,
+    Outcome.PASSED,
+)
+"""The columns of the table of cases. Its rows are sorted by them, in this order."""
+_COPY_SCRIPT = """<script>
 document.addEventListener("click", async ({ target }) => {
   if (!target.matches(".copy")) return;
   const comment = target.previousElementSibling;
@@ -41,168 +53,244 @@ document.addEventListener("click", async ({ target }) => {
   setTimeout(() => (target.textContent = "Copy"), 2000);
 });
 </script>"""
-"""Copies a comment. Where the browser refuses, it is at least selected."""
+"""Copies a comment to the clipboard. If the browser refuses, the comment is at least selected."""
+
+
+class _StudentNote(NamedTuple):
+    """An entry in a list of students, with the text that follows the name."""
+
+    member: ClassMember
+    text: str
 
 
 class ClassOverview:
-    """Collects what the page says, one student after another, and keeps no report."""
+    """Collects the results of a class one student at a time, and renders the instructor's page.
+
+    It stores only what the page shows, so that a large class need not be held in memory.
+    """
 
     def __init__(self, lecture: int, cases: list[Case]) -> None:
-        self._lecture, self._cases = lecture, cases
-        self._statuses: Counter[Status] = Counter()
-        self._notes: dict[Status, list[tuple[Member, str]]] = {
-            status: [] for status in (Status.NEEDS_A_LOOK, Status.NOT_GRADED, Status.NO_PROGRAM)
-        }
-        self._concerns: dict[Concern, list[tuple[Member, str]]] = {
-            concern: [] for concern in Concern
-        }
-        self._noted: list[tuple[Member, str]] = []
-        self._namesakes: Counter[str] = Counter()
+        self._lecture = lecture
+        self._cases = cases
+        self._name_counts: Counter[str] = Counter()
+        self._status_counts: Counter[Status] = Counter()
+        self._outcome_counts: dict[str, Counter[Outcome]] = {case.name: Counter() for case in cases}
         self._totals: list[float] = []
-        self._outcomes: dict[str, Counter[Outcome]] = {case.name: Counter() for case in cases}
-        self._groups = FailureGroups(lecture)
-        self._equal: EqualFiles[Member] = EqualFiles(lecture)
+        self._notes_by_status: dict[Status, list[_StudentNote]] = defaultdict(list)
+        self._notes_by_concern: dict[Concern, list[_StudentNote]] = defaultdict(list)
+        self._report_notes: list[_StudentNote] = []
+        self._failure_groups = FailureGroups(lecture)
+        self._equal_files: EqualFiles[ClassMember] = EqualFiles(lecture)
 
     def add(self, grade: Grade, report: Report, program: bytes, page: str) -> None:
-        """Take in a student. `program` is the graded source in UTF-8, `page` a relative path."""
+        """Add a student's result.
+
+        `program` is the graded source in UTF-8. `page` is the relative path of the student's own
+        page, or empty if there is none.
+        """
         student = grade.student
-        member = Member(student.name or student.submission, student.submission, page)
-        self._namesakes[member.name] += 1
-        self._statuses[grade.status] += 1
+        member = ClassMember(student.name or student.submission, student.submission, page)
+        self._add_grade(member, grade)
+        if grade.status is not Status.GRADED or grade.points is None:
+            return
+
+        if notes := [note for note in (report.note, *report.notes) if note]:
+            self._report_notes.append(_StudentNote(member, "; ".join(notes)))
+        for verdict in report.verdicts:
+            self._outcome_counts[verdict.case.name][verdict.outcome] += 1
+        self._failure_groups.add(member, report)
+        # A file that passes nothing may be the original course's template, handed in unchanged.
+        if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
+            self._equal_files.add(member, program, team=student.group)
+
+    def _add_grade(self, member: ClassMember, grade: Grade) -> None:
+        self._name_counts[member.name] += 1
+        self._status_counts[grade.status] += 1
         if grade.total is not None:
             self._totals.append(grade.total)
         if grade.status is not Status.GRADED:
-            self._notes[grade.status].append((member, grade.note.removeprefix(f"{grade.status}: ")))
+            note = grade.note.removeprefix(f"{grade.status}: ")
+            self._notes_by_status[grade.status].append(_StudentNote(member, note))
         for concern, reason in grade.concerns.items():
-            self._concerns[concern].append((member, reason))
-        if grade.status is not Status.GRADED or grade.points is None:
-            return
-        if notes := "; ".join(filter(None, [report.note, *report.notes])):
-            self._noted.append((member, notes))
-        for verdict in report.verdicts:
-            self._outcomes[verdict.case.name][verdict.outcome] += 1
-        self._groups.add(member, report)
-        if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
-            self._equal.add(member, program, student.group)
+            self._notes_by_concern[concern].append(_StudentNote(member, reason))
 
     def render(self) -> str:
         """Return the page as HTML."""
-        counts = (
-            f"{self._statuses[status]} {status}" for status in Status if self._statuses[status]
-        )
-        header = [f"<p><strong>{' · '.join(counts)}</strong></p>"]
-        if concerns := [
-            f"{concern.value.lower()}: {len(reasons)}"
-            for concern, reasons in self._concerns.items()
-            if reasons
-        ]:
-            header.append(f"<p>Check before you publish the grades — {' · '.join(concerns)}</p>")
         body = [
-            *self._lists_of_students(),
-            *self._distribution(),
-            *self._table_of_cases(),
-            *self._failures(),
-            *self._equal_files(),
-            _COPY,
+            *self._render_student_lists(),
+            *self._render_points(),
+            *self._render_case_table(),
+            *self._render_failure_groups(),
+            *self._render_equal_files(),
+            _COPY_SCRIPT,
         ]
-        return page(self._lecture, counted(self._statuses.total(), "submission"), header, body)
+        subtitle = format_quantity(self._status_counts.total(), "submission")
+        return render_page(self._lecture, subtitle, self._render_header(), body)
 
-    def _lists_of_students(self) -> Iterator[str]:
-        """Return those who have no grade, and then those whose grade should be checked."""
-        for status, notes in self._notes.items():
+    def _render_header(self) -> Iterator[str]:
+        """Yield how many students have each status, and how many grades should be checked."""
+        counts = self._status_counts
+        statuses = [f"{counts[status]} {status}" for status in Status if counts[status]]
+        yield f"<p><strong>{' · '.join(statuses)}</strong></p>"
+
+        concern_counts = {concern: len(self._notes_by_concern[concern]) for concern in Concern}
+        concerns = [
+            f"{concern.value.lower()}: {count}"
+            for concern, count in concern_counts.items()
+            if count
+        ]
+        if concerns:
+            yield f"<p>Check before you publish the grades — {' · '.join(concerns)}</p>"
+
+    # -- students who need attention
+
+    def _render_student_lists(self) -> Iterator[str]:
+        """Yield the students who have no grade, and then those whose grade should be checked."""
+        for status in _LISTED_STATUSES:
+            title = str(status).capitalize()
             is_urgent = status is Status.NEEDS_A_LOOK
-            yield from self._list(str(status).capitalize(), notes, is_urgent)
-        for concern, reasons in self._concerns.items():
-            yield from self._list(concern.value, reasons)
-        yield from self._list("Graded with a note", self._noted)
+            yield from self._render_student_list(title, self._notes_by_status[status], is_urgent)
+        for concern in Concern:
+            yield from self._render_student_list(concern.value, self._notes_by_concern[concern])
+        yield from self._render_student_list("Graded with a note", self._report_notes)
 
-    def _list(
-        self, title: str, entries: list[tuple[Member, str]], is_urgent: bool = False
+    def _render_student_list(
+        self, title: str, notes: list[_StudentNote], is_urgent: bool = False
     ) -> Iterator[str]:
-        if not entries:
+        """Yield a list of students under a title. A long list is folded, unless it is urgent."""
+        if not notes:
             return
-        yield "<details open>" if is_urgent or len(entries) <= _FEW else "<details>"
-        yield f'<summary><h2>{title}: {len(entries)}</h2></summary><ul class="card">'
-        for member, text in entries:
-            yield f"<li>{self._entry(member, text)}</li>"
+        is_open = is_urgent or len(notes) <= _MAX_UNFOLDED_NAMES
+        yield "<details open>" if is_open else "<details>"
+        yield f'<summary><h2>{title}: {len(notes)}</h2></summary><ul class="card">'
+        for note in notes:
+            yield f"<li>{self._render_student_note(note)}</li>"
         yield "</ul></details>"
 
-    def _entry(self, member: Member, text: str) -> str:
-        return f"{self._link(member)} <small>{escaped(text)}</small>"
+    # -- points and cases
 
-    def _distribution(self) -> Iterator[str]:
-        if not self._totals:
+    def _render_points(self) -> Iterator[str]:
+        """Yield the statistics of the students' totals, and their histogram."""
+        totals = self._totals
+        if not totals:
             return
-        totals, most = self._totals, sum(case.points for case in self._cases if not case.bonus)
-        median, lowest, highest = statistics.median(totals), min(0, *totals), max(most, *totals)
-        step = _step(highest - lowest)
-        counts = Counter(total // step for total in totals)
+        max_points = sum(case.points for case in self._cases if not case.bonus)
         yield '<h2>Points</h2><div class="card">'
-        yield f"<p><strong>Median {median:g}</strong>, mean "
+        yield f"<p><strong>Median {statistics.median(totals):g}</strong>, mean "
         yield f"{statistics.fmean(totals):.1f}, from {min(totals):g} to {max(totals):g}; "
-        yield f"{counted(len(totals), 'student')}, with bonus points and decisions. "
-        yield f"The maximum without bonus is {most:g}.</p>"
+        yield f"{format_quantity(len(totals), 'student')}, with bonus points and decisions. "
+        yield f"The maximum without bonus is {max_points:g}.</p>"
         yield '<ol class="histogram">'
-        for place in range(int(lowest // step), int(highest // step) + 1):
-            count, start = counts[place], place * step
-            words = f"{counted(count, 'student')} with {start} to below {start + step} points"
-            style = ' class="median"' if place == median // step else ""
-            yield (
-                f'<li{style} title="{words}"><span>{count or ""}</span>'
-                f'<i style="height: {8 * count / max(counts.values()):.2f}rem"></i>'
-                f"<small>{start}</small></li>"
-            )
+        yield from _render_histogram_bars(totals, max_points)
         yield "</ol><small>Each bar counts from its number up to the next. "
         yield "The colored bar contains the median.</small></div>"
 
-    def _table_of_cases(self) -> Iterator[str]:
-        def counts(case: Case) -> list[int]:
-            return [self._outcomes[case.name][outcome] for outcome in _COLUMNS]
-
-        cases = [case for case in self._cases if self._outcomes[case.name]]
+    def _render_case_table(self) -> Iterator[str]:
+        """Yield a table of the outcomes of each case, with the most often failed case first."""
+        cases = [case for case in self._cases if self._outcome_counts[case.name]]
         if not cases:
             return
-        heads = "".join(
-            f'<th class="{style_of(outcome)}">{outcome.label}</th>' for outcome in _COLUMNS
+        headers = "".join(
+            f'<th class="{get_css_class(outcome)}">{outcome.label}</th>'
+            for outcome in _TABLE_OUTCOMES
         )
         yield (
             "<h2>The cases that fail most often</h2><table "
-            f'class="card"><tr><th>case</th>{heads}</tr>'
+            f'class="card"><tr><th>case</th>{headers}</tr>'
         )
-        for case in sorted(cases, key=counts, reverse=True):
-            outcomes = self._outcomes[case.name]
-            marks = f" {escaped(case.name)}, {counted(case.points, 'point')}"
-            marks += " (bonus)" * case.bonus + " (hidden)" * case.hidden
-            if unasked := outcomes[Outcome.NOT_ASKED]:
-                marks += f" ({unasked} {Outcome.NOT_ASKED})"
-            shares = bar({outcome: outcomes[outcome] for outcome in (*_COLUMNS, Outcome.NOT_ASKED)})
-            cells = "".join(f"<td>{count or ''}</td>" for count in counts(case))
-            yield f"<tr><td>{escaped(case.sentence)}<small>{marks}</small>{shares}</td>{cells}</tr>"
+        for case in sorted(cases, key=self._list_table_counts, reverse=True):
+            yield self._render_case_row(case)
         yield "</table>"
 
-    def _failures(self) -> Iterator[str]:
-        groups = self._groups.largest_first()
-        open_parts = [group for group in groups if group.outcome is Outcome.NOT_YET_IMPLEMENTED]
-        mistakes = [group for group in groups if group.outcome is not Outcome.NOT_YET_IMPLEMENTED]
-        shared = [group for group in mistakes if len(group.members) > 1]
-        if mistakes:
-            yield "<h2>Submissions with the same symptom</h2>"
-            yield "<p>Grouped by the case that fails and the wording of its failure, or by the "
-            yield "exception, ignoring numbers. <strong>The mistakes behind one symptom may "
-            yield "differ.</strong> A student can be in several groups.</p>"
-        for group in shared:
-            yield from self._group(group, is_open=group is shared[0])
-        if single := mistakes[len(shared) :]:
-            yield f'<details class="fold"{" open" * (not shared)}>'
-            yield f"<summary>{counted(len(single), 'symptom')} that only one student has</summary>"
-            yield from (line for group in single for line in self._group(group))
-            yield "</details>"
-        if open_parts:
-            yield "<h2>Parts that were not implemented</h2>"
-            yield from (line for group in open_parts for line in self._group(group))
+    def _list_table_counts(self, case: Case) -> list[int]:
+        """Return the number of students for each column of a case's row in the table."""
+        return [self._outcome_counts[case.name][outcome] for outcome in _TABLE_OUTCOMES]
 
-    def _equal_files(self) -> Iterator[str]:
-        found, left = self._equal.largest_first(), self._equal.not_compared
+    def _render_case_row(self, case: Case) -> str:
+        counts = self._outcome_counts[case.name]
+        caption = f" {escape_text(case.name)}, {format_quantity(case.points, 'point')}"
+        if case.bonus:
+            caption += " (bonus)"
+        if case.hidden:
+            caption += " (hidden)"
+        if not_asked_count := counts[Outcome.NOT_ASKED]:
+            caption += f" ({not_asked_count} {Outcome.NOT_ASKED})"
+
+        bar_outcomes = (*_TABLE_OUTCOMES, Outcome.NOT_ASKED)
+        bar = render_bar({outcome: counts[outcome] for outcome in bar_outcomes})
+        cells = "".join(f"<td>{count or ''}</td>" for count in self._list_table_counts(case))
+        return f"<tr><td>{escape_text(case.sentence)}<small>{caption}</small>{bar}</td>{cells}</tr>"
+
+    # -- submissions that are alike
+
+    def _render_failure_groups(self) -> Iterator[str]:
+        """Yield the groups of students with the same mistake, and then with the same omission."""
+        mistakes = []
+        omissions = []
+        for group in self._failure_groups.list_groups():
+            if group.outcome is Outcome.NOT_YET_IMPLEMENTED:
+                omissions.append(group)
+            else:
+                mistakes.append(group)
+
+        if mistakes:
+            yield from self._render_mistakes(mistakes)
+        if omissions:
+            yield "<h2>Parts that were not implemented</h2>"
+            for group in omissions:
+                yield from self._render_group(group)
+
+    def _render_mistakes(self, groups: list[FailureGroup]) -> Iterator[str]:
+        """Yield the symptoms that several students share, and fold away those of only one."""
+        yield "<h2>Submissions with the same symptom</h2>"
+        yield "<p>Grouped by the case that fails and the wording of its failure, or by the "
+        yield "exception, ignoring numbers. <strong>The mistakes behind one symptom may "
+        yield "differ.</strong> A student can be in several groups.</p>"
+
+        shared_groups = [group for group in groups if len(group.members) > 1]
+        for index, group in enumerate(shared_groups):
+            yield from self._render_group(group, is_open=index == 0)
+
+        single_groups = [group for group in groups if len(group.members) == 1]
+        if single_groups:
+            symptoms = format_quantity(len(single_groups), "symptom")
+            yield render_details_tag("fold", is_open=not shared_groups)
+            yield f"<summary>{symptoms} that only one student has</summary>"
+            for group in single_groups:
+                yield from self._render_group(group)
+            yield "</details>"
+
+    def _render_group(self, group: FailureGroup, is_open: bool = False) -> Iterator[str]:
+        """Yield a foldable section with a group's members, a comment to copy, and an example."""
+        title = group.reason if group.is_uniform else f"For example: {group.reason}"
+        size = format_quantity(len(group.members), "student")
+        row = render_row(group.outcome, title, small=group.sentence, figure=size)
+        yield render_details_tag(f"case {get_css_class(group.outcome)}", is_open)
+        yield f'<summary>{row}</summary><div class="about">'
+
+        comment = f'<span>{escape_text(group.comment)}</span>\n<button class="copy">Copy</button>'
+        terms = {"who": self._render_members(group), "comment": comment}
+        example = group.example
+        if example is not None:
+            reason = escape_text(example.verdict.happened_with_names)
+            terms["example"] = f"{self._render_link(example.member)}: {reason}"
+            terms["in"] = escape_text(example.evidence.run)
+        yield render_terms(terms)
+        if example is not None:
+            yield from render_chain(example.evidence)
+            # A group that starts unfolded keeps its player folded, so that the page stays short.
+            yield from render_run(example.evidence, is_open=not is_open)
+        yield "</div></details>"
+
+    def _render_members(self, group: FailureGroup) -> str:
+        """Return the names in a group, each with what sets that student's failure apart."""
+        members = sorted(group.members)
+        notes = [_StudentNote(member, group.describe_member(member)) for member in members]
+        if not any(note.text for note in notes):
+            return self._render_names(members)
+        return _join_and_fold([self._render_student_note(note) for note in notes], "<br>")
+
+    def _render_equal_files(self) -> Iterator[str]:
         yield "<h2>Files that are identical except for names and comments</h2>"
         yield (
             "<p>This list is for review and is not a verdict: a short task has few solutions. "
@@ -210,62 +298,79 @@ class ClassOverview:
         )
         yield "strings and the template are ignored. Files that add little to the template, and"
         yield "files from the same group, are not listed."
-        yield f"Compared: {counted(self._equal.compared, 'file')}."
-        if left:
-            yield f"Not compared: {counted(left, 'file')} with a syntax error or of unusual size."
+        yield f"Compared: {format_quantity(self._equal_files.compared_count, 'file')}."
+        if self._equal_files.skipped_count:
+            skipped_files = format_quantity(self._equal_files.skipped_count, "file")
+            yield f"Not compared: {skipped_files} with a syntax error or of unusual size."
+
         yield '</p><ul class="card">'
-        yield from (f"<li>{self._names(members)}</li>" for members in found)
+        groups = self._equal_files.list_groups()
+        for members in groups:
+            yield f"<li>{self._render_names(members)}</li>"
+        if groups:
+            yield "</ul>"
+        else:
+            yield "<li>None were found among the files that were compared.</li></ul>"
+
+    # -- names of students
+
+    def _render_student_note(self, note: _StudentNote) -> str:
+        return f"{self._render_link(note.member)} <small>{escape_text(note.text)}</small>"
+
+    def _render_names(self, members: Iterable[ClassMember]) -> str:
+        links = [self._render_link(member) for member in sorted(members)]
+        return _join_and_fold(links, " · ")
+
+    def _render_link(self, member: ClassMember) -> str:
+        """Return a student's name as a link to their page. Namesakes also show their submission."""
+        name = member.name
+        if self._name_counts[member.name] > 1:
+            name += f" ({member.submission})"
+        if not member.page:
+            return escape_text(name)
+        url = quote(member.page, errors="replace")
+        return f'<a href="{url}">{escape_text(name)}</a>'
+
+
+def _join_and_fold(items: list[str], separator: str) -> str:
+    """Join pieces of HTML, and fold away all but the first few."""
+    visible_html = separator.join(items[:_MAX_UNFOLDED_NAMES])
+    folded_items = items[_MAX_UNFOLDED_NAMES:]
+    if not folded_items:
+        return visible_html
+    summary = f"<summary>and {len(folded_items)} more</summary>"
+    return f'{visible_html}<details class="fold">{summary}{separator.join(folded_items)}</details>'
+
+
+def _render_histogram_bars(totals: list[float], max_points: float) -> Iterator[str]:
+    """Yield the bars of a histogram of totals that reaches at least from 0 to `max_points`."""
+    lowest = min(0, *totals)
+    highest = max(max_points, *totals)
+    bar_width = _choose_bar_width(highest - lowest)
+    counts_by_bar = Counter(total // bar_width for total in totals)
+    max_count = max(counts_by_bar.values())
+    median_bar = statistics.median(totals) // bar_width
+
+    for bar in range(int(lowest // bar_width), int(highest // bar_width) + 1):
+        count = counts_by_bar[bar]
+        start = bar * bar_width
+        students = format_quantity(count, "student")
+        tooltip = f"{students} with {start} to below {start + bar_width} points"
+        class_attribute = ' class="median"' if bar == median_bar else ""
+        height = _MAX_BAR_HEIGHT_REM * count / max_count
         yield (
-            "</ul>"
-            if found
-            else "<li>None were found among the files that were compared.</li></ul>"
+            f'<li{class_attribute} title="{tooltip}"><span>{count or ""}</span>'
+            f'<i style="height: {height:.2f}rem"></i>'
+            f"<small>{start}</small></li>"
         )
 
-    def _group(self, group: Group, is_open: bool = False) -> Iterator[str]:
-        size = counted(len(group.members), "student")
-        title = group.reason if group.is_uniform else f"For example: {group.reason}"
-        head = row(group.outcome, title, group.sentence, size)
-        yield f'<details class="case {style_of(group.outcome)}"{" open" * is_open}>'
-        yield f'<summary>{head}</summary><div class="about">'
-        comment = f'<span>{escaped(group.comment)}</span>\n<button class="copy">Copy</button>'
-        parts = {"who": self._members(group), "comment": comment}
-        example, evidence = group.example, group.example.evidence if group.example else None
-        if example and evidence and group.shown:
-            parts["example"] = f"{self._link(group.shown)}: {escaped(example.happened_with_names)}"
-            parts["in"] = escaped(evidence.run)
-        yield terms(parts)
-        if evidence:
-            yield from chain(evidence)
-            yield from run(evidence, is_open=not is_open)  # what is open at first stays short
-        yield "</div></details>"
 
-    def _members(self, group: Group) -> str:
-        """Return the names in a group, each with what sets that student's failure apart."""
-        details = {member: group.details_of(member) for member in sorted(group.members)}
-        if not any(details.values()):
-            return self._names(details)
-        return _folded([self._entry(member, text) for member, text in details.items()], "<br>")
-
-    def _names(self, members: Iterable[Member]) -> str:
-        return _folded([self._link(member) for member in sorted(members)], " · ")
-
-    def _link(self, member: Member) -> str:
-        is_shared = self._namesakes[member.name] > 1
-        name = escaped(f"{member.name} ({member.submission})" if is_shared else member.name)
-        address = quote(member.page, errors="replace")
-        return f'<a href="{address}">{name}</a>' if address else name
-
-
-def _folded(items: list[str], separator: str) -> str:
-    """Join pieces of HTML, and fold all but the first few away."""
-    shown = separator.join(items[:_FEW])
-    if len(items) <= _FEW:
-        return shown
-    more = f"<summary>and {len(items) - _FEW} more</summary>{separator.join(items[_FEW:])}"
-    return f'{shown}<details class="fold">{more}</details>'
-
-
-def _step(width: float) -> int:
-    """Return the points that a bar of the histogram covers: 1, 2, 5, 10, 20, …"""
-    power = 10 ** math.floor(math.log10(max(1, width / _MOST_BARS)))
-    return next(int(step * power) for step in (1, 2, 5, 10) if width / (step * power) <= _MOST_BARS)
+def _choose_bar_width(point_range: float) -> int:
+    """Return the smallest of 1, 2, 5, 10, 20, 50, … that keeps a histogram within `_MAX_BARS`."""
+    power_of_ten = 1
+    while True:
+        for factor in (1, 2, 5):
+            width = factor * power_of_ten
+            if point_range / width <= _MAX_BARS:
+                return width
+        power_of_ten *= 10

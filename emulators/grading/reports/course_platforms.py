@@ -1,30 +1,26 @@
-"""Reports of a graded submission in the formats of build servers and course platforms.
+"""The report on a submission in the formats of build servers and course platforms.
 
-JUnit XML: there is no standard. This is the form of Ant's junit task and Maven Surefire that
-Jenkins, GitLab and Azure document.
+- JUnit XML has no standard. We write the dialect of Ant's junit task and Maven Surefire, which
+  Jenkins, GitLab and Azure document.
+- Gradescope describes its format under "Output format" in its autograder specifications. A bonus
+  case has a maximum of 0 there, so that its points come on top.
+- GitHub Classroom takes version 1 of an autograder's result. Its reporter
+  (education/autograding-grading-reporter) reads it in base64 from the output ``result`` of a
+  grading step. Bonus points come on top of ``max_score``.
+- Classroom 50 reads ``result.json`` in the schema ``classroom50/result/v1``, and its runner passes
+  the names of student and assignment in environment variables. Scores must be whole numbers that do
+  not exceed their maximum. So all are multiplied if a case has a fraction of a point, and the
+  maximum includes the bonus points.
 
-Gradescope: its documentation of autograder specifications, "Output format". A bonus case has no
-maximum of its own there: its points come on top.
-
-GitHub Classroom: the result of an autograder, version 1, as the autograding reporter takes it
-(education/autograding-grading-reporter): in base64, from the output ``result`` of a grading step.
-Bonus points come on top of ``max_score``.
-
-Classroom 50: ``result.json`` after ``classroom50/result/v1``. Its runner gives the names of student
-and assignment in environment variables. Scores are whole numbers there, and none is above its
-maximum: so all are multiplied if a case has a fraction of a point, and the maximum contains the
-bonus points.
-
-Gradescope shows a hidden case when the grades are published. The two classrooms show everything at
-once, so they get its points only.
+Gradescope shows a hidden case once the grades are published. The two classrooms show everything at
+once, so they get only its outcome and points.
 """
 
 from __future__ import annotations
 
-import itertools
-import json
 import math
 import os
+from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from datetime import datetime, timezone
@@ -36,8 +32,8 @@ from xml.etree import ElementTree as ET
 from emulators.base.usage_error import write_text
 from emulators.grading.cases.hidden_summary import HiddenCases
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports import student_page
-from emulators.grading.reports.json_report import format_json
+from emulators.grading.reports.json_report import encode_json, format_json
+from emulators.grading.reports.student_page import render_local_page
 from emulators.grading.reports.text_report import (
     describe_hidden_cases,
     describe_template,
@@ -49,10 +45,44 @@ from emulators.grading.reports.text_report import (
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
+_JUNIT_TAGS = {
+    Outcome.FAILED: "failure",
+    Outcome.COULD_NOT_RUN: "error",
+    Outcome.FRAMEWORK_ERROR: "error",
+    Outcome.SUITE_ERROR: "error",
+    Outcome.NOT_YET_IMPLEMENTED: "skipped",
+    Outcome.NOT_ASKED: "skipped",
+}
+_MAX_POINTS_DENOMINATOR = 100
+
+
+def _format_test_name(verdict: Verdict) -> str:
+    """Return the name of a case for a platform that knows only the outcomes passed and failed."""
+    if verdict.outcome is Outcome.NOT_ASKED:
+        return f"Not asked: {verdict.case.sentence}"
+    return verdict.case.sentence
+
+
+def _mask_hidden_cases(report: Report) -> Iterator[Verdict]:
+    """Yield the verdicts of a report. A hidden case keeps only its outcome and its points."""
+    hidden_count = 0
+    for verdict in report.verdicts:
+        if verdict.case.hidden:
+            hidden_count += 1
+            masked_case = replace(
+                verdict.case, name=f"hidden_{hidden_count}", sentence=f"Hidden case {hidden_count}"
+            )
+            yield Verdict(masked_case, verdict.outcome, seconds=verdict.seconds)
+        else:
+            yield verdict
+
+
+# -- Gradescope
+
 
 def format_gradescope(report: Report) -> str:
-    """Return a report as text in the format of Gradescope."""
-    return json.dumps(build_gradescope_result(report), indent=2, ensure_ascii=False) + "\n"
+    """Return a report as the text of Gradescope's results file."""
+    return encode_json(build_gradescope_result(report))
 
 
 def build_gradescope_result(report: Report) -> dict[str, Any]:
@@ -60,45 +90,40 @@ def build_gradescope_result(report: Report) -> dict[str, Any]:
     return {
         "score": report.points,
         "execution_time": round(sum(verdict.seconds for verdict in report.verdicts)),
-        "output": _gradescope_output(report),
+        "output": _format_gradescope_summary(report),
         "output_format": "text",
         "test_output_format": "text",
         "test_name_format": "text",
         "visibility": "visible",
-        "tests": [_gradescope_test(verdict) for verdict in report.verdicts],
+        "tests": [_build_gradescope_test(verdict) for verdict in report.verdicts],
         "extra_data": {"lecture": report.submission.lecture},
     }
 
 
-def _gradescope_output(report: Report) -> str:
-    """Return the summary that students read at once: it tells nothing of hidden cases' results."""
+def _format_gradescope_summary(report: Report) -> str:
+    """Return the summary that students see at once, which must not reveal hidden results."""
     hidden = HiddenCases.from_cases(verdict.case for verdict in report.verdicts)
-    visible = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
-    lines = (
-        format_summary(replace(report, verdicts=visible)) if visible or not hidden.cases else "",
-        f"{hidden} until the grades are published"
-        if hidden.cases
-        else describe_hidden_cases(report),
-        describe_template(report.template),
-        report.note,
-    )
-    return "\n".join(filter(None, lines))
+    visible_verdicts = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
+    lines = []
+    if visible_verdicts or not hidden.cases:
+        lines.append(format_summary(replace(report, verdicts=visible_verdicts)))
+    if hidden.cases:
+        lines.append(f"{hidden} until the grades are published")
+    else:
+        lines.append(describe_hidden_cases(report))
+    lines.append(describe_template(report.template))
+    lines.append(report.note)
+    return "\n".join(line for line in lines if line)
 
 
-def _title(verdict: Verdict) -> str:
-    """Return the name of a case for a platform that knows only passed and failed."""
-    is_unasked = verdict.outcome is Outcome.NOT_ASKED
-    return f"{'Not asked: ' * is_unasked}{verdict.case.sentence}"
-
-
-def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
+def _build_gradescope_test(verdict: Verdict) -> dict[str, Any]:
     case = verdict.case
     heading = f"{verdict.outcome.label} ({format_case_points(verdict)})"
     test = {
         "score": verdict.points,
         "max_score": 0 if case.bonus else case.points,
         "status": "passed" if verdict.has_full_points else "failed",
-        "name": _title(verdict),
+        "name": _format_test_name(verdict),
         "output": f"{heading}\n{format_verdict(verdict)}".rstrip(),
         "tags": [case.algorithm],
         "visibility": "after_published" if case.hidden else "visible",
@@ -109,107 +134,88 @@ def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
     return test
 
 
-_JUNIT_TAGS = {
-    Outcome.FAILED: "failure",
-    Outcome.COULD_NOT_RUN: "error",
-    Outcome.FRAMEWORK_ERROR: "error",
-    Outcome.SUITE_ERROR: "error",
-    Outcome.NOT_YET_IMPLEMENTED: "skipped",
-    Outcome.NOT_ASKED: "skipped",
-}
+# -- JUnit
 
 
 def format_junit(report: Report) -> str:
-    """Return a report as XML in the format of JUnit."""
+    """Return a report as JUnit XML."""
+    tag_counts = Counter(_choose_junit_tag(verdict, report) for verdict in report.verdicts)
+    seconds = sum(verdict.seconds for verdict in report.verdicts)
     root = ET.Element("testsuites")
     suite = ET.SubElement(
         root,
         "testsuite",
         name=f"lecture {report.submission.lecture}",
         tests=str(len(report.verdicts)),
-        failures=str(_count(report, "failure")),
-        errors=str(_count(report, "error")),
-        skipped=str(_count(report, "skipped")),
-        time=f"{sum(verdict.seconds for verdict in report.verdicts):.3f}",
+        failures=str(tag_counts["failure"]),
+        errors=str(tag_counts["error"]),
+        skipped=str(tag_counts["skipped"]),
+        time=f"{seconds:.3f}",
     )
     properties = ET.SubElement(suite, "properties")
     ET.SubElement(properties, "property", name="points", value=format_total(report))
     for verdict in report.verdicts:
-        _add(suite, verdict, report)
+        suite.append(_build_junit_case(verdict, report))
     ET.indent(root)
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + ET.tostring(root, "unicode") + "\n"
 
 
-def _count(report: Report, tag: str) -> int:
-    return sum(_junit_tag(verdict, report) == tag for verdict in report.verdicts)
-
-
-def _junit_tag(verdict: Verdict, report: Report) -> str | None:
+def _choose_junit_tag(verdict: Verdict, report: Report) -> str | None:
+    """Return the tag of the element that states a case's outcome, or None if the case passed."""
     tag = _JUNIT_TAGS.get(verdict.outcome)
-    return "failure" if tag == "skipped" and verdict.is_failure(report.require_all) else tag
+    if tag == "skipped" and verdict.is_failure(report.require_all):
+        return "failure"
+    return tag
 
 
-def _add(suite: ET.Element, verdict: Verdict, report: Report) -> None:
-    case = verdict.case
-    element = ET.SubElement(
-        suite,
+def _build_junit_case(verdict: Verdict, report: Report) -> ET.Element:
+    case_element = ET.Element(
         "testcase",
-        classname=f"lecture{report.submission.lecture}.{case.algorithm}",
-        name=case.sentence,
+        classname=f"lecture{report.submission.lecture}.{verdict.case.algorithm}",
+        name=verdict.case.sentence,
         time=f"{verdict.seconds:.3f}",
     )
-    tag = _junit_tag(verdict, report)
-    if tag is None:
-        return
-    told = ET.SubElement(
-        element, tag, message=f"{verdict.outcome.label}: {verdict.happened_with_names}"
-    )
-    if tag != "skipped":
-        told.set("type", str(verdict.outcome).replace(" ", "_"))
-        told.text = format_verdict(verdict)
+    tag = _choose_junit_tag(verdict, report)
+    if tag is not None:
+        message = f"{verdict.outcome.label}: {verdict.happened_with_names}"
+        outcome_element = ET.SubElement(case_element, tag, message=message)
+        if tag != "skipped":
+            outcome_element.set("type", str(verdict.outcome).replace(" ", "_"))
+            outcome_element.text = format_verdict(verdict)
+    return case_element
 
 
-def _masked(report: Report) -> Iterator[Verdict]:
-    """Return the verdicts of a report; of a hidden case only the outcome and the points."""
-    numbers = itertools.count(1)
-    for verdict in report.verdicts:
-        if verdict.case.hidden:
-            number = next(numbers)
-            case = replace(verdict.case, name=f"hidden_{number}", sentence=f"Hidden case {number}")
-            yield Verdict(case, verdict.outcome, seconds=verdict.seconds)
-        else:
-            yield verdict
-
-
-_CLASSROOM_STATUS = {
-    Outcome.FRAMEWORK_ERROR: "error",
-    Outcome.SUITE_ERROR: "error",
-}
+# -- GitHub Classroom
 
 
 def format_classroom(report: Report) -> str:
-    """Return a report as text in the format of GitHub Classroom."""
-    return json.dumps(build_classroom_result(report), indent=2, ensure_ascii=False) + "\n"
+    """Return a report as JSON for GitHub Classroom."""
+    return encode_json(build_classroom_result(report))
 
 
 def build_classroom_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of GitHub Classroom."""
-    tests = [_classroom_test(verdict) for verdict in _masked(report)]
-    states = {test["status"] for test in tests}
-    return {
-        "version": 1,
-        "status": next((state for state in ("error", "fail") if state in states), "pass"),
-        "max_score": report.max_points,
-        "tests": tests,
-    }
+    tests = [_build_classroom_test(verdict) for verdict in _mask_hidden_cases(report)]
+    test_statuses = {test["status"] for test in tests}
+    if "error" in test_statuses:
+        status = "error"
+    elif "fail" in test_statuses:
+        status = "fail"
+    else:
+        status = "pass"
+    return {"version": 1, "status": status, "max_score": report.max_points, "tests": tests}
 
 
-def _classroom_test(verdict: Verdict) -> dict[str, Any]:
+def _build_classroom_test(verdict: Verdict) -> dict[str, Any]:
+    if verdict.has_full_points:
+        status = "pass"
+    elif verdict.outcome in (Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR):
+        status = "error"
+    else:
+        status = "fail"
     return {
-        "name": _title(verdict),
-        "status": "pass"
-        if verdict.has_full_points
-        else _CLASSROOM_STATUS.get(verdict.outcome, "fail"),
+        "name": _format_test_name(verdict),
+        "status": status,
         "score": verdict.points,
         "message": format_verdict(verdict),
         "test_code": verdict.case.name,
@@ -219,28 +225,28 @@ def _classroom_test(verdict: Verdict) -> dict[str, Any]:
     }
 
 
+# -- Classroom 50
+
+
 def format_classroom50(report: Report) -> str:
-    """Return a report as text in the format of Classroom 50."""
-    return json.dumps(build_classroom50_result(report), indent=2, ensure_ascii=False) + "\n"
+    """Return a report as the text of Classroom 50's ``result.json``."""
+    return encode_json(build_classroom50_result(report))
 
 
 def build_classroom50_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Classroom 50."""
-    points = [_exact(verdict.case.points) for verdict in report.verdicts]
-    points += [_exact(verdict.points) for verdict in report.verdicts]
-    factor = math.lcm(*(one.denominator for one in points))
-    tests = [_classroom50_test(verdict, factor) for verdict in _masked(report)]
-    told = os.environ.get
+    factor = _find_whole_number_factor(report)
+    tests = [_build_classroom50_test(verdict, factor) for verdict in _mask_hidden_cases(report)]
     return {
         "schema": "classroom50/result/v1",
-        "classroom": told("CLASSROOM", ""),
-        "assignment": told("ASSIGNMENT", ""),
-        "assignment_type": told("ASSIGNMENT_TYPE", "individual"),
-        "owner": told("OWNER") or told("USERNAME", ""),
-        "submission": told("SUBMISSION_TAG", ""),
-        "commit": told("COMMIT_URL", ""),
-        "release": told("RELEASE_URL", ""),
-        "review": told("REVIEW_URL") or told("COMMIT_URL", ""),
+        "classroom": os.getenv("CLASSROOM", ""),
+        "assignment": os.getenv("ASSIGNMENT", ""),
+        "assignment_type": os.getenv("ASSIGNMENT_TYPE", "individual"),
+        "owner": os.getenv("OWNER") or os.getenv("USERNAME", ""),
+        "submission": os.getenv("SUBMISSION_TAG", ""),
+        "commit": os.getenv("COMMIT_URL", ""),
+        "release": os.getenv("RELEASE_URL", ""),
+        "review": os.getenv("REVIEW_URL") or os.getenv("COMMIT_URL", ""),
         "datetime": datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
         "score": sum(test["score"] for test in tests),
         "max-score": sum(test["max-score"] for test in tests),
@@ -248,20 +254,31 @@ def build_classroom50_result(report: Report) -> dict[str, Any]:
     }
 
 
-def _exact(points: float) -> Fraction:
-    """Return the exact fraction for a rounded number, such as a third for 0.3333."""
-    return Fraction(points).limit_denominator(100)
+def _find_whole_number_factor(report: Report) -> int:
+    """Return the smallest factor that makes all possible and earned points whole numbers."""
+    denominators = []
+    for verdict in report.verdicts:
+        denominators.append(_to_fraction(verdict.case.points).denominator)
+        denominators.append(_to_fraction(verdict.points).denominator)
+    return math.lcm(*denominators)
 
 
-def _classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
+def _to_fraction(points: float) -> Fraction:
+    """Return the fraction that a rounded number stands for, such as a third for 0.3333."""
+    return Fraction(points).limit_denominator(_MAX_POINTS_DENOMINATOR)
+
+
+def _build_classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
     return {
-        "test-name": _title(verdict),
+        "test-name": _format_test_name(verdict),
         "passed": verdict.has_full_points,
-        "score": int(_exact(verdict.points) * factor),
-        "max-score": int(_exact(verdict.case.points) * factor),
+        "score": int(_to_fraction(verdict.points) * factor),
+        "max-score": int(_to_fraction(verdict.case.points) * factor),
         "message": format_verdict(verdict),
     }
 
+
+# -- all formats
 
 REPORT_FORMATS: dict[str, Callable[[Report], str]] = {
     "json": format_json,
@@ -269,13 +286,14 @@ REPORT_FORMATS: dict[str, Callable[[Report], str]] = {
     "gradescope": format_gradescope,
     "classroom": format_classroom,
     "classroom50": format_classroom50,
-    "html": student_page.render_local_page,
+    "html": render_local_page,
 }
-"""By the name of the option: what makes the text of the file."""
+"""The function that produces each format, by the name of its command-line option."""
 PLATFORM_FORMATS = ("gradescope", "classroom", "classroom50")
-"""The forms by which others give points."""
+"""The formats from which a course platform takes a student's points."""
 
 
 def write_report(report: Report, form: str, path: Path) -> None:
-    """Write a report to a file. Raises `UsageError` if that fails."""
-    write_text(path, REPORT_FORMATS[form](report))
+    """Write a report in the format `form`, a key of `REPORT_FORMATS`. Raises `UsageError`."""
+    format_report = REPORT_FORMATS[form]
+    write_text(path, format_report(report))

@@ -1,4 +1,7 @@
-"""Groups of submissions with the same symptom, so that one comment serves all members."""
+"""Groups the submissions of a class by their symptoms, so that one comment serves a whole group.
+
+`class_page` shows the groups to the instructor.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +11,7 @@ from typing import NamedTuple
 
 from emulators.base.phrases import listed
 from emulators.explanation.reporting import list_shown_lines
-from emulators.grading.outcome import Outcome
+from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports.causes import (
     group_by_cause,
     is_exception,
@@ -19,152 +22,190 @@ from emulators.grading.reports.student_project import StudentProject
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
-MOST_RUNS = 40
-"""So many groups keep a run: the largest."""
-_MOST_TEXT = 300
-_OWN_CLASSES = re.compile(r"(?<=has no class )(\w+)[;.] .*")
-"""What follows the name of a missing class differs with the classes that are there."""
+MAX_EXAMPLES = 40
+"""Only this many of the largest groups keep an example run, which limits the size of the page."""
+
+_MAX_REASON_LENGTH = 300
+_MISSING_CLASS = re.compile(r"(?<=has no class )(\w+)[;.] .*")
+"""The name of a missing class, and the rest of the text, which depends on the student's classes."""
 
 
-class Member(NamedTuple):
-    """A student in a list: the name, what is unique in the class, and the path of a page if any."""
+class ClassMember(NamedTuple):
+    """A student as the instructor's page lists them. Members sort by name."""
 
     name: str
     submission: str
+    """An identifier that is unique in the class."""
     page: str
+    """The relative path of the student's own page, or empty if there is none."""
 
 
 class Symptom(NamedTuple):
-    """What happened to one student, and the lines that the student's report points at."""
+    """How one student's program has failed."""
 
     reason: str
-    lines: str
+    location: str
+    """The lines that the student's report points at, such as ``lines 4 and 7``."""
+
+
+class FailureExample(NamedTuple):
+    """The failure of one student, with its run, which illustrates a whole group."""
+
+    member: ClassMember
+    verdict: Verdict
+    evidence: Evidence
 
 
 @dataclass
-class Group:
-    """Submissions whose failures read alike. The mistakes behind them may differ.
-
-    `sentence` is that of the case, if the failure belongs to one. `hint` is empty unless all
-    members have the same. `example` is a verdict on the member `shown`, with its run.
-    """
+class FailureGroup:
+    """Submissions whose failures read alike. The mistakes behind them may differ."""
 
     outcome: Outcome
     sentence: str
+    """The sentence of the failed case. It is empty if the failure is not tied to one case."""
     hint: str
-    members: dict[Member, Symptom] = field(default_factory=dict)
+    """The hint that all members have, or empty if their hints differ."""
+    members: dict[ClassMember, Symptom] = field(default_factory=dict)
     is_uniform: bool = True
     """Whether all members have exactly the same reason."""
-    example: Verdict | None = None
-    shown: Member | None = None
+    example: FailureExample | None = None
 
     @property
     def reason(self) -> str:
-        """What happened to the first member."""
-        return next(iter(self.members.values())).reason
+        """The reason of the first member's failure."""
+        first_symptom = next(iter(self.members.values()))
+        return first_symptom.reason
 
-    def add(self, member: Member, symptom: Symptom, hint: str) -> None:
-        """Add a student, who may be a member already because of another failure."""
+    def add(self, member: ClassMember, symptom: Symptom, hint: str) -> None:
+        """Add a student. One who is a member already keeps their first symptom."""
         self.members.setdefault(member, symptom)
         if symptom.reason != self.reason:
             self.is_uniform = False
         if hint != self.hint:
             self.hint = ""
 
-    def details_of(self, member: Member) -> str:
-        """Return what the group's heading does not say about a member."""
-        reason, lines = self.members[member]
+    def describe_member(self, member: ClassMember) -> str:
+        """Return what the group's heading does not already say about a member's failure."""
+        reason, location = self.members[member]
         if self.is_uniform:
-            return lines
-        return f"{reason} ({lines})" if lines else reason
+            return location
+        return f"{reason} ({location})" if location else reason
 
     @property
     def comment(self) -> str:
-        """Whole sentences that are true of every member."""
-        sentences = [self._opening()]
-        if self.is_uniform and len(self.reason) < _MOST_TEXT:
-            sentences.append(_with_full_stop(f"The grader reports: {self.reason}"))
+        """A comment that the instructor can send to every member of the group."""
+        sentences = [self._compose_opening()]
+        is_reason_complete = len(self.reason) < _MAX_REASON_LENGTH
+        if self.is_uniform and is_reason_complete:
+            sentences.append(_end_sentence(f"The grader reports: {self.reason}"))
         else:
             sentences.append("Your report has the details.")
         if self.hint:
-            sentences.append(_with_full_stop(f"Hint: {self.hint}"))
+            sentences.append(_end_sentence(f"Hint: {self.hint}"))
         return "\n".join(sentences)
 
-    def _opening(self) -> str:
+    def _compose_opening(self) -> str:
+        """Return the first sentence of the comment, which names the kind of failure."""
         if self.sentence:
             return f"Your program fails the case “{self.sentence.rstrip('.')}”."
         if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
             return "A part of the exercise is not implemented."
         if self.outcome is not Outcome.FAILED:
             return "Some cases could not be run on your program."
-        exception, colon, _ = self.reason.partition(":")
-        if colon and exception.isidentifier():
-            return f"Your program raises {exception}."
+        exception_name, colon, _ = self.reason.partition(":")
+        if colon and exception_name.isidentifier():
+            return f"Your program raises {exception_name}."
         return "Your program fails while it runs."
 
 
-def _with_full_stop(text: str) -> str:
+def _end_sentence(text: str) -> str:
+    """Add a full stop to a text, unless it already ends like a sentence."""
     text = text.rstrip(" :;,")
     return text if text.endswith((".", "?", "!")) else f"{text}."
 
 
 class FailureGroups:
-    """Collects the groups of a class, one report after another."""
+    """Sorts the failures of a class into groups, one report at a time."""
 
     def __init__(self, lecture: int) -> None:
-        self._project = StudentProject(lecture, "")  # comments go to students
-        self._groups: dict[tuple[Outcome, str, str], Group] = {}
-        self._with_run: list[Group] = []
+        # The comments go to students, so they must not mention the grader's folders.
+        self._project = StudentProject(lecture, file="")
+        self._groups: dict[tuple[Outcome, str, str], FailureGroup] = {}
+        """The groups by their outcome, the name of their case, and their normalized reason."""
+        self._groups_with_example: list[FailureGroup] = []
 
-    def add(self, member: Member, report: Report) -> None:
-        """Put a student into the group of each cause in the report."""
-        verdicts = [cause.verdict for cause in group_by_cause(report.verdicts)]
-        for verdict in verdicts:
-            is_of_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
-            case = verdict.case.name if is_of_case else ""
-            reason = self._project.text(_reason(verdict))[:_MOST_TEXT]
-            hint = self._project.text(verdict.hint) if verdict.outcome is Outcome.FAILED else ""
-            group = self._groups.setdefault(
-                (verdict.outcome, case, normalize_reason(reason)),
-                Group(verdict.outcome, verdict.case.sentence if case else "", hint),
-            )
-            group.add(member, Symptom(verdict.name_devices_in(reason), _lines(verdict)), hint)
-            self._offer(group, member, verdict)
+    def add(self, member: ClassMember, report: Report) -> None:
+        """Put a student into one group for each cause in their report."""
+        for cause in group_by_cause(report.verdicts):
+            verdict = cause.verdict
+            reason = self._project.rewrite_text(_generalize_reason(verdict))[:_MAX_REASON_LENGTH]
+            hint = ""
+            if verdict.outcome is Outcome.FAILED:
+                hint = self._project.rewrite_text(verdict.hint)
+            group = self._find_or_create_group(verdict, reason, hint)
+            symptom = Symptom(verdict.name_devices_in(reason), _describe_location(verdict))
+            group.add(member, symptom, hint)
+            if verdict.evidence is not None:
+                short_verdict = replace(verdict, details=())  # the page does not show them
+                self._offer_example(group, FailureExample(member, short_verdict, verdict.evidence))
 
-    def largest_first(self) -> list[Group]:
-        """Return all groups."""
-        return sorted(self._groups.values(), key=lambda group: -len(group.members))
+    def list_groups(self) -> list[FailureGroup]:
+        """Return all groups, the largest first."""
+        return sorted(self._groups.values(), key=_count_members, reverse=True)
 
-    def _offer(self, group: Group, member: Member, verdict: Verdict) -> None:
-        """Keep the run of a verdict if its group has none that plays, and is among the largest."""
-        kept = group.example and group.example.evidence
-        if verdict.evidence is None or (kept and (kept.played or not verdict.evidence.played)):
-            return
-        if not kept:
-            self._with_run.append(group)
-        group.example, group.shown = replace(verdict, details=()), member
-        if len(self._with_run) > MOST_RUNS:
-            self._with_run.sort(key=lambda known: -len(known.members))
-            smallest = self._with_run.pop()
-            smallest.example = smallest.shown = None
+    def _find_or_create_group(self, verdict: Verdict, reason: str, hint: str) -> FailureGroup:
+        # An exception or a missing part is the same symptom in whichever case it first shows.
+        is_tied_to_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
+        case_name = verdict.case.name if is_tied_to_case else ""
+        key = (verdict.outcome, case_name, normalize_reason(reason))
+        if key not in self._groups:
+            sentence = verdict.case.sentence if is_tied_to_case else ""
+            self._groups[key] = FailureGroup(verdict.outcome, sentence, hint)
+        return self._groups[key]
+
+    def _offer_example(self, group: FailureGroup, example: FailureExample) -> None:
+        """Give a group an example if it has none, or if only the new one can be played.
+
+        If too many groups then have an example, the smallest of them loses its own.
+        """
+        if group.example is None:
+            group.example = example
+            self._groups_with_example.append(group)
+        elif example.evidence.played and not group.example.evidence.played:
+            group.example = example
+
+        if len(self._groups_with_example) > MAX_EXAMPLES:
+            self._groups_with_example.sort(key=_count_members, reverse=True)
+            smallest_group = self._groups_with_example.pop()
+            smallest_group.example = None
 
 
-def _reason(verdict: Verdict) -> str:
-    """Return what happened, with the published name for a class that the student has renamed."""
-    reason = _OWN_CLASSES.sub(r"\1", strip_location(verdict.happened))
-    own = verdict.evidence.algorithm if verdict.evidence else ""
-    if not own.isidentifier():
+def _count_members(group: FailureGroup) -> int:
+    return len(group.members)
+
+
+def _generalize_reason(verdict: Verdict) -> str:
+    """Return a failure's reason without what is particular to one student's file.
+
+    That is the location, the list of the file's classes, and the student's name for the algorithm.
+    """
+    reason = _MISSING_CLASS.sub(r"\1", strip_location(verdict.happened))
+    student_class = verdict.evidence.algorithm if verdict.evidence else ""
+    if not student_class.isidentifier():
         return reason
-    return re.sub(rf"\b{own}\b", lambda _: verdict.case.algorithm, reason)
+    # Given a function, `sub` does not interpret backslashes in the replacement.
+    return re.sub(rf"\b{student_class}\b", lambda _: verdict.case.algorithm, reason)
 
 
-def _lines(verdict: Verdict) -> str:
-    """Return in words the line of an exception, or else the lines that the report shows."""
+def _describe_location(verdict: Verdict) -> str:
+    """Name the line of an exception, or else the lines that the student's report points at."""
     if verdict.place is not None:
         return f"line {verdict.place.line}"
-    lines = verdict.why.lines if verdict.why else ()
-    marked = [line.line for line in lines if line.is_marked]
-    numbers = sorted(set(marked)) or [number for _, number in list_shown_lines(verdict.why)]
+    explanation = verdict.why
+    source_lines = explanation.lines if explanation else ()
+    numbers = sorted({line.line for line in source_lines if line.is_marked})
+    if not numbers:
+        numbers = [number for _, number in list_shown_lines(explanation)]
     if not numbers:
         return ""
     return f"line {numbers[0]}" if len(numbers) == 1 else f"lines {listed(numbers)}"

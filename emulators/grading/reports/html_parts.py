@@ -1,18 +1,22 @@
-"""Parts that the page of a submission and that of a class have in common."""
+"""The pieces of HTML that `student_page` and `class_page` share.
+
+Every text from a student, a suite or a download must pass through `escape_text`. Each function here
+says whether it takes text, which it escapes, or finished HTML.
+"""
 
 from __future__ import annotations
 
+import html
 from collections.abc import Iterable, Iterator, Mapping
-from html import escape
 from pathlib import Path
 
 from emulators.base.phrases import replace_unprintable
 from emulators.course.catalog import current_course
 from emulators.grading.outcome import Evidence, Outcome
 
-_STYLE = Path(__file__).with_name("page.css")
-_RUN = '<script type="application/json" class="run">'
-_PLAY = """
+_STYLE_PATH = Path(__file__).with_name("page.css")
+_RUN_DATA_TAG = '<script type="application/json" class="run">'
+_PLAYER_SCRIPT = """
 const player = JSON.parse(document.getElementById("player").textContent);
 const play = () => {
   for (const run of document.querySelectorAll(".run")) {
@@ -28,105 +32,132 @@ const play = () => {
 document.addEventListener("toggle", play, true);
 play();
 """
-"""Shows the player, which the page has once, for each run that is unfolded. Texts in it stay texts,
-and it cannot reach the page around it."""
+"""Opens the player, which a page embeds only once, for each run that the reader unfolds. The player
+runs in a sandboxed frame, so that it cannot reach the page around it."""
 
 
-def page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -> str:
-    """Return a whole page about a student or a class; it has the player if it has a run."""
-    title = escaped(f"Lecture {lecture}: {current_course()[lecture].title}")
+def render_page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -> str:
+    """Return a whole HTML document, with the player embedded if the body contains a run.
+
+    `about` is a text that names the student or the class. `header` and `body` are lines of HTML.
+    """
+    title = escape_text(f"Lecture {lecture}: {current_course()[lecture].title}")
+    subtitle = escape_text(about)
+    style = _STYLE_PATH.read_text(encoding="utf-8")
     lines = [
         '<!DOCTYPE html>\n<html lang="en">\n<head>\n<meta charset="utf-8">',
         '<meta name="viewport" content="width=device-width, initial-scale=1">',
-        f"<title>{escaped(about)}, {title}</title>",
-        f"<style>\n{_STYLE.read_text(encoding='utf-8')}</style>\n</head>\n<body>\n<main>",
-        f"<header>\n<h1>{title}</h1>\n<p>{escaped(about)}</p>",
+        f"<title>{subtitle}, {title}</title>",
+        f"<style>\n{style}</style>\n</head>\n<body>\n<main>",
+        f"<header>\n<h1>{title}</h1>\n<p>{subtitle}</p>",
         *header,
         "</header>",
         *body,
         "</main>",
     ]
-    if any(line.startswith(_RUN) for line in lines):
-        from emulators.export.html_page import (  # slow to import, and seldom needed
-            PLAYER_PATH,
-            encode_json_for_html,
-        )
-
-        player = encode_json_for_html(PLAYER_PATH.read_text(encoding="utf-8"))
-        lines.append(f'<script type="application/json" id="player">{player}</script>')
-        lines.append(f"<script>{_PLAY}</script>")
-    return "\n".join([*lines, "</body>\n</html>\n"])
+    if any(line.startswith(_RUN_DATA_TAG) for line in lines):
+        lines.extend(_render_player())
+    lines.append("</body>\n</html>\n")
+    return "\n".join(lines)
 
 
-def escaped(text: str) -> str:
-    """Return anybody's text as HTML."""
-    return escape(replace_unprintable(text))
+def _render_player() -> Iterator[str]:
+    # This module is slow to import, and seldom needed.
+    from emulators.export.html_page import PLAYER_PATH, encode_json_for_html
+
+    player = encode_json_for_html(PLAYER_PATH.read_text(encoding="utf-8"))
+    yield f'<script type="application/json" id="player">{player}</script>'
+    yield f"<script>{_PLAYER_SCRIPT}</script>"
 
 
-def counted(number: float, noun: str) -> str:
-    """Return ``1 case`` or ``2 cases``."""
-    return f"{number:g} {noun}{'' if number == 1 else 's'}"
+def escape_text(text: str) -> str:
+    """Convert untrusted text to HTML that only displays it."""
+    return html.escape(replace_unprintable(text))
 
 
-def style_of(outcome: Outcome) -> str:
-    """Return the name of the style that has the color of an outcome."""
+def get_css_class(outcome: Outcome) -> str:
+    """Return the CSS class that gives an element the color of an outcome."""
     return str(outcome).replace(" ", "-")
 
 
-def bar(counts: Mapping[Outcome, int]) -> str:
-    """Return a bar with a part for each outcome."""
-    parts = "".join(
-        f'<span class="{style_of(outcome)}" style="flex: {count}"></span>'
+def render_details_tag(css_class: str, is_open: bool) -> str:
+    """Return the start tag of an element that the reader can fold and unfold."""
+    open_attribute = " open" if is_open else ""
+    return f'<details class="{css_class}"{open_attribute}>'
+
+
+def render_bar(counts: Mapping[Outcome, int]) -> str:
+    """Return a colored bar with a segment for each outcome, in proportion to its count."""
+    segments = "".join(
+        f'<span class="{get_css_class(outcome)}" style="flex: {count}"></span>'
         for outcome, count in counts.items()
         if count
     )
-    return f'<div class="bar" aria-hidden="true">{parts}</div>'
+    return f'<div class="bar" aria-hidden="true">{segments}</div>'
 
 
-def row(outcome: Outcome, sentence: str, small: str, figure: str) -> str:
-    """Return the line of a case: outcome, sentence, a remark below that, and a figure."""
-    remark = f"<small>{escaped(small)}</small>" if small else ""
+def render_row(outcome: Outcome, sentence: str, small: str, figure: str) -> str:
+    """Return the row of a case or a cause, given as plain texts.
+
+    `small` is a note in small print below the sentence. `figure` stands on the right, and is
+    usually the points.
+    """
+    note = f"<small>{escape_text(small)}</small>" if small else ""
     return (
         f'<span class="state">{outcome.label}</span>'
-        f'<span class="sentence">{escaped(sentence)}{remark}</span>'
-        f'<span class="points">{escaped(figure)}</span>'
+        f'<span class="sentence">{escape_text(sentence)}{note}</span>'
+        f'<span class="points">{escape_text(figure)}</span>'
     )
 
 
-def terms(parts: Mapping[str, str]) -> str:
-    """Return a list of terms, each with its HTML; those without any are left out."""
-    items = "".join(f"<dt>{name}</dt><dd>{words}</dd>" for name, words in parts.items() if words)
+def render_terms(parts: Mapping[str, str]) -> str:
+    """Return a description list from terms and their HTML. Terms with no HTML are left out."""
+    items = "".join(
+        f"<dt>{term}</dt><dd>{description}</dd>"
+        for term, description in parts.items()
+        if description
+    )
     return f"<dl>{items}</dl>" if items else ""
 
 
-def chain(evidence: Evidence | None) -> Iterator[str]:
-    """Return the steps and lines that lead to a failure; the marked ones are bold."""
+def render_chain(evidence: Evidence | None) -> Iterator[str]:
+    """Yield the block of steps and source lines that lead to a failure, if there are any."""
     if evidence is not None and evidence.lines:
-        yield "<pre>" + "\n".join(map(_marked, evidence.lines)) + "</pre>"
+        chain = "\n".join(_render_chain_line(line) for line in evidence.lines)
+        yield f"<pre>{chain}</pre>"
 
 
-def run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[str]:
-    """Return the commands of a failed run, and below a fold its player.
+def _render_chain_line(line: str) -> str:
+    """Escape a line of an explanation, and make it bold if it is marked with an arrow."""
+    is_marked = line.startswith((" > ", ">"))  # earlier releases stored it without the space
+    return f"<b>{escape_text(line)}</b>" if is_marked else escape_text(line)
 
-    `preparation` says what the commands need.
+
+def render_run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[str]:
+    """Yield the commands that repeat a failed run, and a foldable player that shows it.
+
+    `is_open` says whether the player starts unfolded. `preparation` is a text about what to do
+    before running the commands.
     """
     if evidence.replay:
-        commands = {"replay": _command(evidence.replay), "step through": _command(evidence.window)}
-        yield terms({"preparation": escaped(preparation), **commands})
+        yield render_terms(
+            {
+                "preparation": escape_text(preparation),
+                "replay": _render_command(evidence.replay),
+                "step through": _render_command(evidence.window),
+            }
+        )
     if evidence.played is not None:
-        yield f'<details class="fold"{" open" * is_open}><summary>Play the run</summary>'
         from emulators.export.html_page import encode_player_data
 
-        yield f"{_RUN}{encode_player_data(evidence.played)}</script>"
+        yield render_details_tag("fold", is_open) + "<summary>Play the run</summary>"
+        yield f"{_RUN_DATA_TAG}{encode_player_data(evidence.played)}</script>"
         yield "</details>"
 
 
-def _command(text: str) -> str:
-    """Return a command line as HTML that breaks between words only."""
-    words = " ".join(f"<span>{escaped(word)}</span>" for word in text.split(" "))
-    return f"<code>{words}</code>" if text else ""
-
-
-def _marked(line: str) -> str:
-    is_marked = line.startswith((" > ", ">"))  # earlier releases stored it without the space
-    return f"<b>{escaped(line)}</b>" if is_marked else escaped(line)
+def _render_command(command: str) -> str:
+    """Return a command line as HTML that wraps only between words."""
+    if not command:
+        return ""
+    words = " ".join(f"<span>{escape_text(word)}</span>" for word in command.split(" "))
+    return f"<code>{words}</code>"

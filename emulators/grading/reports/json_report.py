@@ -1,4 +1,7 @@
-"""A report as the JSON that docs/reference/results.md describes."""
+"""A report as the JSON that docs/reference/results.md describes.
+
+The stored results of a class hold their verdicts in the same form.
+"""
 
 from __future__ import annotations
 
@@ -16,42 +19,52 @@ FORMAT_VERSION = 1
 
 def format_json(report: Report) -> str:
     """Return a report as JSON."""
-    return json.dumps(serialize_report(report), indent=2, ensure_ascii=False) + "\n"
+    return encode_json(serialize_report(report))
+
+
+def encode_json(values: dict[str, Any]) -> str:
+    """Return the text of a JSON file, indented so that people can read it."""
+    return json.dumps(values, indent=2, ensure_ascii=False) + "\n"
 
 
 def serialize_report(report: Report) -> dict[str, Any]:
     """Convert a report to a dictionary for JSON."""
     lecture = report.submission.lecture
-    hidden = read_hidden_cases(lecture)
-    return {
+    values: dict[str, Any] = {
         "version": FORMAT_VERSION,
         "lecture": lecture,
         "title": current_course()[lecture].title,
-        **({"template": report.template} if report.template else {}),
-        **({"note": report.note} if report.note else {}),
-        "points": report.points,
-        "most": report.max_points,
-        "most_bonus": report.max_bonus,
-        "counts": _counts(report),
-        "cases": [serialize_verdict(verdict) for verdict in report.verdicts],
-        **({"hidden": hidden._asdict()} if hidden.cases else {}),
-        **(report.findings.as_dict() if report.findings else {}),
     }
+    if report.template:
+        values["template"] = report.template
+    if report.note:
+        values["note"] = report.note
+    values["points"] = report.points
+    values["most"] = report.max_points
+    values["most_bonus"] = report.max_bonus
+    values["counts"] = _count_outcomes(report)
+    values["cases"] = [serialize_verdict(verdict) for verdict in report.verdicts]
+    hidden = read_hidden_cases(lecture)
+    if hidden.cases:
+        values["hidden"] = hidden._asdict()
+    if report.findings:
+        values.update(report.findings.as_dict())
+    return values
 
 
-def _counts(report: Report) -> dict[str, int]:
+def _count_outcomes(report: Report) -> dict[str, int]:
     """Return the number of cases for each outcome that occurs."""
-    listed = set(report.counts)
-    if Outcome.FAILED in listed:  # scripts of earlier releases expect this key beside a failure
-        listed.add(Outcome.COULD_NOT_RUN)
-    return {str(outcome): report.counts[outcome] for outcome in Outcome if outcome in listed}
+    counts = report.counts
+    if Outcome.FAILED in counts:
+        # Scripts written for earlier releases expect this key whenever a case has failed.
+        counts.setdefault(Outcome.COULD_NOT_RUN, 0)
+    return {str(outcome): counts[outcome] for outcome in Outcome if outcome in counts}
 
 
 def serialize_verdict(verdict: Verdict) -> dict[str, Any]:
-    """Convert one verdict to a dictionary for JSON."""
+    """Convert a verdict to a dictionary for JSON."""
     case = verdict.case
-    has_failed = verdict.outcome is Outcome.FAILED
-    return {
+    values: dict[str, Any] = {
         "name": case.name,
         "sentence": case.sentence,
         "algorithm": case.algorithm,
@@ -61,30 +74,36 @@ def serialize_verdict(verdict: Verdict) -> dict[str, Any]:
         "most": case.points,
         "bonus": case.bonus,
         "given": case.given,
-        **({"hidden": True} if case.hidden else {}),
-        **({"only_rule": True} if verdict.only_rule else {}),
-        **({"failure_kind": verdict.failure_kind.name.lower()} if has_failed else {}),
-        **({"shortcut": verdict.shortcut} if verdict.shortcut else {}),
-        **({"follows": verdict.blocker} if verdict.blocker else {}),
-        "expected": verdict.expected,
-        "happened": verdict.happened,
-        "hint": verdict.hint,
-        "looked_at": verdict.looked_at,
-        "evidence": _evidence(verdict.evidence),
-        "details": list(verdict.details),
-        **({"notes": list(verdict.notes)} if verdict.notes else {}),
-        **({"why": why.as_dict()} if (why := verdict.why) else {}),
     }
+    if case.hidden:
+        values["hidden"] = True
+    if verdict.only_rule:
+        values["only_rule"] = True
+    if verdict.outcome is Outcome.FAILED:
+        values["failure_kind"] = verdict.failure_kind.name.lower()
+    if verdict.shortcut:
+        values["shortcut"] = verdict.shortcut
+    if verdict.blocker:
+        values["follows"] = verdict.blocker
+    values["expected"] = verdict.expected
+    values["happened"] = verdict.happened
+    values["hint"] = verdict.hint
+    values["looked_at"] = verdict.looked_at
+    values["evidence"] = _serialize_evidence(verdict.evidence) if verdict.evidence else None
+    values["details"] = list(verdict.details)
+    if verdict.notes:
+        values["notes"] = list(verdict.notes)
+    if explanation := verdict.why:
+        values["why"] = explanation.as_dict()
+    return values
 
 
-def _evidence(evidence: Evidence | None) -> dict[str, Any] | None:
-    if evidence is None:
-        return None
-    return {
-        "run": evidence.run,
-        **({"exempt": evidence.exempt} if evidence.exempt else {}),
-        "events": list(evidence.lines),
-        "recording": None if evidence.recording is None else evidence.recording.as_posix(),
-        "replay": evidence.replay,
-        "window": evidence.window,
-    }
+def _serialize_evidence(evidence: Evidence) -> dict[str, Any]:
+    values: dict[str, Any] = {"run": evidence.run}
+    if evidence.exempt:
+        values["exempt"] = evidence.exempt
+    values["events"] = list(evidence.lines)
+    values["recording"] = None if evidence.recording is None else evidence.recording.as_posix()
+    values["replay"] = evidence.replay
+    values["window"] = evidence.window
+    return values

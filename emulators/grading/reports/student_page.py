@@ -1,4 +1,4 @@
-"""Report of a submission as one HTML page: each cause once, with the run that shows it."""
+"""The report on one submission as an HTML page: each cause once, with the run that shows it."""
 
 from __future__ import annotations
 
@@ -8,186 +8,226 @@ from emulators.grading.grades import Grade, Status
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import OK_OUTCOMES, Cause, group_by_cause
 from emulators.grading.reports.html_parts import (
-    bar,
-    chain,
-    counted,
-    escaped,
-    page,
-    row,
-    run,
-    style_of,
-    terms,
+    escape_text,
+    get_css_class,
+    render_bar,
+    render_chain,
+    render_page,
+    render_row,
+    render_run,
+    render_terms,
 )
 from emulators.grading.reports.student_project import StudentProject
 from emulators.grading.reports.text_report import (
     describe_hidden_cases,
     describe_template,
     format_case_points,
+    format_outcome_counts,
+    format_quantity,
     format_total,
 )
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
-_OF_FILE = frozenset({Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN})
-"""Outcomes whose reason is about the file, and not about the case that came upon it first."""
+_WHOLE_FILE_OUTCOMES = frozenset({Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN})
+"""Outcomes whose reason is about the file, and not about the case that first ran into it."""
 
 
 def render_local_page(report: Report) -> str:
-    """Return a report as a page of HTML, for the computer on which it was made."""
-    header = [*_sum(report, format_total(report)), *_remarks(report)]
-    return page(report.submission.lecture, report.submission.folder.name, header, _cases(report))
+    """Return a report as an HTML page whose commands work on the computer that graded it."""
+    submission = report.submission
+    header = [*_render_score(report, format_total(report)), *_render_notes(report)]
+    return render_page(submission.lecture, submission.folder.name, header, _render_cases(report))
 
 
 def render_student_page(
     report: Report, grade: Grade, file: str, seeds: int | None = None, rests_on: str = ""
 ) -> str:
-    """Return the page of one student of a class, for that student's computer.
+    """Return the HTML page for one student of a class, with commands for the student's computer.
 
     `file` is the path of the graded file among those handed in, if there was one. `seeds` and
     `rests_on` are the options ``--seeds`` and ``--template`` with which the class was graded.
     """
-    lecture, name = report.submission.lecture, grade.student.name or grade.student.submission
+    lecture = report.submission.lecture
+    name = grade.student.name or grade.student.submission
     project = StudentProject(lecture, file, seeds, rests_on)
-    report = project.report(report)
-    graded = [f"<p>The file that counted: <code>{escaped(file)}</code></p>"] if file else []
-    if project.is_notebook:
-        graded.append("<p>Lines are counted in its code cells, put together as one file.</p>")
+    student_report = project.rewrite_report(report)
+
     if grade.total is None:
-        return page(lecture, name, [*_no_grade(report, grade.status), *graded], ())
-    if grade.points is None:  # no case was judged
+        header = list(_render_missing_grade(student_report, grade.status))
+        header.extend(_render_graded_file(project))
+        return render_page(lecture, name, header, body=())
+
+    if grade.points is None:  # no case has run, but the instructor has set a total
         points = f"<p><strong>{grade.total:g} of {grade.most:g} points</strong></p>"
-        return page(lecture, name, [points, _decided(grade.decision)], ())
-    header = [*_points(report, grade.total, grade.decision), *graded, *_remarks(report)]
-    return page(lecture, name, header, _cases(report, project.preparation))
+        return render_page(lecture, name, [points, _render_decision(grade.decision)], body=())
+
+    header = list(_render_points(student_report, grade.total, grade.decision))
+    header.extend(_render_graded_file(project))
+    header.extend(_render_notes(student_report))
+    return render_page(lecture, name, header, _render_cases(student_report, project.preparation))
 
 
 # -- the header
 
 
-def _no_grade(report: Report, status: Status) -> Iterator[str]:
+def _render_graded_file(project: StudentProject) -> Iterator[str]:
+    if project.file:
+        yield f"<p>The file that counted: <code>{escape_text(project.file)}</code></p>"
+    if project.is_notebook:
+        yield "<p>Lines are counted in its code cells, put together as one file.</p>"
+
+
+def _render_missing_grade(report: Report, status: Status) -> Iterator[str]:
+    """Yield the paragraphs that tell a student why there is no grade yet."""
     if status is not Status.NEEDS_A_LOOK:
         yield "<p><strong>Not graded yet.</strong> Grading failed, through no fault of yours.</p>"
         return
     yield "<p><strong>No points yet: a person will look at what you handed in.</strong></p>"
     for cause in group_by_cause(report.verdicts):
-        yield f"<p>Why: {escaped(cause.verdict.happened_with_names)}</p>"
+        yield f"<p>Why: {escape_text(cause.verdict.happened_with_names)}</p>"
 
 
-def _points(report: Report, points: float, decision: str) -> Iterator[str]:
+def _render_points(report: Report, total: float, decision: str) -> Iterator[str]:
+    """Yield the student's points, with the instructor's `decision` about them if there is one."""
     if not decision:
-        yield from _sum(report, format_total(report))
+        yield from _render_score(report, format_total(report))
         return
-    yield from _sum(report, f"Total: {counted(points, 'point')}")
-    yield _decided(decision)
+    yield from _render_score(report, f"Total: {format_quantity(total, 'point')}")
+    yield _render_decision(decision)
     yield f"<p>The cases alone give {format_total(report)}.</p>"
 
 
-def _decided(decision: str) -> str:
-    return f'<p class="decision">Decided by your instructor: {escaped(decision)}</p>'
+def _render_decision(decision: str) -> str:
+    return f'<p class="decision">Decided by your instructor: {escape_text(decision)}</p>'
 
 
-def _sum(report: Report, points: str) -> Iterator[str]:
-    counts = {outcome: report.counts[outcome] for outcome in Outcome if report.counts[outcome]}
-    words = ", ".join(f"{count} {outcome.label}" for outcome, count in counts.items())
-    yield bar(counts)
-    yield f"<p><strong>{points}</strong> · {words}</p>"
+def _render_score(report: Report, points_text: str) -> Iterator[str]:
+    """Yield the bar of outcomes, and a line with the points and the number of cases."""
+    counts = report.counts
+    yield render_bar({outcome: counts[outcome] for outcome in Outcome})
+    yield f"<p><strong>{points_text}</strong> · {format_outcome_counts(report)}</p>"
 
 
-def _remarks(report: Report) -> Iterator[str]:
-    for words in filter(
-        None, (describe_template(report.template), report.note, describe_hidden_cases(report))
-    ):
-        yield f"<p>{escaped(words)}</p>"
+def _render_notes(report: Report) -> Iterator[str]:
+    for text in (describe_template(report.template), report.note, describe_hidden_cases(report)):
+        if text:
+            yield f"<p>{escape_text(text)}</p>"
     for note in report.notes:
-        yield f"<p>Note: {escaped(note)}</p>"
+        yield f"<p>Note: {escape_text(note)}</p>"
 
 
 # -- the cases
 
 
-def _cases(report: Report, preparation: str = "") -> Iterator[str]:
-    """Return the causes, and then the other cases. `preparation` stands above commands."""
-    found = group_by_cause(report.verdicts)
-    fine = [verdict for verdict in report.verdicts if verdict.outcome in OK_OUTCOMES]
-    if found:
-        yield f"<h2>{'The cause' if len(found) == 1 else f'{len(found)} causes'}</h2>"
-    first = next((cause for cause in found if cause.verdict.evidence), None)
-    for cause in found:
-        yield from _cause(cause, cause is first, preparation)
-    if found and fine:
+def _render_cases(report: Report, preparation: str = "") -> Iterator[str]:
+    """Yield the causes of all failures, and then the other cases.
+
+    `preparation` tells the student what to do before running a command from the page.
+    """
+    causes = group_by_cause(report.verdicts)
+    if len(causes) == 1:
+        yield "<h2>The cause</h2>"
+    elif causes:
+        yield f"<h2>{len(causes)} causes</h2>"
+    first_with_run = next((cause for cause in causes if cause.verdict.evidence), None)
+    for cause in causes:
+        yield from _render_cause(cause, preparation, is_player_open=cause is first_with_run)
+
+    ok_verdicts = [verdict for verdict in report.verdicts if verdict.outcome in OK_OUTCOMES]
+    if causes and ok_verdicts:
         yield "<h2>The other cases</h2>"
-    for verdict in fine:
-        yield _line(verdict, verdict.happened_with_names or verdict.looked_at)
+    for verdict in ok_verdicts:
+        yield _render_case(verdict, note=verdict.happened_with_names or verdict.looked_at)
 
 
-def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
+def _render_cause(cause: Cause, preparation: str, is_player_open: bool) -> Iterator[str]:
+    """Yield the section about a cause: what has happened, the affected cases, and the run."""
     verdict = cause.verdict
-    lost = sum(verdict.lost_points for verdict in cause.verdicts if not verdict.case.bonus)
-    bonus = sum(verdict.lost_points for verdict in cause.verdicts if verdict.case.bonus)
-    costs = [counted(lost, "point")] * bool(lost) + [f"{bonus:g} bonus"] * bool(bonus)
     reason, _, table = verdict.happened_with_names.partition("\n")
-    head = row(verdict.outcome, reason, "", f"costs {', '.join(costs)}" if costs else "")
-    yield f'<details class="case cause {style_of(verdict.outcome)}" open><summary>{head}</summary>'
+    row = render_row(verdict.outcome, reason, small="", figure=_format_cost(cause))
+    css_class = get_css_class(verdict.outcome)
+    yield f'<details class="case cause {css_class}" open><summary>{row}</summary>'
     yield '<div class="about">'
     if table:
-        yield f"<pre>{escaped(table)}</pre>"
-    yield from chain(verdict.evidence)
-    if verdict.outcome in _OF_FILE:
-        words = f"{counted(len(cause.verdicts), 'case')} did not pass because of this"
-        yield from _folded(cause.verdicts, words, preparation)
+        yield f"<pre>{escape_text(table)}</pre>"
+    yield from render_chain(verdict.evidence)
+
+    if verdict.outcome in _WHOLE_FILE_OUTCOMES:
+        summary = f"{format_quantity(len(cause.verdicts), 'case')} did not pass because of this"
+        yield from _render_folded_cases(cause.verdicts, summary, preparation)
     else:
-        yield _about(verdict)
-        words = (
-            "The same failure, or a consequence of it, in "
-            f"{counted(len(cause.consequences), 'more case')}"
-        )
-        yield from _folded(cause.consequences, words, preparation)
-    yield from _evidence(verdict, plays, preparation)
+        yield _render_case_fields(verdict)
+        more_cases = format_quantity(len(cause.consequences), "more case")
+        summary = f"The same failure, or a consequence of it, in {more_cases}"
+        yield from _render_folded_cases(cause.consequences, summary, preparation)
+
+    yield from _render_evidence(verdict, preparation, is_player_open)
     yield "</div>\n</details>"
 
 
-def _about(verdict: Verdict) -> str:
-    evidence = verdict.evidence
-    parts = {
-        "case": f"{_sentence(verdict)} ({format_case_points(verdict)})",
-        "expected": "" if verdict.expected == verdict.case.sentence else verdict.expected,
-        "look at": verdict.name_devices_in(verdict.hint),
-        "in": evidence.run if evidence else "",
-        "exempt": verdict.name_devices_in(evidence.exempt) if evidence else "",
-    }
-    return terms({name: escaped(words) for name, words in parts.items()})
+def _format_cost(cause: Cause) -> str:
+    """Return a text such as ``costs 3 points, 1 bonus``, or an empty string if nothing is lost."""
+    lost_points = sum(verdict.lost_points for verdict in cause.verdicts if not verdict.case.bonus)
+    lost_bonus = sum(verdict.lost_points for verdict in cause.verdicts if verdict.case.bonus)
+    costs = []
+    if lost_points:
+        costs.append(format_quantity(lost_points, "point"))
+    if lost_bonus:
+        costs.append(f"{lost_bonus:g} bonus")
+    return f"costs {', '.join(costs)}" if costs else ""
 
 
-def _evidence(verdict: Verdict, plays: bool, preparation: str) -> Iterator[str]:
+def _render_case_fields(verdict: Verdict) -> str:
+    """Return a list that names the failed case, what it expected, the hint and the run."""
+    fields = {"case": f"{_format_sentence(verdict)} ({format_case_points(verdict)})"}
+    if verdict.expected != verdict.case.sentence:
+        fields["expected"] = verdict.expected
+    fields["look at"] = verdict.name_devices_in(verdict.hint)
     if verdict.evidence is not None:
-        yield from run(verdict.evidence, plays, preparation)
+        fields["in"] = verdict.evidence.run
+        fields["exempt"] = verdict.name_devices_in(verdict.evidence.exempt)
+    return render_terms({label: escape_text(text) for label, text in fields.items()})
+
+
+def _render_evidence(verdict: Verdict, preparation: str, is_player_open: bool) -> Iterator[str]:
+    """Yield the run that shows a failure, and any further details of the verdict."""
+    if verdict.evidence is not None:
+        yield from render_run(verdict.evidence, is_player_open, preparation)
     if verdict.details:
-        yield f"<pre>{escaped(''.join(verdict.details))}</pre>"
+        details = "".join(verdict.details)
+        yield f"<pre>{escape_text(details)}</pre>"
 
 
-def _folded(verdicts: list[Verdict], words: str, preparation: str) -> Iterator[str]:
-    """Return cases below a fold; one with a run of its own unfolds further."""
+def _render_folded_cases(verdicts: list[Verdict], summary: str, preparation: str) -> Iterator[str]:
+    """Yield a folded list of cases. A case that has a run of its own can be unfolded further."""
     if not verdicts:
         return
-    yield f'<details class="fold"><summary>{words}</summary>'
+    yield f'<details class="fold"><summary>{summary}</summary>'
     for verdict in verdicts:
         if verdict.evidence is None:
-            yield _line(verdict)
+            yield _render_case(verdict)
             continue
-        head = row(
-            verdict.outcome, _sentence(verdict), verdict.evidence.run, format_case_points(verdict)
-        )
-        yield f'<details class="case {style_of(verdict.outcome)}"><summary>{head}</summary>'
-        yield f'<div class="about"><p>{escaped(verdict.happened_with_names)}</p>'
-        yield from (*chain(verdict.evidence), *_evidence(verdict, True, preparation), "</div>")
+        row = _render_case_row(verdict, note=verdict.evidence.run)
+        yield f'<details class="case {get_css_class(verdict.outcome)}"><summary>{row}</summary>'
+        yield f'<div class="about"><p>{escape_text(verdict.happened_with_names)}</p>'
+        yield from render_chain(verdict.evidence)
+        yield from _render_evidence(verdict, preparation, is_player_open=True)
+        yield "</div>"
         yield "</details>"
     yield "</details>"
 
 
-def _sentence(verdict: Verdict) -> str:
-    return verdict.case.sentence + " (hidden)" * verdict.case.hidden
+def _render_case(verdict: Verdict, note: str = "") -> str:
+    """Return a case as a single row that does not unfold."""
+    row = _render_case_row(verdict, note)
+    return f'<div class="case {get_css_class(verdict.outcome)}"><p>{row}</p></div>'
 
 
-def _line(verdict: Verdict, remark: str = "") -> str:
-    head = row(verdict.outcome, _sentence(verdict), remark, format_case_points(verdict))
-    return f'<div class="case {style_of(verdict.outcome)}"><p>{head}</p></div>'
+def _render_case_row(verdict: Verdict, note: str) -> str:
+    return render_row(verdict.outcome, _format_sentence(verdict), note, format_case_points(verdict))
+
+
+def _format_sentence(verdict: Verdict) -> str:
+    case = verdict.case
+    return f"{case.sentence} (hidden)" if case.hidden else case.sentence

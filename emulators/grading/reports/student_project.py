@@ -1,4 +1,9 @@
-"""A student's own project: its file and its commands, in place of those of the grader."""
+"""Rewrites a report from the grader's computer so that it makes sense on the student's.
+
+The grader runs a submission in a temporary folder, under the file name of the template. A student's
+page must show neither that folder nor the instructor's, and its commands must work in the student's
+own project.
+"""
 
 from __future__ import annotations
 
@@ -13,38 +18,36 @@ from pathlib import PurePosixPath
 
 from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR, RUNNER_SCRIPT
 from emulators.course.catalog import current_course
+from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.visualization.packing import replace_texts
 
-_PROGRAM = f"python3 {RUNNER_SCRIPT}"
+_RUNNER_COMMAND = f"python3 {RUNNER_SCRIPT}"
 _SEPARATOR = r"[\\/]+"
-_NAME = r"[^\s\\/'\",;:()]+"
-_GRADERS_OPTIONS = re.compile(r""" --course (?:'[^']*'|"[^"]*"|\S+)| --exercises submission\b""")
-_FIT_FOR_ANY_SHELL = re.compile(r"[\w .,()+-]+\.py")
+_PATH_PART = r"[^\s\\/'\",;:()]+"
+_GRADER_OPTIONS = re.compile(r""" --course (?:'[^']*'|"[^"]*"|\S+)| --exercises submission\b""")
+_UNQUOTED_ARGUMENT = re.compile(r"[\w./=-]+")
+_PORTABLE_FILE_NAME = re.compile(r"[\w .,()+-]+\.py")
 """A name that means the same between double quotes in sh, cmd and PowerShell."""
 
 
 @dataclass(frozen=True)
 class StudentProject:
-    """The project folder of a student who has handed in `file`, and has nothing of the grader's.
+    """The project folder of a student, which has their program but none of the grader's files.
 
-    `seeds` and `rests_on` are the options with which the file was graded. The same options give the
-    same runs, so `grade` writes the recordings there once more.
+    Grading with the same options gives the same runs. So instead of sending recordings, a page has
+    the student run `grade` once more, which writes them into the project.
     """
 
     lecture: int
     file: str
+    """The path of the graded file among those that were handed in."""
     seeds: int | None = None
+    """The option ``--seeds`` with which the file was graded."""
     rests_on: str = ""
-
-    def report(self, report: Report) -> Report:
-        """Return a report from an isolated process with the commands and paths of this project."""
-        published = {verdict.case.algorithm for verdict in report.verdicts}
-        published.update(current_course()[self.lecture].algorithms)
-        verdicts = (self._verdict(verdict, published) for verdict in report.verdicts)
-        return replace(report, verdicts=tuple(verdicts))
+    """The option ``--template`` with which the file was graded."""
 
     @property
     def is_notebook(self) -> bool:
@@ -53,94 +56,149 @@ class StudentProject:
 
     @property
     def preparation(self) -> str:
-        """The sentence that says where the commands expect the program."""
-        what = "the code of your notebook's cells" if self.is_notebook else "your program"
-        return f"with {what} saved as exercises/{self._name}, in your project and in this order:"
+        """The sentence that tells the student where the commands expect the program."""
+        code = "the code of your notebook's cells" if self.is_notebook else "your program"
+        path = f"exercises/{self._file_name}"
+        return f"with {code} saved as {path}, in your project and in this order:"
 
     @cached_property
-    def _template(self) -> str:
+    def _template_name(self) -> str:
         return current_course().template_path(self.lecture).name
 
     @cached_property
-    def _name(self) -> str:
-        """The name of the program's file: the student's own, if a command can have it."""
+    def _file_name(self) -> str:
+        """The student's name for the file if it is safe in a command, and else the template's."""
         name = PurePosixPath(self.file).name
-        return name if _FIT_FOR_ANY_SHELL.fullmatch(name) else self._template
+        return name if _PORTABLE_FILE_NAME.fullmatch(name) else self._template_name
 
-    def _command(self, *words: str) -> str:
-        file = [] if self._name == self._template else ["--file", f"exercises/{self._name}"]
-        quoted = (
-            word if re.fullmatch(r"[\w./=-]+", word) else f'"{word}"' for word in (*words, *file)
+    def rewrite_report(self, report: Report) -> Report:
+        """Return a copy of the grader's report that has the commands and paths of this project."""
+        course_algorithms = {verdict.case.algorithm for verdict in report.verdicts}
+        course_algorithms.update(current_course()[self.lecture].algorithms)
+        verdicts = tuple(
+            self._rewrite_verdict(verdict, course_algorithms) for verdict in report.verdicts
         )
-        return " ".join([_PROGRAM, *quoted])
+        return replace(report, verdicts=verdicts)
 
-    def _commands(self, evidence: Evidence, stand_in: str) -> tuple[str, str]:
-        """Return the command that grades again, and the one that opens the recording of that."""
-        seeds = ["--seeds", str(self.seeds)] if self.seeds else []
-        template = ["--template", self.rests_on] if self.rests_on else []
-        names = ["--algorithm", stand_in] if stand_in else []
-        grade = self._command("grade", "--lecture", str(self.lecture), *names, *seeds, *template)
-        if evidence.recording is None:
-            return grade, ""
-        recording = f"grading/{evidence.recording.name}"
-        return grade, self._command("--replay", recording, *evidence.options, "--gui")
-
-    def _verdict(self, verdict: Verdict, published: set[str]) -> Verdict:
-        evidence = verdict.evidence
-        if evidence is not None:
-            case, own = verdict.case, evidence.algorithm
-            stand_in = "" if own in published else f"{case.algorithm}={own}"
-            replay, window = ("", "") if case.hidden else self._commands(evidence, stand_in)
-            played = evidence.played and {
-                "story": replace_texts(evidence.played["story"], self.text)
-            }
-            lines = tuple(map(self.text, evidence.lines))
-            exempt = self.text(evidence.exempt)
-            evidence = Evidence(
-                evidence.run, lines, None, replay, window, played, exempt, why=evidence.why
-            )
-        return replace(
-            verdict,
-            happened=self.text(verdict.happened),
-            expected=self.text(verdict.expected),
-            hint=self.text(verdict.hint),
-            looked_at=self.text(verdict.looked_at),
-            details=tuple(map(self.text, verdict.details)),
-            notes=tuple(map(self.text, verdict.notes)),
-            evidence=evidence,
-        )
-
-    def text(self, text: str) -> str:
-        """Return a text without the grader's folders, and with the student's name for the file."""
-        text = _GRADERS_OPTIONS.sub("", text)
-        for pattern, replacement in self._replacements:
+    def rewrite_text(self, text: str) -> str:
+        """Remove the grader's folders from a text, and give the file the student's name for it."""
+        text = _GRADER_OPTIONS.sub("", text)
+        for pattern, replacement in self._path_replacements:
             text = pattern.sub(replacement, text)
         return text
 
-    @cached_property
-    def _replacements(self) -> list[tuple[re.Pattern[str], str]]:
-        projects = _any_of(
-            [PROVIDED_COURSE_DIR, os.path.dirname(PACKAGE_DIR), *current_course().roots]
+    def _rewrite_verdict(self, verdict: Verdict, course_algorithms: set[str]) -> Verdict:
+        evidence = verdict.evidence
+        if evidence is not None:
+            evidence = self._rewrite_evidence(evidence, verdict.case, course_algorithms)
+        return replace(
+            verdict,
+            happened=self.rewrite_text(verdict.happened),
+            expected=self.rewrite_text(verdict.expected),
+            hint=self.rewrite_text(verdict.hint),
+            looked_at=self.rewrite_text(verdict.looked_at),
+            details=tuple(self.rewrite_text(detail) for detail in verdict.details),
+            notes=tuple(self.rewrite_text(note) for note in verdict.notes),
+            evidence=evidence,
         )
-        pythons = [sys.prefix, sys.base_prefix, *filter(os.path.isabs, sys.path)]
-        others = _any_of([*pythons, tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")])
-        patterns = {
-            rf"{projects}{_SEPARATOR}": "",
-            _any_of([sys.executable]): "python3",
-            rf"(?:{projects}|{others})(?:{_SEPARATOR}{_NAME})*?({_SEPARATOR}{_NAME}\.py)\b": r"…\1",
-            rf"(?:{projects}|{others})(?:{_SEPARATOR}{_NAME})*": "…",
-            rf"(?<![\w/\\.-])submission{_SEPARATOR}(?=\w)": "",
-            rf"(?<![\w/\\.-]){re.escape(self._template)}\b": self._name,
-        }
-        return [(re.compile(pattern), replacement) for pattern, replacement in patterns.items()]
+
+    def _rewrite_evidence(
+        self, evidence: Evidence, case: Case, course_algorithms: set[str]
+    ) -> Evidence:
+        """Return a failed case's evidence with this project's paths, and commands to repeat it."""
+        grade_command = ""
+        window_command = ""
+        if not case.hidden:  # the student's suite does not have the hidden cases
+            is_renamed = evidence.algorithm not in course_algorithms
+            algorithm_option = f"{case.algorithm}={evidence.algorithm}" if is_renamed else ""
+            grade_command = self._format_grade_command(algorithm_option)
+            window_command = self._format_window_command(evidence)
+
+        player_data = evidence.played
+        if player_data:
+            player_data = {"story": replace_texts(player_data["story"], self.rewrite_text)}
+        return Evidence(
+            run=evidence.run,
+            lines=tuple(self.rewrite_text(line) for line in evidence.lines),
+            replay=grade_command,
+            window=window_command,
+            played=player_data,
+            exempt=self.rewrite_text(evidence.exempt),
+            why=evidence.why,
+        )
+
+    def _format_grade_command(self, algorithm_option: str) -> str:
+        """Return the command that grades the program again, with the options that the class had."""
+        arguments = ["grade", "--lecture", str(self.lecture)]
+        if algorithm_option:
+            arguments += ["--algorithm", algorithm_option]
+        if self.seeds:
+            arguments += ["--seeds", str(self.seeds)]
+        if self.rests_on:
+            arguments += ["--template", self.rests_on]
+        return self._format_command(arguments)
+
+    def _format_window_command(self, evidence: Evidence) -> str:
+        """Return the command that opens a run's recording, or an empty string if it has none."""
+        if evidence.recording is None:
+            return ""
+        recording = f"grading/{evidence.recording.name}"
+        return self._format_command(["--replay", recording, *evidence.options, "--gui"])
+
+    def _format_command(self, arguments: list[str]) -> str:
+        """Return the command line that starts the runner on the student's file."""
+        if self._file_name != self._template_name:
+            arguments = [*arguments, "--file", f"exercises/{self._file_name}"]
+        quoted_arguments = " ".join(_quote(argument) for argument in arguments)
+        return f"{_RUNNER_COMMAND} {quoted_arguments}"
+
+    @cached_property
+    def _path_replacements(self) -> list[tuple[re.Pattern[str], str]]:
+        """Patterns for the grader's paths with their replacements, to be applied in this order."""
+        project_roots = [PROVIDED_COURSE_DIR, os.path.dirname(PACKAGE_DIR), *current_course().roots]
+        project_folder = _build_path_pattern(project_roots)
+        system_folder = _build_path_pattern(_list_system_folders())
+        any_folder = rf"(?:{project_folder}|{system_folder})"
+        child = rf"{_SEPARATOR}{_PATH_PART}"
+        path_start = r"(?<![\w/\\.-])"
+        replacements = [
+            # A path in the project becomes relative, because the student has that file too.
+            (rf"{project_folder}{_SEPARATOR}", ""),
+            (_build_path_pattern([sys.executable]), "python3"),
+            # Of any other path, only the name of a Python file remains.
+            (rf"{any_folder}(?:{child})*?({child}\.py)\b", r"…\1"),
+            (rf"{any_folder}(?:{child})*", "…"),
+            # The grader has saved the program in the folder "submission", as the template's file.
+            (rf"{path_start}submission{_SEPARATOR}(?=\w)", ""),
+            (rf"{path_start}{re.escape(self._template_name)}\b", self._file_name),
+        ]
+        return [(re.compile(pattern), replacement) for pattern, replacement in replacements]
 
 
-def _any_of(paths: Iterable[str]) -> str:
-    """Return a pattern for these paths, in any spelling of their separators; the longest first."""
-    spellings = {spell(path) for path in paths for spell in (os.path.abspath, os.path.realpath)}
-    patterns = (
-        _SEPARATOR.join(map(re.escape, re.split(_SEPARATOR, path)))
-        for path in sorted(spellings, key=len, reverse=True)
-        if os.path.basename(path)  # the root is everybody's
-    )
-    return rf"(?<![\w./\\-])(?:{'|'.join(patterns)})(?![\w-])"
+def _quote(argument: str) -> str:
+    """Quote an argument if necessary. Double quotes work in sh, cmd and PowerShell alike."""
+    return argument if _UNQUOTED_ARGUMENT.fullmatch(argument) else f'"{argument}"'
+
+
+def _list_system_folders() -> list[str]:
+    """Return the folders outside the project that the text of an error might reveal."""
+    folders = [sys.prefix, sys.base_prefix]
+    folders += [path for path in sys.path if os.path.isabs(path)]
+    folders += [tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")]
+    return folders
+
+
+def _build_path_pattern(paths: Iterable[str]) -> str:
+    """Return a regular expression for any of the paths, written with either kind of slash."""
+    spellings = set()
+    for path in paths:
+        spellings.add(os.path.abspath(path))
+        spellings.add(os.path.realpath(path))
+
+    alternatives = []
+    # The longest path comes first, so that a folder does not match in place of its subfolder.
+    for spelling in sorted(spellings, key=len, reverse=True):
+        if os.path.basename(spelling):  # the root folder would match every path
+            parts = [re.escape(part) for part in re.split(_SEPARATOR, spelling)]
+            alternatives.append(_SEPARATOR.join(parts))
+    return rf"(?<![\w./\\-])(?:{'|'.join(alternatives)})(?![\w-])"

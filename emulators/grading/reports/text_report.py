@@ -1,4 +1,8 @@
-"""Report of a submission as text for a terminal, and as the JSON of docs/reference/results.md."""
+"""The parts of a report as plain text: a case's line, a failure's explanation, and the total.
+
+`terminal_layout` arranges these parts on a screen. The pytest plugin, the HTML pages and the course
+platforms use them too, so a change here shows in all of them.
+"""
 
 from __future__ import annotations
 
@@ -19,68 +23,30 @@ from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.replay_hint import format_stepping_hint
 
 WIDTH = 96
-_INDENT = " " * 12
+"""The column at which text is wrapped."""
+
 _MAX_BRIEF_LINES = 2
+_FIELD_INDENT = " " * 12
+"""The indentation of the text after a label such as ``expected:``."""
+_RESULT_WIDTH = max(len(outcome.label) for outcome in Outcome) + len(" +0/10")
+"""The width of a case's outcome and points together."""
+_SENTENCE_INDENT = " " * (_RESULT_WIDTH + 4)
+"""The indentation of a case's sentence: its result, with two spaces on either side."""
+
+_TEMPLATE_SENTENCES = {
+    CURRENT_TEMPLATE: "Graded as a file based on this course's template",
+    ORIGINAL: "Graded as a file based on the original course's template, by that course's tasks",
+}
 
 
-def format_failure(
-    verdict: Verdict, stream: TextIO | None = None, is_brief: bool = False
-) -> Iterator[str]:
-    """Return the result and the sentence of a case that did not pass, and the explanation.
-
-    `is_brief` leaves out tables and remarks, and shortens what has to stay.
-    """
-    word = verdict.outcome.label.upper()
-    result = f"{word} {format_case_points(verdict)}  "
-    max_lines = 1 if is_brief else None
-    heading = wrap_text(verdict.case.sentence, result, " " * len(result), max_lines)
-    first, *others = heading or [result]
-    shown = colorize(word, TERMINAL_COLORS[verdict.outcome.tone], stream) if stream else word
-    yield from (first.replace(word, shown, 1), *others)
-    yield from _explanation(verdict, is_brief)
-
-
-def _explanation(verdict: Verdict, is_brief: bool = False) -> Iterator[str]:
-    """Return what has happened in one sentence, the chain that leads to it, and its run."""
-    happened, *table = verdict.happened_with_names.splitlines() or [""]
-    yield from wrap_text(happened, "  ", "  ", _MAX_BRIEF_LINES if is_brief else None)
-    # A single row goes on with the sentence, for example with the rule that is broken.
-    if not is_brief or len(table) == 1:
-        yield from (f"    {row}" for row in table)
-    evidence = verdict.evidence
-    yield from indent_chain(evidence.lines if evidence else ())
-    is_told = verdict.expected == verdict.case.sentence or bool(
-        evidence and has_chain(evidence.why)
-    )
-    yield from _labeled("expected", "" if is_told else verdict.expected)
-    hint = verdict.name_devices_in(verdict.hint)
-    yield from _labeled("look at", hint, _MAX_BRIEF_LINES if is_brief else None)
-    if evidence and is_brief:
-        # How close the program is says more than the name of the run, which comes before it.
-        _, _, closeness = evidence.run.partition("; ")
-        yield from wrap_text(closeness or evidence.run, "  ", "  ", max_lines=1)
-    elif evidence:
-        yield from _labeled("in", evidence.run)
-        yield from _labeled("exempt", verdict.name_devices_in(evidence.exempt))
-    if evidence and evidence.replay:
-        yield f"  {format_stepping_hint(evidence.replay)}"
-    if not is_brief:
-        yield from (f"    {text}" for part in verdict.details for text in part.splitlines())
-
-
-def _labeled(label: str, text: str, max_lines: int | None = None) -> list[str]:
-    return wrap_text(text, f"  {label}:".ljust(len(_INDENT)), _INDENT, max_lines)
-
-
-def format_verdict(verdict: Verdict) -> str:
-    """Return the explanation of a verdict as one text; for a pass, what was looked at."""
-    if verdict.outcome is Outcome.PASSED:
-        return verdict.looked_at
-    return "\n".join([*wrap_text(verdict.case.sentence, "", ""), *_explanation(verdict)])
+# -- helpers for wording
 
 
 def wrap_text(text: str, first: str, others: str, max_lines: int | None = None) -> list[str]:
-    """Break a text into lines that fit the terminal."""
+    """Wrap a text to `WIDTH`. `first` is put before the first line, and `others` before the rest.
+
+    An empty text gives no lines at all.
+    """
     return textwrap.wrap(
         " ".join(text.split()),
         WIDTH,
@@ -93,84 +59,188 @@ def wrap_text(text: str, first: str, others: str, max_lines: int | None = None) 
     )
 
 
+def format_quantity(number: float, noun: str) -> str:
+    """Return a number with its noun, as in ``1 case`` or ``2.5 points``.
+
+    Unlike `phrases.plural`, this writes 2.0 as ``2``, and has no thousands separator.
+    """
+    suffix = "" if number == 1 else "s"
+    return f"{number:g} {noun}{suffix}"
+
+
+# -- one case
+
+
 def format_case_points(verdict: Verdict) -> str:
     """Return the points of a case as text, such as ``2/3``, or ``+1/1`` for a bonus."""
     case = verdict.case
     if case.given:
         return "given"
-    return f"{'+' if case.bonus else ''}{verdict.points:g}/{case.points:g}"
+    sign = "+" if case.bonus else ""
+    return f"{sign}{verdict.points:g}/{case.points:g}"
+
+
+def format_case_line(verdict: Verdict, stream: TextIO, in_full: bool = False) -> str:
+    """Return a case's entry in the list of cases: its outcome, its points and its sentence.
+
+    Normally that is one line. With `in_full`, the sentence is wrapped instead of shortened, and a
+    case that passed also says which runs were checked.
+    """
+    sentence = " ".join(verdict.case.sentence.split())
+    if verdict.case.hidden:
+        sentence += " (hidden)"
+
+    if in_full:
+        lines = wrap_text(sentence, _SENTENCE_INDENT, _SENTENCE_INDENT)
+        if verdict.outcome is Outcome.PASSED and verdict.looked_at:
+            lines += wrap_text(f"({verdict.looked_at})", _SENTENCE_INDENT, _SENTENCE_INDENT)
+        text = "\n".join(lines)
+    else:
+        text = _shorten_for_terminal(sentence, stream)
+
+    label = verdict.outcome.label
+    colored_label = colorize(label, TERMINAL_COLORS[verdict.outcome.tone], stream)
+    points = f" {format_case_points(verdict)}".rjust(_RESULT_WIDTH - len(label))
+    return f"  {colored_label}{points}  {text.lstrip()}"
+
+
+def _shorten_for_terminal(sentence: str, stream: TextIO) -> str:
+    """Shorten a case's sentence to the rest of its line, if the stream is a terminal."""
+    if not stream.isatty():
+        return sentence
+    indent = len(_SENTENCE_INDENT)
+    free_columns = shutil.get_terminal_size().columns - indent - 1
+    return textwrap.shorten(sentence, max(free_columns, indent), placeholder=" …")
+
+
+def format_failure(
+    verdict: Verdict, stream: TextIO | None = None, is_brief: bool = False
+) -> Iterator[str]:
+    """Yield the lines about a case that did not pass: a heading, and the explanation.
+
+    The outcome is colored if `stream` supports that. `is_brief` leaves out tables and details, and
+    shortens the rest.
+    """
+    label = verdict.outcome.label.upper()
+    prefix = f"{label} {format_case_points(verdict)}  "
+    max_lines = 1 if is_brief else None
+    heading = wrap_text(verdict.case.sentence, prefix, " " * len(prefix), max_lines)
+    if not heading:
+        heading = [prefix]
+    if stream is not None:
+        # The color is added after wrapping, because its escape codes take up no columns.
+        colored_label = colorize(label, TERMINAL_COLORS[verdict.outcome.tone], stream)
+        heading[0] = heading[0].replace(label, colored_label, 1)
+    yield from heading
+    yield from _format_explanation(verdict, is_brief)
+
+
+def format_verdict(verdict: Verdict) -> str:
+    """Return a case's sentence and explanation as one text, or for a pass what was checked."""
+    if verdict.outcome is Outcome.PASSED:
+        return verdict.looked_at
+    lines = wrap_text(verdict.case.sentence, first="", others="")
+    lines.extend(_format_explanation(verdict))
+    return "\n".join(lines)
+
+
+def _format_explanation(verdict: Verdict, is_brief: bool = False) -> Iterator[str]:
+    """Yield what has happened, the steps that led to it, a hint, and the run that shows it."""
+    max_lines = _MAX_BRIEF_LINES if is_brief else None
+    sentence, *table_rows = verdict.happened_with_names.splitlines() or [""]
+    yield from wrap_text(sentence, "  ", "  ", max_lines)
+    # A single row continues the sentence, for example with the rule that is broken.
+    if not is_brief or len(table_rows) == 1:
+        for row in table_rows:
+            yield f"    {row}"
+
+    if verdict.evidence is not None:
+        yield from indent_chain(verdict.evidence.lines)
+    if not _is_expectation_evident(verdict):
+        yield from _format_field("expected", verdict.expected)
+    yield from _format_field("look at", verdict.name_devices_in(verdict.hint), max_lines)
+    yield from _format_failed_run(verdict, is_brief)
+
+    if not is_brief:
+        for detail in verdict.details:
+            for line in detail.splitlines():
+                yield f"    {line}"
+
+
+def _is_expectation_evident(verdict: Verdict) -> bool:
+    """Return whether the case's sentence, or the steps to the failure, show what was expected."""
+    if verdict.expected == verdict.case.sentence:
+        return True
+    return verdict.evidence is not None and has_chain(verdict.evidence.why)
+
+
+def _format_failed_run(verdict: Verdict, is_brief: bool) -> Iterator[str]:
+    """Yield which run shows a failure, and the command to step through it."""
+    evidence = verdict.evidence
+    if evidence is None:
+        return
+    if is_brief:
+        # After the name of the run comes how the other runs went, which says more.
+        _, _, other_runs = evidence.run.partition("; ")
+        yield from wrap_text(other_runs or evidence.run, "  ", "  ", max_lines=1)
+    else:
+        yield from _format_field("in", evidence.run)
+        yield from _format_field("exempt", verdict.name_devices_in(evidence.exempt))
+    if evidence.replay:
+        yield f"  {format_stepping_hint(evidence.replay)}"
+
+
+def _format_field(label: str, text: str, max_lines: int | None = None) -> list[str]:
+    """Return the lines of a text with a label in front, or no lines if the text is empty."""
+    prefix = f"  {label}:".ljust(len(_FIELD_INDENT))
+    return wrap_text(text, prefix, _FIELD_INDENT, max_lines)
+
+
+# -- the whole report
+
+
+def format_total(report: Report) -> str:
+    """Return the total, such as ``7 of 11 points, 1 of 2 bonus points``."""
+    bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
+    parts = []
+    if report.max_points or not report.max_bonus:
+        parts.append(f"{report.points - bonus:g} of {report.max_points:g} points")
+    if report.max_bonus:
+        parts.append(f"{bonus:g} of {report.max_bonus:g} bonus points")
+    return ", ".join(parts)
+
+
+def format_outcome_counts(report: Report) -> str:
+    """Return how many cases have each outcome, such as ``5 passed, 2 failed``."""
+    counts = report.counts
+    return ", ".join(f"{counts[outcome]} {outcome.label}" for outcome in Outcome if counts[outcome])
 
 
 def format_summary(report: Report) -> str:
-    """Return the sum of points and the number of cases in one line."""
-    counts = [
-        f"{report.counts[outcome]} {outcome.label}" for outcome in Outcome if report.counts[outcome]
-    ]
-    return f"{format_total(report)}: {', '.join(counts)}"
-
-
-_TEMPLATES = {
-    CURRENT_TEMPLATE: "Graded as a file based on this course's template",
-    ORIGINAL: "Graded as a file based on the original course's template, by that course's tasks",
-}
+    """Return one line with the total and the number of cases with each outcome."""
+    return f"{format_total(report)}: {format_outcome_counts(report)}"
 
 
 def describe_template(template: str) -> str:
-    """Return the sentence that says which template a file was taken to rest on, if any."""
-    return _TEMPLATES.get(template, "")
+    """Return the sentence that says which template a file is based on, or an empty string."""
+    return _TEMPLATE_SENTENCES.get(template, "")
 
 
 def describe_hidden_cases(report: Report) -> str:
-    """Return a sentence about the hidden cases that a handout lacks, or an empty text."""
+    """Return a sentence about the hidden cases that a handout lacks, or an empty string."""
     hidden = read_hidden_cases(report.submission.lecture)
     return f"Not graded here: {hidden}" if hidden.cases else ""
 
 
-def format_total(report: Report) -> str:
-    """Return the sum of points in words."""
-    bonus = sum(one.points for one in report.verdicts if one.case.bonus)
-    parts = [f"{bonus:g} of {report.max_bonus:g} bonus points"] if report.max_bonus else []
-    if report.max_points or not parts:
-        parts.insert(0, f"{report.points - bonus:g} of {report.max_points:g} points")
-    return ", ".join(parts)
-
-
-_RESULT = max(len(outcome.label) for outcome in Outcome) + len(" +0/10")
-"""Width of the outcome and the points of a case together."""
-_SENTENCE = " " * (_RESULT + 4)
-"""Indentation of the sentence of a case, after its outcome and points."""
-
-
-def format_case_line(verdict: Verdict, stream: TextIO, in_full: bool = False) -> str:
-    """Return the result of one case with its points and its sentence, in one line.
-
-    `in_full` it has all of its sentence, and a pass also says what was looked at.
-    """
-    word, color = verdict.outcome.label, TERMINAL_COLORS[verdict.outcome.tone]
-    words = " ".join(verdict.case.sentence.split()) + " (hidden)" * verdict.case.hidden
-    has_passed = verdict.outcome is Outcome.PASSED
-    lines = wrap_text(words, _SENTENCE, _SENTENCE)
-    if not in_full:
-        lines = [_in_one_line(words, stream)]
-    elif has_passed and verdict.looked_at:
-        lines += wrap_text(f"({verdict.looked_at})", _SENTENCE, _SENTENCE)
-    points = f" {format_case_points(verdict)}".rjust(_RESULT - len(word))
-    return f"  {colorize(word, color, stream)}{points}  " + "\n".join(lines).lstrip()
-
-
-def _in_one_line(sentence: str, stream: TextIO) -> str:
-    """Return the sentence of a case; in a terminal, as much of it as the line has room for."""
-    room = max(shutil.get_terminal_size().columns - len(_SENTENCE) - 1, len(_SENTENCE))
-    return textwrap.shorten(sentence, room, placeholder=" …") if stream.isatty() else sentence
-
-
 def format_notes(report: Report) -> Iterator[str]:
-    """Return the lines that show the notes of a report."""
+    """Yield the lines that show the notes of a report."""
     for note in report.notes:
-        yield from wrap_text(note, "Note: ", "  ")
+        yield from wrap_text(note, first="Note: ", others="  ")
 
 
 def format_reasons(verdicts: Iterable[Verdict]) -> Iterator[str]:
-    """Return each reason only once, with the number of cases that it explains."""
-    for cause, count in Counter(verdict.happened for verdict in verdicts).items():
-        yield from wrap_text(f"{cause} ({count} case{'s' if count > 1 else ''})", "  - ", "    ")
+    """Yield a bulleted list of the verdicts' distinct reasons, each with its number of cases."""
+    reason_counts = Counter(verdict.happened for verdict in verdicts)
+    for reason, count in reason_counts.items():
+        item = f"{reason} ({format_quantity(count, 'case')})"
+        yield from wrap_text(item, first="  - ", others="    ")

@@ -1,8 +1,12 @@
 """Fills grades into a course system's grade sheet, and packs feedback for upload.
 
-Start with `reading`, which loads a file as a `table` of texts (`delimited`, `workbook`). Its
-`layout` says what the columns mean (`moodle`, `systems`), `joining` finds the rows of each student,
-and `filling` writes them.
+Start with `reading`, which loads a file as a `table` of texts (`delimited` or `workbook`). The
+sheet's `layout` says what its columns mean, and is recognized by `moodle` or `systems`. `joining`
+finds the rows of each student, and `filling` writes the grades into them. `feedback` builds the
+archive of the students' pages.
+
+The questions about which column to use are worded in `reading`, and the summary after filling in
+`filling`. The reasons why a student has no row are in `joining`.
 """
 
 from emulators.grading.sheets.feedback import check_feedback, write_feedback

@@ -1,67 +1,53 @@
-"""Archives of feedback that Moodle and ILIAS take: a page for each student."""
+"""Packs the students' pages into the zip archive that Moodle or ILIAS accepts as feedback.
+
+Both systems find the student by the name of a folder in the archive. ILIAS also provides an archive
+of empty folders for this purpose, which is then filled.
+"""
 
 from __future__ import annotations
 
 import re
 import zipfile
-from collections.abc import Iterable
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import replace_unprintable
 from emulators.grading.grades import Student, System
-from emulators.grading.sheets.suffixes import check_ending
-from emulators.grading.sheets.table import replaced
+from emulators.grading.sheets.suffixes import check_suffix
+from emulators.grading.sheets.table import open_for_replacing
 
-_PAGE = "feedback.html"
-_MOODLE_FOLDER = "_assignsubmission_file"
-_USER_ID = re.compile(r"_(\d+)/?$")
+_PAGE_NAME = "feedback.html"
+_MOODLE_FOLDER_SUFFIX = "_assignsubmission_file"
+_TRAILING_USER_ID = re.compile(r"_(?P<id>\d+)/?$")
 
 
 def check_feedback(path: Path, system: System) -> None:
-    """Raise `UsageError` unless a system takes feedback, and `path` may be written."""
-    _given_folders(path, system)
+    """Raise `UsageError` unless the system accepts feedback, and `path` may be overwritten."""
+    _read_provided_folders(path, system)
 
 
 def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[str]:
     """Write an archive of the students' pages, and return lines to print. Raises `UsageError`.
 
-    If `path` is the archive of empty folders that ILIAS gave out, these are filled.
+    If `path` is the archive of empty folders that ILIAS provides, these folders are filled.
     """
-    everybody = list(pages)
-    known = (student.system for student, _ in everybody if student.system is not System.FOLDERS)
-    system = next(known, None)  # others were added to the download by hand
+    student_pages = list(pages)
+    system = _detect_system(student for student, _ in student_pages)
     if system is None:
         return [f"No student in the download has a report, so {path} was not written."]
-    given = _given_folders(path, system)
-    by_user = _by_user(given)
-    written: set[str] = set()
-    without: dict[str, list[str]] = {}
-    with (
-        replaced(path) as file,
-        zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
-    ):
-        for folder in given:
-            archive.writestr(folder, b"")
-        for student, page in everybody:
-            if system is System.MOODLE:
-                folder, lack = _moodle_folder(student), "the download has no number for them"
-            elif given:
-                folder, lack = by_user.get(_user(student), ""), f"{path} has no folder for them"
-            else:
-                folder, lack = _ilias_folder(student, path), "the download has no user id for them"
-            if folder in written:
-                folder, lack = "", "another submission has the same number"
-            if folder and page.is_file():
-                archive.write(page, folder + _PAGE)
-                written.add(folder)
-            else:
-                without.setdefault("they have no report" if folder else lack, []).append(
-                    student.submission
-                )
-    lines = [f"Feedback for {len(written)} is in {path}, to upload to {system}."]
-    lines += [f"No feedback, because {lack}: {', '.join(who)}." for lack, who in without.items()]
-    if system is System.ILIAS and not given:
+
+    provided_folders = _read_provided_folders(path, system)
+    contents = _ArchiveContents(path, system, provided_folders)
+    for student, page in student_pages:
+        contents.add(student, page)
+    _write_archive(path, provided_folders, contents.pages_by_folder)
+
+    lines = [f"Feedback for {len(contents.pages_by_folder)} is in {path}, to upload to {system}."]
+    for reason, submissions in contents.omissions.items():
+        lines.append(f"No feedback, because {reason}: {', '.join(submissions)}.")
+    if system is System.ILIAS and not provided_folders:
         lines.append(
             "ILIAS expects the name of the archive that it provides for feedback "
             "(multi_feedback_….zip), so it is best to pass that file to --feedback."
@@ -69,52 +55,131 @@ def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[st
     return [replace_unprintable(line) for line in lines]
 
 
-def _moodle_folder(student: Student) -> str:
-    """Return a folder that Moodle splits at underscores, and does not take for a hidden one."""
-    name = (
-        re.sub(r"[\s_/\\]+", " ", replace_unprintable(student.name)).strip(" .~") or "Participant"
-    )
-    return f"{name}_{student.number}{_MOODLE_FOLDER}/" if student.number.isdigit() else ""
+def _detect_system(students: Iterable[Student]) -> System | None:
+    """Return the course system of a download. Plain folders were added to it by hand."""
+    for student in students:
+        if student.system is not System.FOLDERS:
+            return student.system
+    return None
 
 
-def _ilias_folder(student: Student, path: Path) -> str:
-    user = _user(student)
-    return f"{path.stem}/{student.submission}/" if student.submission.endswith(f"_{user}") else ""
+class _ArchiveContents:
+    """Decides in which folder of the archive each student's page goes."""
+
+    def __init__(self, path: Path, system: System, provided_folders: Sequence[str]) -> None:
+        self.pages_by_folder: dict[str, Path] = {}
+        self.omissions: dict[str, list[str]] = defaultdict(list)
+        """The submissions that get no feedback, by the reason."""
+        self._path = path
+        self._system = system
+        self._has_provided_folders = bool(provided_folders)
+        self._folders_by_user = _index_by_user_id(provided_folders)
+
+    def add(self, student: Student, page: Path) -> None:
+        """Assign a student's page to their folder, or record why they get no feedback."""
+        if self._system is System.MOODLE:
+            folder = _name_moodle_folder(student)
+            reason_if_missing = "the download has no number for them"
+        elif self._has_provided_folders:
+            folder = self._folders_by_user.get(_get_user_id(student))
+            reason_if_missing = f"{self._path} has no folder for them"
+        else:
+            folder = _name_ilias_folder(student, self._path)
+            reason_if_missing = "the download has no user id for them"
+
+        if folder is None:
+            self.omissions[reason_if_missing].append(student.submission)
+        elif folder in self.pages_by_folder:
+            self.omissions["another submission has the same number"].append(student.submission)
+        elif not page.is_file():
+            self.omissions["they have no report"].append(student.submission)
+        else:
+            self.pages_by_folder[folder] = page
 
 
-def _user(student: Student) -> str:
-    found = _USER_ID.search(student.submission)
-    return student.number or (found[1] if found else "")
+def _write_archive(
+    path: Path, provided_folders: Sequence[str], pages_by_folder: Mapping[str, Path]
+) -> None:
+    with (
+        open_for_replacing(path) as file,
+        zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
+    ):
+        for folder in provided_folders:
+            archive.writestr(folder, b"")
+        for folder, page in pages_by_folder.items():
+            archive.write(page, folder + _PAGE_NAME)
 
 
-def _by_user(folders: list[str]) -> dict[str, str]:
-    """Return the innermost folders by their user ids. The outer one ends in a number too."""
-    outer = {f"{parent}/" for folder in folders for parent in PurePosixPath(folder).parents}
-    inner = (folder for folder in folders if folder not in outer)
-    return {found[1]: folder for folder in inner if (found := _USER_ID.search(folder))}
+def _name_moodle_folder(student: Student) -> str | None:
+    """Return the folder for a student in Moodle's archive, or None if they have no number."""
+    if not student.number.isdigit():
+        return None
+    # Moodle splits the folder's name at underscores, and skips a folder that looks hidden.
+    name = re.sub(r"[\s_/\\]+", " ", replace_unprintable(student.name)).strip(" .~")
+    if not name:
+        name = "Participant"
+    return f"{name}_{student.number}{_MOODLE_FOLDER_SUFFIX}/"
 
 
-def _given_folders(path: Path, system: System) -> list[str]:
-    """Return the folders of the archive that ILIAS gave out, if that is at `path`.
+def _name_ilias_folder(student: Student, archive_path: Path) -> str | None:
+    """Return the folder for a student in a new ILIAS archive, or None without a user id."""
+    if not student.submission.endswith(f"_{_get_user_id(student)}"):
+        return None
+    return f"{archive_path.stem}/{student.submission}/"
 
-    Raises `UsageError` for a file that holds anything but feedback, which would be lost.
+
+def _get_user_id(student: Student) -> str:
+    """Return a student's id in ILIAS, or an empty string if the download does not show it."""
+    if student.number:
+        return student.number
+    match = _TRAILING_USER_ID.search(student.submission)
+    return match["id"] if match else ""
+
+
+def _index_by_user_id(folders: Sequence[str]) -> dict[str, str]:
+    """Return the students' folders of an ILIAS archive by the user id that ends their name."""
+    # The folder around them ends in a number too, so only the innermost ones count.
+    outer_folders: set[str] = set()
+    for folder in folders:
+        outer_folders.update(f"{parent}/" for parent in PurePosixPath(folder).parents)
+    folders_by_user = {}
+    for folder in folders:
+        match = _TRAILING_USER_ID.search(folder)
+        if match and folder not in outer_folders:
+            folders_by_user[match["id"]] = folder
+    return folders_by_user
+
+
+def _read_provided_folders(path: Path, system: System) -> list[str]:
+    """Return the folders of the archive that ILIAS provides, if that is the file at `path`.
+
+    Raises `UsageError` if the system takes no feedback, or if the file holds anything but feedback,
+    which would be lost.
     """
     if system not in (System.MOODLE, System.ILIAS):
         source = "plain folders and files" if system is System.FOLDERS else f"from {system}"
         raise UsageError(f"--feedback is for Moodle and ILIAS, and these submissions are {source}")
+
     refusal = UsageError(f"{path} exists and is not a feedback archive: give --feedback a new name")
     try:
         with zipfile.ZipFile(path) as archive:
             names = archive.namelist()
     except FileNotFoundError:
-        check_ending(path, [".zip"], "--feedback", "feedback must be a zip archive")
+        check_suffix(path, [".zip"], "--feedback", "feedback must be a zip archive")
         return []
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
     except (zipfile.BadZipFile, ValueError, NotImplementedError):
         raise refusal from None
-    ending = f"{_MOODLE_FOLDER}/{_PAGE}" if system is System.MOODLE else f"/{_PAGE}"
-    folders = [name for name in names if name.endswith("/") and system is System.ILIAS]
-    if not all(name.endswith(ending) for name in set(names) - set(folders)):
+
+    if not all(_is_feedback_entry(name, system) for name in names):
         raise refusal
+    folders = [name for name in names if name.endswith("/")]
     return list(dict.fromkeys(folders))
+
+
+def _is_feedback_entry(name: str, system: System) -> bool:
+    """Return whether an entry of a zip archive is a feedback page, or one of ILIAS's folders."""
+    if system is System.MOODLE:
+        return name.endswith(f"{_MOODLE_FOLDER_SUFFIX}/{_PAGE_NAME}")
+    return name.endswith(("/", f"/{_PAGE_NAME}"))

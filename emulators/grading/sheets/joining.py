@@ -1,6 +1,7 @@
-"""Joining a class to a sheet: the rows of each student, or why there are none.
+"""Matches the students of a download to the rows of a sheet.
 
-A grade in the wrong row is worse than none. So what fits two people is given to neither.
+A grade in the wrong row is worse than no grade. So if a row fits two students equally well, or two
+rows fit one student, nothing is filled in, and the match says why.
 """
 
 from __future__ import annotations
@@ -11,169 +12,259 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from emulators.grading.grades import Student, System
-from emulators.grading.sheets.layout import Layout, Row
+from emulators.grading.sheets.layout import SheetLayout, StudentRow
 from emulators.grading.sheets.names import (
-    agree,
-    as_in_file_name,
-    folded,
-    forms_of_group,
-    spellings,
-    words,
+    are_names_compatible,
+    fold_as_file_name,
+    fold_text,
+    spell_group_name,
+    spell_name,
+    split_name,
 )
 
-_WHOLE_NUMBER = re.compile(r"0*([1-9]\d*)(?:[.,]0+)?")
 _SEVERAL_ROWS = "several rows match"
 _SEVERAL_SUBMISSIONS = "several submissions match one row"
-_OTHER_NAME = "the row with their number has a different name"
+_DIFFERENT_NAME = "the row with their number has a different name"
 _ANONYMOUS = "an anonymous download does not identify the student (download again with names shown)"
-_SHARED_NUMBERS = (System.GRADESCOPE, System.BRIGHTSPACE, System.FOLDERS)
-"""Systems whose number for a student may be known to others."""
+
+_WHOLE_NUMBER = re.compile(r"0*(?P<digits>[1-9]\d*)(?:[.,]0+)?")
+_SYSTEMS_WITH_STUDENT_NUMBERS = (System.GRADESCOPE, System.BRIGHTSPACE, System.FOLDERS)
+"""Systems whose number for a student may also be known to other systems."""
 
 
 @dataclass(frozen=True)
-class Join:
-    """The rows of a student. With a `doubt`, they must not be filled."""
+class RowMatch:
+    """The rows that belong to one submission. There are several for a group."""
 
-    rows: Sequence[Row] = ()
+    rows: Sequence[StudentRow] = ()
     doubt: str = ""
+    """If not empty, the reason why the rows must not be filled."""
     is_by_name: bool = False
+    """Whether only the name matches, which is weaker evidence than an identifier."""
     is_perhaps_group: bool = False
+    """Whether the submission may be from a group, of which only this member is known."""
 
 
-def joined(students: Sequence[Student], layout: Layout) -> list[Join]:
-    """Return the join of each student. Those without a grade count too: they may be namesakes."""
-    finder = _Finder(students, layout)
-    joins = [finder.join(student) for student in students]
-    claims = Counter(
-        (row.place, join.is_by_name) for join in joins if not join.doubt for row in join.rows
-    )
+def match_students(students: Sequence[Student], layout: SheetLayout) -> list[RowMatch]:
+    """Return the match of each student, in the same order.
 
-    def is_contested(join: Join) -> bool:
-        """Return whether another has one of the rows, by evidence that is at least as good."""
-        rivals = (
-            claims[row.place, False] + join.is_by_name * claims[row.place, True]
-            for row in join.rows
-        )
-        return not join.doubt and any(count > 1 for count in rivals)
+    Pass the students without a grade too, because they may be namesakes of the others.
+    """
+    finder = _RowFinder(students, layout)
+    matches = [finder.match(student) for student in students]
+    all_claims = _count_claims(matches)
+    identifier_claims = _count_claims(match for match in matches if not match.is_by_name)
 
-    return [Join(join.rows, _SEVERAL_SUBMISSIONS) if is_contested(join) else join for join in joins]
+    checked_matches = []
+    for match in matches:
+        # Only evidence that is at least as strong can contest a match.
+        claims = all_claims if match.is_by_name else identifier_claims
+        if not match.doubt and any(claims[row.index] > 1 for row in match.rows):
+            checked_matches.append(RowMatch(match.rows, doubt=_SEVERAL_SUBMISSIONS))
+        else:
+            checked_matches.append(match)
+    return checked_matches
 
 
-class _Index:
-    """Rows by the texts that they have."""
+def _count_claims(matches: Iterable[RowMatch]) -> Counter[int]:
+    """Return how many of the undoubted matches include each row, by the index of the row."""
+    claims: Counter[int] = Counter()
+    for match in matches:
+        if not match.doubt:
+            claims.update(row.index for row in match.rows)
+    return claims
 
-    def __init__(self, rows: Iterable[Row], texts: Callable[[Row], Iterable[str]]) -> None:
-        self._rows: dict[str, list[Row]] = defaultdict(list)
+
+class _RowIndex:
+    """Looks up rows by a text. `list_texts` gives the texts under which a row is found."""
+
+    def __init__(
+        self, rows: Iterable[StudentRow], list_texts: Callable[[StudentRow], Iterable[str]]
+    ) -> None:
+        self._rows_by_text: dict[str, list[StudentRow]] = defaultdict(list)
         for row in rows:
-            for text in set(texts(row)) - {""}:
-                self._rows[text].append(row)
+            for text in set(list_texts(row)):
+                if text:
+                    self._rows_by_text[text].append(row)
 
-    def __getitem__(self, text: str) -> list[Row]:
-        return self._rows.get(text, [])
-
-
-def _by_group(rows: Sequence[Row], place: int) -> _Index:
-    return _Index(rows, lambda row: forms_of_group(row.groups[place]))
+    def find(self, text: str) -> list[StudentRow]:
+        """Return the rows that have this text."""
+        return self._rows_by_text.get(text, [])
 
 
-def _key(text: str) -> str:
-    """Return an address, login or number as it is compared. Spreadsheets drop and add zeros."""
-    key = folded(text)
-    return number[1] if (number := _WHOLE_NUMBER.fullmatch(key)) else key
+class _RowFinder:
+    """Finds the rows of one student at a time, regardless of who else claims them."""
 
+    def __init__(self, students: Sequence[Student], layout: SheetLayout) -> None:
+        rows = layout.rows
+        self._system = layout.system
+        self._by_system_id = _RowIndex(rows, lambda row: [_normalize_key(row.system_id)])
+        self._by_key = _RowIndex(rows, lambda row: [_normalize_key(key) for key in row.keys])
+        self._by_login_tail = _RowIndex(rows, _list_login_tails)
+        self._by_name = _RowIndex(rows, _spell_row_names)
+        download_names = [_get_download_name(student) for student in students]
+        self._anonymous_names = _collect_anonymous_names(download_names, layout)
+        self._group_indices = _index_group_columns(rows, download_names)
 
-def _endings(login: str) -> list[str]:
-    """Return what follows each underscore in a user name."""
-    return [login[found.end() :] for found in re.finditer("_", login)]
-
-
-def _only(rows: Sequence[Row], is_by_name: bool = False) -> Join:
-    return Join(rows, _SEVERAL_ROWS if len(rows) > 1 else "", is_by_name)
-
-
-def _may_be(student: Student, row: Row) -> bool:
-    """Return whether the names of a student and a row do not contradict each other."""
-    return not row.names or any(agree(student.name, name) for name in row.names)
-
-
-class _Finder:
-    """Finds the rows of one student at a time."""
-
-    def __init__(self, students: Sequence[Student], layout: Layout) -> None:
-        self._layout, rows = layout, layout.rows
-        self._by_own_id = _Index(rows, lambda row: [_key(row.own_id)])
-        self._by_key = _Index(rows, lambda row: map(_key, row.keys))
-        self._by_ending = _Index(rows, lambda row: _endings(_key(row.own_id)))
-        self._by_name = _Index(rows, lambda row: set().union(*map(spellings, row.names)))
-        names = [as_in_file_name(student.name or student.group) for student in students]
-        self._unnamed = {"", "participant", as_in_file_name(layout.unnamed)}
-        if len(names) > 2 and len(set(names)) == 1:  # in another language than the sheet
-            self._unnamed.add(names[0])
-        self._group_columns = [_by_group(rows, place) for place in range(len(rows[0].groups))]
-        counts = [sum(bool(column[name]) for name in names) for column in self._group_columns]
-        self._group_places = [place for place, count in enumerate(counts) if count == max(counts)]
-
-    def join(self, student: Student) -> Join:
-        """Return the rows of a student, whatever those of others are."""
+    def match(self, student: Student) -> RowMatch:
+        """Return the rows of a student."""
         if student.system is System.CANVAS and not student.number:
-            return Join(doubt=_ANONYMOUS)
-        if student.system is self._layout.system:
+            return RowMatch(doubt=_ANONYMOUS)
+        if student.system is self._system:
             if student.system is System.MOODLE:
-                return self._in_moodle(student)
+                return self._match_in_moodle(student)
             if student.system is System.CANVAS:
-                return self._in_canvas(student)
+                return self._match_in_canvas(student)
             if student.system is System.BLACKBOARD and student.login:
-                return self._in_blackboard(student)
-        return self._anywhere(student)
+                return self._match_in_blackboard(student)
+        return self._match_in_any_table(student)
 
-    def _in_moodle(self, student: Student) -> Join:
-        """Join by the participant's number, unless it is that of a group, which only names tell."""
-        numbered = self._by_own_id[_key(student.number)]
-        own = [row for row in numbered if self._is_participant(student, row)]
-        name = as_in_file_name(student.name or student.group)
-        places = [place for place in self._group_places if self._group_columns[place][name]]
-        if not places:
-            return _only(own) if own or not numbered else Join(doubt=_OTHER_NAME)
-        members = self._group_columns[places[0]][name]
-        groups = {row.groups[places[0]] for row in members}
-        is_clear = len(places) == len(groups) == 1 and all(row in members for row in own)
-        return Join(members, "" if is_clear else _SEVERAL_ROWS)
+    def _match_in_moodle(self, student: Student) -> RowMatch:
+        """Match a group by its name, and a single student by the participant number.
 
-    def _is_participant(self, student: Student, row: Row) -> bool:
-        """Return whether a download calls the person of a row so, perhaps after their group."""
-        name = as_in_file_name(student.name or student.group)
-        prefixes = ["", *(f"{as_in_file_name(group)}-" for group in row.groups)]
-        if any(name.removeprefix(prefix) in self._unnamed for prefix in prefixes):
+        A download does not say whether its number is a group's or a participant's.
+        """
+        name = _get_download_name(student)
+        numbered_rows = self._by_system_id.find(_normalize_key(student.number))
+        participant_rows = [row for row in numbered_rows if self._is_participant(name, row)]
+        columns = [column for column, index in self._group_indices.items() if index.find(name)]
+        if not columns:  # no group has this name
+            if numbered_rows and not participant_rows:
+                return RowMatch(doubt=_DIFFERENT_NAME)
+            return _match_single_row(participant_rows)
+
+        group_column = columns[0]
+        member_rows = self._group_indices[group_column].find(name)
+        group_names = {row.groups[group_column] for row in member_rows}
+        is_one_group = len(columns) == 1 and len(group_names) == 1
+        fits_outsider = any(row not in member_rows for row in participant_rows)
+        if is_one_group and not fits_outsider:
+            return RowMatch(member_rows)
+        return RowMatch(member_rows, doubt=_SEVERAL_ROWS)
+
+    def _is_participant(self, download_name: str, row: StudentRow) -> bool:
+        """Return whether a name from a Moodle download can refer to the person in a row."""
+        # Moodle may put the name of the group before that of the participant.
+        prefixes = [""] + [f"{fold_as_file_name(group)}-" for group in row.groups]
+        if any(download_name.removeprefix(prefix) in self._anonymous_names for prefix in prefixes):
             return True
-        # A single word may be a group's name as well as a part of a person's.
-        return not (row.names or row.groups) or any(
-            agree(name, full) and len(words(name)) >= min(2, len(words(full))) > 0
-            for full in row.names
-        )
+        if not row.names and not row.groups:
+            return True
+        return any(_is_same_person(download_name, full_name) for full_name in row.names)
 
-    def _in_blackboard(self, student: Student) -> Join:
-        """Join by the user name. Without a receipt, its beginning may have passed for the title."""
-        login = _key(student.login)
-        rows = self._by_own_id[login] or self._by_key[login]
-        return _only([*rows, *self._by_ending[login]] if rows and not student.name else rows)
+    def _match_in_blackboard(self, student: Student) -> RowMatch:
+        """Match by the user name."""
+        login = _normalize_key(student.login)
+        rows = self._by_system_id.find(login) or self._by_key.find(login)
+        if rows and not student.name:
+            # Without Blackboard's receipt, the login comes from a file name. Its beginning may have
+            # been taken for a part of the title, so any login that ends like this one fits too.
+            rows = rows + self._by_login_tail.find(login)
+        return _match_single_row(rows)
 
-    def _in_canvas(self, student: Student) -> Join:
-        """Join by the user's id. A group has its own name, and the id of one member."""
-        rows = self._by_own_id[_key(student.number)]
-        name = "".join(words(student.name))
-        if len(rows) == 1 and name and rows[0] not in self._by_name[name]:
-            return Join(rows, is_perhaps_group=True)
-        return _only(rows)
+    def _match_in_canvas(self, student: Student) -> RowMatch:
+        """Match by the user id. A group's submission has its own name, but one member's id."""
+        rows = self._by_system_id.find(_normalize_key(student.number))
+        name = "".join(split_name(student.name))
+        if len(rows) == 1 and name and rows[0] not in self._by_name.find(name):
+            return RowMatch(rows, is_perhaps_group=True)
+        return _match_single_row(rows)
 
-    def _anywhere(self, student: Student) -> Join:
-        """Join by address, login or student number, and else by name."""
-        folder = student.submission if student.system is System.FOLDERS else ""
-        number = student.number if student.system in _SHARED_NUMBERS else ""
-        keys = map(_key, [student.email, student.login, number, folder])
-        hits = [(key, row) for key in keys for row in self._by_key[key]]
-        # Two systems may count people in their own ways, so a number needs a name that fits.
-        rows = {row.place: row for key, row in hits if not key.isdigit() or _may_be(student, row)}
-        if rows:
-            return _only(list(rows.values()))
-        named = self._by_name[" ".join(words(student.name or folder))]
-        return _only(named, is_by_name=True) if named or not hits else Join(doubt=_OTHER_NAME)
+    def _match_in_any_table(self, student: Student) -> RowMatch:
+        """Match by email address, login or student number, and failing that by name."""
+        folder_name = student.submission if student.system is System.FOLDERS else ""
+        number = student.number if student.system in _SYSTEMS_WITH_STUDENT_NUMBERS else ""
+        keyed_rows: dict[int, StudentRow] = {}
+        has_name_conflict = False
+        for identifier in (student.email, student.login, number, folder_name):
+            key = _normalize_key(identifier)
+            for row in self._by_key.find(key):
+                # Two systems may number people differently, so a number needs a name that fits.
+                if key.isdigit() and _has_different_name(student, row):
+                    has_name_conflict = True
+                else:
+                    keyed_rows[row.index] = row
+        if keyed_rows:
+            return _match_single_row(list(keyed_rows.values()))
+
+        name = " ".join(split_name(student.name or folder_name))
+        named_rows = self._by_name.find(name)
+        if has_name_conflict and not named_rows:
+            return RowMatch(doubt=_DIFFERENT_NAME)
+        return _match_single_row(named_rows, is_by_name=True)
+
+
+def _match_single_row(rows: Sequence[StudentRow], is_by_name: bool = False) -> RowMatch:
+    """Return the match for a student who should have one row. It is doubtful with several."""
+    doubt = _SEVERAL_ROWS if len(rows) > 1 else ""
+    return RowMatch(rows, doubt, is_by_name)
+
+
+def _normalize_key(text: str) -> str:
+    """Normalize an email address, login or number. Spreadsheets add and drop zeros in numbers."""
+    key = fold_text(text)
+    match = _WHOLE_NUMBER.fullmatch(key)
+    return match["digits"] if match else key
+
+
+def _get_download_name(student: Student) -> str:
+    """Return the name of a student or group as a download has it, folded."""
+    return fold_as_file_name(student.name or student.group)
+
+
+def _list_login_tails(row: StudentRow) -> list[str]:
+    """Return what follows each underscore in a row's login: ``b_c`` and ``c`` for ``a_b_c``."""
+    login = _normalize_key(row.system_id)
+    return [login[underscore.end() :] for underscore in re.finditer("_", login)]
+
+
+def _spell_row_names(row: StudentRow) -> set[str]:
+    spellings: set[str] = set()
+    for name in row.names:
+        spellings |= spell_name(name)
+    return spellings
+
+
+def _collect_anonymous_names(download_names: Sequence[str], layout: SheetLayout) -> set[str]:
+    """Return the folded names that a download may use for a person whose name is hidden."""
+    anonymous_names = {"", "participant", fold_as_file_name(layout.anonymous_name)}
+    # If everybody has the same name, it is "Participant" in another language than the sheet's.
+    if len(download_names) > 2 and len(set(download_names)) == 1:
+        anonymous_names.add(download_names[0])
+    return anonymous_names
+
+
+def _index_group_columns(
+    rows: Sequence[StudentRow], download_names: Sequence[str]
+) -> dict[int, _RowIndex]:
+    """Index the rows by group name, for the columns in which most of the download's names occur.
+
+    The keys of the result are positions in `StudentRow.groups`.
+    """
+    indices = [_index_by_group(rows, column) for column in range(len(rows[0].groups))]
+    hit_counts = []
+    for index in indices:
+        found_names = [name for name in download_names if index.find(name)]
+        hit_counts.append(len(found_names))
+    max_hits = max(hit_counts, default=0)
+    return {column: index for column, index in enumerate(indices) if hit_counts[column] == max_hits}
+
+
+def _index_by_group(rows: Sequence[StudentRow], group_column: int) -> _RowIndex:
+    return _RowIndex(rows, lambda row: spell_group_name(row.groups[group_column]))
+
+
+def _is_same_person(download_name: str, full_name: str) -> bool:
+    """Return whether a name from a download is a person's name, and not just one word of it."""
+    full_word_count = len(split_name(full_name))
+    if full_word_count == 0 or not are_names_compatible(download_name, full_name):
+        return False
+    # A single word may be the name of a group as well as a part of a person's name.
+    return len(split_name(download_name)) >= min(2, full_word_count)
+
+
+def _has_different_name(student: Student, row: StudentRow) -> bool:
+    """Return whether a row has names, and none of them can be the student's."""
+    if not row.names:
+        return False
+    return not any(are_names_compatible(student.name, name) for name in row.names)

@@ -1,4 +1,7 @@
-"""The layout of a sheet: which columns tell who a row is about, and which can take a grade."""
+"""The layout of a sheet: which columns identify a student, and which can take a grade.
+
+`moodle` and `systems` build a `SheetLayout` from the columns of a table.
+"""
 
 from __future__ import annotations
 
@@ -7,16 +10,17 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from emulators.grading.grades import System
-from emulators.grading.sheets.names import folded
+from emulators.grading.sheets.names import fold_text
 
 
 @dataclass(frozen=True)
-class Column:
-    """A column of a table: its place, its header, and the cells below by the place of their row."""
+class SheetColumn:
+    """A column of a table."""
 
-    place: int
+    index: int
     header: str
     cells: Mapping[int, str] = field(compare=False)
+    """The cells below the header, by the index of their row in the table."""
 
     @property
     def values(self) -> list[str]:
@@ -24,72 +28,80 @@ class Column:
         return [cell for cell in self.cells.values() if cell]
 
     @property
-    def usual(self) -> str:
-        """The most frequent of the values."""
-        return Counter(self.values or [""]).most_common(1)[0][0]
+    def most_common_value(self) -> str:
+        """The most frequent of the values, or an empty string if there are none."""
+        counts = Counter(self.values)
+        return max(counts, key=lambda value: counts[value], default="")
 
-    def mostly(self, holds: Callable[[str], object]) -> bool:
-        """Return whether something holds for more than half of the values."""
-        return 2 * sum(bool(holds(value)) for value in self.values) > len(self.values)
+    def is_mostly(self, holds: Callable[[str], object]) -> bool:
+        """Return whether the predicate `holds` is true for more than half of the values."""
+        values = self.values
+        match_count = sum(1 for value in values if holds(value))
+        return match_count > len(values) / 2
 
-    def only(self, places: Iterable[int]) -> Column:
-        """Return the column with the cells of some rows."""
-        return Column(self.place, self.header, {place: self.cells[place] for place in places})
+    def select_rows(self, places: Iterable[int]) -> SheetColumn:
+        """Return a copy of the column that has only the rows whose indices are in `places`."""
+        cells = {row_index: self.cells[row_index] for row_index in places}
+        return SheetColumn(self.index, self.header, cells)
 
-    def tells_rows_apart(self) -> bool:
-        """Return whether the values differ as those of people do, and not as those of groups."""
-        return 3 * len(set(self.values)) > 2 * len(self.values)
+    def is_distinctive(self) -> bool:
+        """Return whether over two thirds of the values differ, as names do and groups do not."""
+        values = self.values
+        return 3 * len(set(values)) > 2 * len(values)
 
 
-def headed(columns: Iterable[Column], *headers: str) -> list[Column]:
-    """Return the columns that have one of some headers, which are given in lower case."""
-    return [column for column in columns if folded(column.header) in headers]
+def find_columns(columns: Iterable[SheetColumn], *headers: str) -> list[SheetColumn]:
+    """Return the columns that have one of the headers, which must be given in lower case."""
+    return [column for column in columns if fold_text(column.header) in headers]
 
 
 @dataclass(frozen=True)
 class Assignment:
-    """A column that can take grades. `steps` are the words of its scale, if it has one."""
+    """A column that can take grades."""
 
-    column: Column
+    column: SheetColumn
     title: str
     maximum: float | None = None
-    steps: Sequence[str] = ()
+    scale_steps: Sequence[str] = ()
+    """The only values that the column accepts, if it is graded on a scale."""
 
 
 @dataclass(frozen=True)
-class Row:
-    """Somebody in a sheet.
+class StudentRow:
+    """A person's row in a sheet, with everything that can identify them."""
 
-    `own_id` is what the downloads of the sheet's own system call them. `keys` are addresses, logins
-    and student numbers, which other systems may know too. `groups` has a cell of each column that
-    may be that of groups.
-    """
-
-    place: int
+    index: int
     label: str
+    """How messages refer to the person."""
     names: Sequence[str] = ()
-    own_id: str = ""
+    system_id: str = ""
+    """The person's identifier in downloads from the same system as the sheet."""
     keys: Sequence[str] = ()
+    """Email addresses, logins and student numbers, which other systems may know too."""
     groups: Sequence[str] = ()
+    """The row's cell in each column that may hold the names of groups."""
     is_locked: bool = False
 
 
 @dataclass(frozen=True)
-class Layout:
-    """What a sheet holds. `system` is None for a table that no known system gave out.
-
-    `comments` are the columns that may be that of comments; unless `is_sure_of_comments`, the user
-    has to choose. `reserved` must not be written. `unnamed` is the word for somebody whose name is
-    hidden. `maximum` and `steps` hold for a column that is none of the `assignments`.
-    """
+class SheetLayout:
+    """What the rows and columns of a sheet mean."""
 
     system: System | None
-    rows: Sequence[Row]
-    reserved: Sequence[Column]
+    """The course system that exported the sheet, or None for any other table."""
+    rows: Sequence[StudentRow]
+    reserved_columns: Sequence[SheetColumn]
+    """The columns that must not be written."""
     assignments: Sequence[Assignment] = ()
-    comments: Sequence[Column] = ()
+    comment_columns: Sequence[SheetColumn] = ()
+    """The columns that may be meant for comments."""
     is_sure_of_comments: bool = True
-    unnamed: str = ""
+    """If false, the user has to choose among the `comment_columns`."""
+    anonymous_name: str = ""
+    """The word for a person whose name is hidden, such as "Participant"."""
     maximum: float | None = None
-    steps: Sequence[str] = ()
-    remarks: Sequence[str] = ()
+    """The maximum for a column that the user names, if it is none of the `assignments`."""
+    scale_steps: Sequence[str] = ()
+    """The scale for such a column."""
+    notes: Sequence[str] = ()
+    """Sentences about the sheet that the user should read."""

@@ -1,52 +1,75 @@
-"""Names of people and columns, compared without regard to case, signs and the order of words."""
+"""Compares the names of people, groups and columns, regardless of case, punctuation and order."""
 
 from __future__ import annotations
 
 import re
 import unicodedata
 
-_NOT_IN_FILE_NAMES = re.compile(r"""(?:amp|lt|gt|quot|apos|#0?39|#x27);|[&<>"`|'’:\\/*?]""")
-"""What course systems take out of a name when they make the name of a file of it.
+_REMOVED_FROM_FILE_NAMES = re.compile(r"""(?:amp|lt|gt|quot|apos|#0?39|#x27);|[&<>"`|'’:\\/*?]""")
+"""What course systems remove from a name when they use it as the name of a file.
 
-Moodle writes a group's name as HTML first, so that ``amp;`` is left of an ampersand.
+Moodle first escapes a group's name as HTML, so that ``amp;`` is left of an ampersand.
 """
-_TAG = re.compile(r"<(?!\s)[^>]*>?")
+_HTML_TAG = re.compile(r"<(?!\s)[^>]*>?")
+_MAX_ROTATIONS = 10
 
 
-def folded(text: str) -> str:
-    """Return a text in one case and one Unicode form, with single spaces."""
-    return " ".join(unicodedata.normalize("NFKC", text).casefold().split())
+def fold_text(text: str) -> str:
+    """Normalize a text's case, Unicode form and whitespace, so that it can be compared."""
+    normal_text = unicodedata.normalize("NFKC", text).casefold()
+    return " ".join(normal_text.split())
 
 
-def as_in_file_name(name: str) -> str:
-    """Return what is left of a name in a download, folded."""
-    return folded(_NOT_IN_FILE_NAMES.sub("", name).replace("_", " "))
+def fold_as_file_name(name: str) -> str:
+    """Fold a name, and remove the characters that it would lose in a download's file names."""
+    file_name = _REMOVED_FROM_FILE_NAMES.sub("", name)
+    return fold_text(file_name.replace("_", " "))
 
 
-def forms_of_group(name: str) -> set[str]:
-    """Return what may be left of a group's name in a download: Moodle may take out HTML tags."""
-    return {as_in_file_name(name), as_in_file_name(_TAG.sub("", name))}
+def spell_group_name(name: str) -> set[str]:
+    """Return the forms that a group's name may have in a download. Moodle may strip HTML tags."""
+    without_tags = _HTML_TAG.sub("", name)
+    return {fold_as_file_name(name), fold_as_file_name(without_tags)}
 
 
-def words(name: str) -> list[str]:
-    """Return the words of a name, folded."""
-    signs = as_in_file_name(name)
-    return "".join(" " if unicodedata.category(s)[0] in "PZ" else s for s in signs).split()
+def split_name(name: str) -> list[str]:
+    """Fold a name, and split it into words at spaces and punctuation."""
+    characters = [
+        " " if _is_word_boundary(character) else character for character in fold_as_file_name(name)
+    ]
+    return "".join(characters).split()
 
 
-def spellings(name: str) -> set[str]:
-    """Return a name with each of its words in front, with spaces and without."""
-    parts = words(name)
-    orders = [parts[first:] + parts[:first] for first in range(min(len(parts), 10))]
-    return {space.join(order) for order in orders for space in (" ", "")}
+def _is_word_boundary(character: str) -> bool:
+    # Unicode's categories of punctuation begin with P, and those of separators with Z.
+    return unicodedata.category(character).startswith(("P", "Z"))
 
 
-def agree(name: str, other: str) -> bool:
-    """Return whether two names can be of one person: one has all words of the other.
+def spell_name(name: str) -> set[str]:
+    """Return the ways to write a person's name: starting at any word, with or without spaces."""
+    words = split_name(name)
+    spellings = set()
+    for start in range(min(len(words), _MAX_ROTATIONS)):
+        rotation = words[start:] + words[:start]
+        spellings.add(" ".join(rotation))
+        spellings.add("".join(rotation))
+    return spellings
 
-    Letters outside ASCII do not count where there are others, since encodings garble them.
+
+def are_names_compatible(name: str, other: str) -> bool:
+    """Return whether two names can belong to one person: one has all the words of the other."""
+    words = _collect_ascii_words(name)
+    other_words = _collect_ascii_words(other)
+    return words <= other_words or other_words <= words
+
+
+def _collect_ascii_words(name: str) -> set[str]:
+    """Return a name's words without letters outside ASCII, which a wrong encoding may garble.
+
+    A word that has only such letters stays as it is.
     """
-    ours, theirs = (
-        {word.encode("ascii", "ignore") or word for word in words(text)} for text in (name, other)
-    )
-    return ours <= theirs or theirs <= ours
+    words = set()
+    for word in split_name(name):
+        ascii_letters = word.encode("ascii", "ignore").decode("ascii")
+        words.add(ascii_letters or word)
+    return words

@@ -1,42 +1,44 @@
-"""Reading a sheet: its format, its system, and which columns take the grade and the comment."""
+"""Reads a grade sheet: detects its format and its system, and chooses the columns to fill."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
+from itertools import islice
 from pathlib import Path
 
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import check_limit, read_bytes
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.grading.grades import Student, System
-from emulators.grading.sheets.delimited import Delimited
+from emulators.grading.sheets.delimited import DelimitedTable
 from emulators.grading.sheets.filling import GradeSheet
-from emulators.grading.sheets.layout import Assignment, Column, Layout, headed
-from emulators.grading.sheets.moodle import moodle_layout
-from emulators.grading.sheets.names import folded, words
+from emulators.grading.sheets.layout import Assignment, SheetColumn, SheetLayout, find_columns
+from emulators.grading.sheets.moodle import detect_moodle_layout
+from emulators.grading.sheets.names import fold_text, split_name
 from emulators.grading.sheets.systems import (
-    any_layout,
-    blackboard_layout,
-    brightspace_layout,
-    canvas_layout,
+    detect_blackboard_layout,
+    detect_brightspace_layout,
+    detect_canvas_layout,
+    guess_layout,
 )
 from emulators.grading.sheets.table import (
-    MOST_CELLS,
-    NO_VALUES,
-    SHEET_BYTES,
+    MAX_CELLS,
+    MAX_SHEET_BYTES,
+    NO_VALUES_MESSAGE,
     Table,
-    number_in,
-    one_line,
+    is_number,
+    sanitize_message,
 )
-from emulators.grading.sheets.workbook import Workbook
+from emulators.grading.sheets.workbook import WorkbookTable
 
-_FOR_SHELLS = re.compile(r'["$`!\\]')
-"""Characters that have a meaning between double quotes."""
+_ZIP_SIGNATURE = b"PK\3\4"
+_SPECIAL_IN_DOUBLE_QUOTES = re.compile(r'["$`!\\]')
 _NO_COLUMN = "none"
-_NOBODY = "no column has names, logins or addresses: add one"
-_ROWS_TO_TELL_HEADER = 20
+"""The value of ``--comment-column`` that turns comments off."""
+_NO_STUDENTS_MESSAGE = "no column has names, logins or addresses: add one"
+_HEADER_SAMPLE_ROWS = 20
 
 
 def read_sheet(
@@ -46,170 +48,283 @@ def read_sheet(
     title: str = "",
     students: Sequence[Student] | None = None,
 ) -> GradeSheet:
-    """Return the sheet in a file. Raises one `UsageError` with all that the user has to decide.
+    """Read a grade sheet. Raises one `UsageError` with everything that the user has to decide.
 
-    Of several assignments, that is taken whose name has the `title` in it. The `students` of the
-    download help to tell a worksheet of Moodle in an unknown language from any other table.
+    `grade_column` and `comment_column` are the headers that the user has chosen, if any. Otherwise,
+    of several assignments, the one with the lecture's `title` in its name is taken. The `students`
+    of the download help to recognize a Moodle worksheet in an unknown language.
     """
-    content = read_bytes(path, "sheet", SHEET_BYTES)
-    table: Table = (Workbook if content.startswith(b"PK\3\4") else Delimited)(path, content)
+    table = _read_table(path)
     try:
-        columns = _columns(table.where, table.rows)
-    except UsageError as error:
-        raise UsageError(f"{table.where}: {NO_VALUES}") if table.lacks_values else error from None
-    of_moodle = partial(moodle_layout, fits=partial(_fit, students, bool(grade_column)))
-    layouts = (blackboard_layout, canvas_layout, of_moodle, brightspace_layout)
-    layout = next(filter(None, (recognised(columns) for recognised in layouts)), None)
-    if layout is None:
-        layout = any_layout(columns, headed(columns, folded(grade_column), folded(comment_column)))
-    choice = _Choice(columns, layout)
-    assignment = choice.assignment(grade_column, title)
-    comments = choice.comments(comment_column)
+        columns = _split_into_columns(table)
+    except UsageError:
+        if table.lacks_values:
+            raise UsageError(f"{table.label}: {NO_VALUES_MESSAGE}") from None
+        raise
+    layout = _detect_layout(columns, grade_column, comment_column, students)
+
+    chooser = _ColumnChooser(columns, layout)
+    assignment = chooser.choose_assignment(grade_column, title)
+    comments = chooser.choose_comment_column(comment_column)
+    problems = chooser.problems
     if assignment and assignment.column == comments:
-        choice.questions.append("grade and comment need a column each")
+        problems.append("grade and comment need a column each")
     if not layout.rows:
-        choice.questions.append(NO_VALUES if table.lacks_values else _NOBODY)
-    if choice.questions or assignment is None:
-        raise UsageError(one_line(f"{table.where}: {'. Also, '.join(choice.questions)}"))
-    return GradeSheet(path, table, columns, layout, assignment, comments, choice.remarks)
+        problems.append(NO_VALUES_MESSAGE if table.lacks_values else _NO_STUDENTS_MESSAGE)
+    if problems or assignment is None:
+        raise UsageError(sanitize_message(f"{table.label}: {'. Also, '.join(problems)}"))
+    return GradeSheet(path, table, columns, layout, assignment, comments, chooser.notes)
 
 
-def _fit(students: Sequence[Student] | None, names_column: bool, numbers: set[str]) -> bool:
-    """Return whether a table with some numbers may be the worksheet of a download from Moodle.
+def _read_table(path: Path) -> Table:
+    """Read a workbook or a text file. The content decides, because a suffix may mislead."""
+    content = read_bytes(path, "sheet", MAX_SHEET_BYTES)
+    if content.startswith(_ZIP_SIGNATURE):
+        return WorkbookTable(path, content)
+    return DelimitedTable(path, content)
 
-    Groups have other numbers than their members; but a worksheet needs no named column.
-    """
+
+def _detect_layout(
+    columns: Sequence[SheetColumn],
+    grade_column: str,
+    comment_column: str,
+    students: Sequence[Student] | None,
+) -> SheetLayout:
+    """Return the layout of the first system that recognizes the table, or else a guess."""
+    fits_download = partial(_fits_moodle_download, students=students, grade_column=grade_column)
+    detectors = (
+        detect_blackboard_layout,
+        detect_canvas_layout,
+        partial(detect_moodle_layout, fits_download=fits_download),
+        detect_brightspace_layout,
+    )
+    for detect in detectors:
+        if layout := detect(columns):
+            return layout
+    columns_to_fill = find_columns(columns, fold_text(grade_column), fold_text(comment_column))
+    return guess_layout(columns, columns_to_fill)
+
+
+def _fits_moodle_download(
+    sheet_numbers: set[str], students: Sequence[Student] | None, grade_column: str
+) -> bool:
+    """Return whether a table with these participant numbers may be the download's worksheet."""
     if students is None:
         return True
-    own = {student.number for student in students if student.system is System.MOODLE}
-    return bool(own) and (not names_column or 2 * len(own & numbers) >= len(own))
+    download_numbers = {student.number for student in students if student.system is System.MOODLE}
+    if not download_numbers:
+        return False
+    if not grade_column:
+        # Only a worksheet works without a named column. Its numbers need not match, because
+        # groups have other numbers than their members.
+        return True
+    return len(download_numbers & sheet_numbers) >= len(download_numbers) / 2
 
 
-def _columns(where: str, rows: Sequence[Sequence[str]]) -> list[Column]:
-    """Return the columns of a table, without empty rows and the titles above its header."""
-    filled = {place: row for place, row in enumerate(rows) if row and "".join(row).strip()}
-    width = max(map(_width, filled.values()), default=0)
-    used = {place: [cell.strip() for cell in row[:width]] for place, row in filled.items()}
-    counts = {place: sum(map(bool, used[place])) for place in list(used)[:_ROWS_TO_TELL_HEADER]}
-    top = next((place for place in counts if 2 * counts[place] > max(counts.values())), 0)
-    below = {place: row for place, row in used.items() if place > top}
-    if not below or len(used[top]) < 2:
-        raise UsageError(f"{where} is not a table with a header and a row for each student")
-    header = used[top]
-    check_limit(len(header) * len(below), MOST_CELLS, f"cells in {where}")
-    for place, row in below.items():
-        if any(row[len(header) :]):
+# -- from rows to columns
+
+
+def _split_into_columns(table: Table) -> list[SheetColumn]:
+    """Return the columns of a table, without its empty rows and any titles above its header."""
+    rows = _trim_rows(table.rows)
+    header_index = _find_header_index(rows)
+    body = {index: row for index, row in rows.items() if index > header_index}
+    if not body or len(rows[header_index]) < 2:
+        raise UsageError(f"{table.label} is not a table with a header and a row for each student")
+    headers = rows[header_index]
+    check_limit(len(headers) * len(body), MAX_CELLS, f"cells in {table.label}")
+
+    for index, row in body.items():
+        if any(row[len(headers) :]):
             raise UsageError(
-                f"{where}, row {place + 1} has more cells than the header: give each column a "
-                "header, or download the sheet again"
+                f"{table.label}, row {index + 1} has more cells than the header: give each column "
+                "a header, or download the sheet again"
             )
-        row.extend([""] * (len(header) - len(row)))
-    return [
-        Column(index, header[index], {place: row[index] for place, row in below.items()})
-        for index in range(len(header))
-    ]
+        row.extend([""] * (len(headers) - len(row)))
+
+    columns = []
+    for column_index, header in enumerate(headers):
+        cells = {row_index: row[column_index] for row_index, row in body.items()}
+        columns.append(SheetColumn(column_index, header, cells))
+    return columns
 
 
-def _width(row: Sequence[str]) -> int:
+def _trim_rows(rows: Sequence[Sequence[str]]) -> dict[int, list[str]]:
+    """Return the rows that are not empty by their index, stripped and cut to the used columns."""
+    used_rows = {index: row for index, row in enumerate(rows) if "".join(row).strip()}
+    width = max((_measure_used_width(row) for row in used_rows.values()), default=0)
+    trimmed_rows = {}
+    for index, row in used_rows.items():
+        trimmed_rows[index] = [cell.strip() for cell in row[:width]]
+    return trimmed_rows
+
+
+def _measure_used_width(row: Sequence[str]) -> int:
     """Return the number of cells in a row, without the empty ones at its end."""
-    return len(row) - next(empty for empty, cell in enumerate(reversed(row)) if cell.strip())
+    width = len(row)
+    while width > 0 and not row[width - 1].strip():
+        width -= 1
+    return width
 
 
-class _Choice:
-    """The choice of columns, with the `questions` that it leaves open and `remarks` on it."""
+def _find_header_index(rows: Mapping[int, list[str]]) -> int:
+    """Return the index of the header: the first row that is over half as full as the fullest."""
+    sample_rows = islice(rows.items(), _HEADER_SAMPLE_ROWS)
+    value_counts = {index: len(row) - row.count("") for index, row in sample_rows}
+    max_count = max(value_counts.values(), default=0)
+    for index, count in value_counts.items():
+        if count > max_count / 2:
+            return index
+    return 0
 
-    def __init__(self, columns: Sequence[Column], layout: Layout) -> None:
+
+# -- the columns to fill
+
+
+class _ColumnChooser:
+    """Chooses the columns for grades and comments, and collects all problems on the way."""
+
+    def __init__(self, columns: Sequence[SheetColumn], layout: SheetLayout) -> None:
+        self.problems: list[str] = []
+        """What the user has to decide or fix before the sheet can be filled."""
+        self.notes = list(layout.notes)
+        """What the user should know about the sheet, and about choices made for them."""
         self._layout = layout
         self._columns = columns
-        self._free = [c for c in columns if c.header and c not in layout.reserved]
-        self.questions: list[str] = []
-        self.remarks = list(layout.remarks)
+        self._writable_columns = [
+            column for column in columns if column.header and column not in layout.reserved_columns
+        ]
 
-    def assignment(self, name: str, title: str) -> Assignment | None:
-        """Return the column for the grades."""
-        assignment = self._named_assignment(name) if name else self._own_assignment(title)
-        if assignment is None:
-            return None
-        header = _quoted([assignment.column])
-        if any(number_in(step) is None for step in assignment.steps):
-            self.questions.append(
-                f"{header} takes the values of a scale ({', '.join(assignment.steps)}), not "
-                "points: set the assignment's grade type to points, and download the sheet again"
+    def choose_assignment(self, requested_name: str, lecture_title: str) -> Assignment | None:
+        """Return the assignment that gets the grades, or None if there is no clear choice."""
+        if requested_name:
+            assignment = self._find_named_assignment(requested_name)
+        else:
+            assignment = self._find_default_assignment(lecture_title)
+        if assignment is not None:
+            self._check_takes_points(assignment)
+        return assignment
+
+    def _check_takes_points(self, assignment: Assignment) -> None:
+        """Record a problem if an assignment has a scale of words, or no positive maximum."""
+        header = _quote_header(assignment.column)
+        if not all(is_number(step) for step in assignment.scale_steps):
+            steps = ", ".join(assignment.scale_steps)
+            self.problems.append(
+                f"{header} takes the values of a scale ({steps}), not points: set the assignment's "
+                "grade type to points, and download the sheet again"
             )
         elif assignment.maximum is not None and assignment.maximum <= 0:
-            self.questions.append(
+            self.problems.append(
                 f"{header} does not take points: give the assignment a maximum, and download the "
                 "sheet again"
             )
-        return assignment
 
-    def _named_assignment(self, name: str) -> Assignment | None:
+    def _find_named_assignment(self, name: str) -> Assignment | None:
+        """Return the assignment whose header or title the user gave with ``--grade-column``."""
         layout = self._layout
-        titled = [a.column for a in layout.assignments if folded(a.title) == folded(name)]
-        offered = [assignment.column for assignment in layout.assignments]
-        column = self._named("--grade-column", name, offered or self._free, titled)
+        assignments_by_column = {assignment.column: assignment for assignment in layout.assignments}
+        matches = self._find_by_header(name)
+        if not matches:
+            matches = [
+                assignment.column
+                for assignment in layout.assignments
+                if fold_text(assignment.title) == fold_text(name)
+            ]
+        column = self._accept_match("--grade-column", name, matches, list(assignments_by_column))
         if column is None:
             return None
-        if column in offered:
-            return layout.assignments[offered.index(column)]
-        return Assignment(column, column.header, layout.maximum, layout.steps)
+        if column in assignments_by_column:
+            return assignments_by_column[column]
+        return Assignment(column, column.header, layout.maximum, layout.scale_steps)
 
-    def _own_assignment(self, title: str) -> Assignment | None:
+    def _find_default_assignment(self, lecture_title: str) -> Assignment | None:
+        """Return the sheet's only assignment, or the only one that is named after the lecture."""
         assignments = self._layout.assignments
-        wanted = f" {' '.join(words(title))} "
-        titled = [a for a in assignments if wanted in f" {' '.join(words(a.title))} "]
-        if len(assignments) == 1 or len(titled) == 1:
-            assignment = (titled or assignments)[0]
-            if self._layout.system is not System.MOODLE:
-                why = "the only assignment" + f' with "{title}" in its name' * (
-                    len(assignments) > 1
-                )
-                self.remarks.append(f"The grades are in {_quoted([assignment.column])}, {why}.")
-            return assignment
-        offered = _quoted([assignment.column for assignment in assignments] or self._free)
-        self.questions.append(
-            f"which column is for the grade? Use --grade-column with one of {offered}"
-            if offered
-            else "no column can take the grade: add one, and name it with --grade-column"
-        )
-        return None
-
-    def comments(self, name: str) -> Column | None:
-        """Return the column for the comments, if there is one."""
-        offered = self._layout.comments
-        if folded(name) == _NO_COLUMN:
-            return None
-        if name:
-            return self._named("--comment-column", name, offered or self._free)
-        if self._layout.is_sure_of_comments:
-            return offered[0] if offered else None
-        self.questions.append(
-            "which column is for the comment? Use --comment-column with one of "
-            f"{_quoted(offered)}, or {_NO_COLUMN}"
-        )
-        return None
-
-    def _named(
-        self, option: str, name: str, offered: Sequence[Column], titled: Sequence[Column] = ()
-    ) -> Column | None:
-        exact = [column for column in self._columns if column.header == name]
-        found = exact or headed(self._columns, folded(name)) or titled
-        if len(found) == 1 and found[0] in self._free:
-            return found[0]
-        if len(found) > 1:
-            problem = f'{len(found)} columns are called "{name}"'
+        if len(assignments) == 1:
+            candidates = assignments
+            reason = "the only assignment"
         else:
-            problem = f'"{name}" must stay as it is' if found else f'there is no column "{name}"'
-        advice = (
-            f"use {option} with one of {_quoted(offered)}" if offered else f"add one ({option})"
+            candidates = [item for item in assignments if _has_words(item.title, lecture_title)]
+            reason = f'the only assignment with "{lecture_title}" in its name'
+        if len(candidates) != 1:
+            self._ask_for_grade_column()
+            return None
+
+        [assignment] = candidates
+        if self._layout.system is not System.MOODLE:  # a worksheet is always for one assignment
+            self.notes.append(f"The grades are in {_quote_header(assignment.column)}, {reason}.")
+        return assignment
+
+    def _ask_for_grade_column(self) -> None:
+        assignment_columns = [assignment.column for assignment in self._layout.assignments]
+        if choices := _quote_headers(assignment_columns or self._writable_columns):
+            problem = f"which column is for the grade? Use --grade-column with one of {choices}"
+        else:
+            problem = "no column can take the grade: add one, and name it with --grade-column"
+        self.problems.append(problem)
+
+    def choose_comment_column(self, requested_name: str) -> SheetColumn | None:
+        """Return the column that gets the comments, or None if there is none or it is unclear."""
+        candidates = self._layout.comment_columns
+        if fold_text(requested_name) == _NO_COLUMN:
+            return None
+        if requested_name:
+            matches = self._find_by_header(requested_name)
+            return self._accept_match("--comment-column", requested_name, matches, candidates)
+        if self._layout.is_sure_of_comments:
+            return candidates[0] if candidates else None
+        self.problems.append(
+            "which column is for the comment? Use --comment-column with one of "
+            f"{_quote_headers(candidates)}, or {_NO_COLUMN}"
         )
-        self.questions.append(f"{problem}: {advice}")
+        return None
+
+    def _find_by_header(self, name: str) -> list[SheetColumn]:
+        """Return the columns with exactly this header, or else with it in any case."""
+        exact_matches = [column for column in self._columns if column.header == name]
+        return exact_matches or find_columns(self._columns, fold_text(name))
+
+    def _accept_match(
+        self,
+        option: str,
+        name: str,
+        matches: Sequence[SheetColumn],
+        suggestions: Sequence[SheetColumn],
+    ) -> SheetColumn | None:
+        """Return the column that matches the `name` given to an option, if it is one and writable.
+
+        Otherwise, record a problem that lists the `suggestions`, or else all writable columns.
+        """
+        if not matches:
+            problem = f'there is no column "{name}"'
+        elif len(matches) > 1:
+            problem = f'{len(matches)} columns are called "{name}"'
+        elif matches[0] not in self._writable_columns:
+            problem = f'"{name}" must stay as it is'
+        else:
+            return matches[0]
+
+        choices = _quote_headers(suggestions or self._writable_columns)
+        advice = f"use {option} with one of {choices}" if choices else f"add one ({option})"
+        self.problems.append(f"{problem}: {advice}")
         return None
 
 
-def _quoted(columns: Iterable[Column]) -> str:
-    """Return headers as a shell takes them."""
-    headers = (" ".join(column.header.split()) for column in columns)
-    return ", ".join(
-        format_command_line([h]) if _FOR_SHELLS.search(h) else f'"{h}"' for h in headers
-    )
+def _has_words(text: str, phrase: str) -> bool:
+    """Return whether a text contains a phrase as whole words, ignoring case and punctuation."""
+    text_words = " ".join(split_name(text))
+    phrase_words = " ".join(split_name(phrase))
+    return f" {phrase_words} " in f" {text_words} "
+
+
+def _quote_header(column: SheetColumn) -> str:
+    """Return a column's header in quotes, so that the user can paste it into a shell."""
+    header = " ".join(column.header.split())
+    if _SPECIAL_IN_DOUBLE_QUOTES.search(header):
+        return format_command_line([header])
+    return f'"{header}"'
+
+
+def _quote_headers(columns: Iterable[SheetColumn]) -> str:
+    return ", ".join(_quote_header(column) for column in columns)

@@ -1,4 +1,4 @@
-"""A table in a file, whatever its format, and the numbers in its cells."""
+"""What the file formats of a sheet have in common: the `Table` protocol, limits, and numbers."""
 
 from __future__ import annotations
 
@@ -13,67 +13,85 @@ from emulators.base.files import AtomicWriter
 from emulators.base.input_limits import MB
 from emulators.base.phrases import replace_unprintable
 
-SHEET_BYTES = 16 * MB
-MOST_CELLS = 5_000_000
+MAX_SHEET_BYTES = 16 * MB
+MAX_CELLS = 5_000_000
+GRADE_DECIMALS = 5
+"""The number of decimals that course systems store."""
 FORMULA_SIGNS = ("=", "+", "-", "@")
-"""What makes a spreadsheet take a text for a formula, at its beginning."""
-NO_VALUES = "it has formulas without stored values: open it in a spreadsheet program, and save it"
+"""A spreadsheet takes a text that begins with one of these for a formula."""
+NO_VALUES_MESSAGE = (
+    "it has formulas without stored values: open it in a spreadsheet program, and save it"
+)
 
-Cells = Mapping[tuple[int, int], str | float]
-"""New values by row and column, both counted from 0."""
+CellChanges = Mapping[tuple[int, int], str | float]
+"""New values of cells by their row and column, both counted from 0."""
 
-_PLAIN = re.compile(r"[-+]?(\d+([.,]\d*)?|[.,]\d+)([eE][-+]?\d\d?)?")
-_GROUPED = re.compile(r"\d{1,3}([.,'\s])\d{3}(\1\d{3})*(?!\1)[.,]\d+")
+_NUMBER = re.compile(r"[-+]?(\d+([.,]\d*)?|[.,]\d+)([eE][-+]?\d\d?)?")
+_GROUPED_NUMBER = re.compile(r"\d{1,3}(?P<separator>[.,'\s])\d{3}(\1\d{3})*(?!\1)[.,]\d+")
+"""A number with thousands separators and decimals, such as ``1.000,5``."""
 
 
 class Table(Protocol):
-    """The texts of a file's cells, and a way to change some of them.
-
-    `where` names it in messages. `encoding` has all characters that a cell can hold. `endings` are
-    those that a file of its format may have, the usual one first.
-    """
+    """The cells of a file as texts, and a way to change some of them and nothing else."""
 
     rows: list[list[str]]
-    where: str
+    label: str
+    """How messages refer to the table."""
     encoding: str
-    endings: Sequence[str]
+    """The encoding that limits which characters a cell can hold."""
+    suffixes: Sequence[str]
+    """The suffixes that a file of this format may have, the usual one first."""
 
     @property
     def lacks_values(self) -> bool:
-        """Whether it has a formula whose result is not stored."""
+        """Whether the table has a formula whose result is not stored."""
 
-    def obstacle(self, row: int, column: int) -> str:
-        """Return why a cell must stay as it is, or an empty text."""
+    def find_obstacle(self, row: int, column: int) -> str:
+        """Return why a cell cannot be changed, or an empty string if it can."""
 
-    def changed(self, cells: Cells, decimal_sign: str) -> bytes:
-        """Return the file with new values in some cells; the sign is empty if no cell shows it."""
+    def encode_with_changes(self, cells: CellChanges, decimal_sign: str) -> bytes:
+        """Return the content of the file with new values in some cells.
+
+        `decimal_sign` is the one that the table's numbers have, or empty if none of them shows it.
+        """
 
 
-def number_in(cell: str) -> float | None:
-    """Return the number in a cell, with either decimal sign, or None if it holds none."""
+def parse_number(cell: str) -> float | None:
+    """Return the number in a cell, with a decimal point or comma, or None if it holds none."""
     text = cell.strip()
-    if grouped := _GROUPED.fullmatch(text):
-        text = text.replace(grouped[1], "")
-    return float(text.replace(",", ".")) if _PLAIN.fullmatch(text) else None
+    if match := _GROUPED_NUMBER.fullmatch(text):
+        text = text.replace(match["separator"], "")
+    if not _NUMBER.fullmatch(text):
+        return None
+    return float(text.replace(",", "."))
 
 
-def number_text(number: float, decimal_sign: str = ".") -> str:
-    """Return a number without needless zeros, to the five places that course systems keep."""
-    return f"{number:.5f}".rstrip("0").rstrip(".").replace(".", decimal_sign)
+def is_number(cell: str) -> bool:
+    """Return whether a cell holds a number."""
+    return parse_number(cell) is not None
 
 
-def one_line(text: str) -> str:
-    """Return a message, with cells in it, as one line that a terminal only shows."""
+def format_number(number: float, decimal_sign: str = ".") -> str:
+    """Format a number to the decimals that course systems store, without trailing zeros."""
+    text = f"{number:.{GRADE_DECIMALS}f}".rstrip("0").rstrip(".")
+    return text.replace(".", decimal_sign)
+
+
+def sanitize_message(text: str) -> str:
+    """Turn a message that quotes cells into a single line without control characters."""
     return replace_unprintable(" ".join(text.split()))
 
 
 @contextlib.contextmanager
-def replaced(path: Path) -> Iterator[BinaryIO]:
-    """Context manager: write a file whole or not at all, with its folders. Raises `UsageError`."""
+def open_for_replacing(path: Path) -> Iterator[BinaryIO]:
+    """Open a file so that it is written completely or not at all, and create its folder.
+
+    Raises `UsageError` if it cannot be written.
+    """
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        with AtomicWriter(path) as replacement:
-            yield replacement.file
-            replacement.commit()
+        with AtomicWriter(path) as writer:
+            yield writer.file
+            writer.commit()
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None

@@ -1,6 +1,7 @@
-"""Cells of a workbook, changed in its XML so that all else stays: charts, macros, stored values.
+"""Changes the cells of a workbook directly in its XML, so that charts, macros and the like stay.
 
-openpyxl would write the whole workbook anew, without what it does not understand.
+openpyxl would write the whole workbook anew, and drop what it does not understand. Some programs
+give every tag a namespace prefix, as in ``<x:row>``, so all patterns here allow one.
 """
 
 from __future__ import annotations
@@ -8,83 +9,138 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Collection, Mapping
+from typing import NamedTuple
 from xml.sax.saxutils import escape
 
 from emulators.base.phrases import replace_unprintable
-from emulators.grading.sheets.table import Cells, number_text
+from emulators.grading.sheets.table import CellChanges, format_number
 
-_ROW, _CELL = (
-    re.compile(
+
+def _compile_element_pattern(tag: str) -> re.Pattern[str]:
+    """Return a pattern for an XML element, with the groups `prefix`, `attributes` and `inner`."""
+    return re.compile(
         rf"<(?P<prefix>(?:\w+:)?){tag}\b(?P<attributes>[^>]*?)(?:/>|>(?P<inner>.*?)</\1{tag}>)",
         re.DOTALL,
     )
-    for tag in ("row", "c")
-)
-_PLACE = re.compile(r"""\sr=["']([A-Z]*)(\d+)["']""")
-_STYLE = re.compile(r"""\ss=["']\d+["']""")
-_SPANS = re.compile(r"""\sspans=["'][^"']*["']""")
-_STORED = re.compile(r"<((?:\w+:)?v)\b[^>]*?(?:/>|>.*?</\1>)", re.DOTALL)
-_CALCULATION = re.compile(r"<(?:\w+:)?calcPr\b(?![^>]*fullCalcOnLoad)")
 
 
-def without_empty_end(sheet: str) -> str:
-    """Return a worksheet without the rows below its last value, of which there may be a million."""
-    data = re.search(r"<((?:\w+:)?)sheetData\b[^>/]*>", sheet)
-    if data is None:
-        return sheet
-    end = sheet.rfind(f"</{data[1]}sheetData>")
-    last = max(sheet.rfind(f"</{data[1]}{tag}>", 0, end) for tag in ("v", "is", "f"))
-    row = f"</{data[1]}row>"
-    return sheet[: sheet.index(row, last) + len(row) if last > 0 else data.end()] + sheet[end:]
+_ROW_ELEMENT = _compile_element_pattern("row")
+_CELL_ELEMENT = _compile_element_pattern("c")
+_VALUE_ELEMENT = re.compile(r"<((?:\w+:)?v)\b[^>]*?(?:/>|>.*?</\1>)", re.DOTALL)
+_SHEET_DATA_TAG = re.compile(r"<(?P<prefix>(?:\w+:)?)sheetData\b[^>/]*>")
+_CALCULATION_TAG = re.compile(r"<(?:\w+:)?calcPr\b(?![^>]*fullCalcOnLoad)")
+_ADDRESS_ATTRIBUTE = re.compile(r"""\sr=["'](?P<column>[A-Z]*)(?P<row>\d+)["']""")
+_STYLE_ATTRIBUTE = re.compile(r"""\ss=["']\d+["']""")
+_SPANS_ATTRIBUTE = re.compile(r"""\sspans=["'][^"']*["']""")
+_CONTENT_TAGS = ("v", "is", "f")
+"""The elements in a cell that hold a value, an inline string and a formula."""
 
 
-def with_cells(sheet: str, cells: Cells, stale: Collection[tuple[int, int]]) -> str:
-    """Return a worksheet with new values, and without the stored results of `stale` formulas."""
-    changes: dict[int, dict[int, str | float | None]] = defaultdict(dict)
-    for (row, column), value in {**dict.fromkeys(stale), **cells}.items():
-        changes[row][column] = value
-    parts, end, row = [], 0, -1
-    for found in _ROW.finditer(sheet):
-        if not changes:
+class _CellXml(NamedTuple):
+    """The XML of a cell: its attributes other than its address, and what is between its tags."""
+
+    attributes: str = ""
+    inner: str = ""
+
+
+def strip_trailing_empty_rows(sheet_xml: str) -> str:
+    """Remove the rows below a worksheet's last value, of which there may be a million."""
+    data_tag = _SHEET_DATA_TAG.search(sheet_xml)
+    if data_tag is None:
+        return sheet_xml
+    prefix = data_tag["prefix"]
+    data_end = sheet_xml.rfind(f"</{prefix}sheetData>")
+    last_content = max(sheet_xml.rfind(f"</{prefix}{tag}>", 0, data_end) for tag in _CONTENT_TAGS)
+    if last_content > 0:
+        row_end_tag = f"</{prefix}row>"
+        used_rows_end = sheet_xml.index(row_end_tag, last_content) + len(row_end_tag)
+    else:
+        used_rows_end = data_tag.end()
+    return sheet_xml[:used_rows_end] + sheet_xml[data_end:]
+
+
+def change_cells(
+    sheet_xml: str, new_values: CellChanges, stale_cells: Collection[tuple[int, int]]
+) -> str:
+    """Return a worksheet with new values, and without the stored results of its stale formulas.
+
+    Cells are given by row and column. Raises `LookupError` if the sheet lacks one of the rows.
+    """
+    changes_by_row: dict[int, dict[int, str | float | None]] = defaultdict(dict)
+    for row, column in stale_cells:
+        changes_by_row[row][column] = None
+    for (row, column), value in new_values.items():
+        changes_by_row[row][column] = value
+
+    parts = []
+    copied_until = 0
+    row_index = -1
+    for row_element in _ROW_ELEMENT.finditer(sheet_xml):
+        if not changes_by_row:
             break
-        place = _PLACE.search(found["attributes"])
-        row = int(place[2]) - 1 if place else row + 1
-        if row in changes:
-            parts += [sheet[end : found.start()], _changed_row(found, row, changes.pop(row))]
-            end = found.end()
-    if changes:
-        raise LookupError(min(changes))
-    return "".join([*parts, sheet[end:]])
+        # A row without an address follows the previous one.
+        address = _ADDRESS_ATTRIBUTE.search(row_element["attributes"])
+        row_index = int(address["row"]) - 1 if address else row_index + 1
+        if row_index in changes_by_row:
+            parts.append(sheet_xml[copied_until : row_element.start()])
+            parts.append(_rewrite_row(row_element, row_index, changes_by_row.pop(row_index)))
+            copied_until = row_element.end()
+    if changes_by_row:
+        raise LookupError(min(changes_by_row))
+    parts.append(sheet_xml[copied_until:])
+    return "".join(parts)
 
 
-def _changed_row(found: re.Match[str], row: int, values: Mapping[int, str | float | None]) -> str:
-    from openpyxl.utils import column_index_from_string, get_column_letter
+def _rewrite_row(
+    row_element: re.Match[str], row_index: int, changes: Mapping[int, str | float | None]
+) -> str:
+    """Return the XML of a row with the changes applied, which are given by column."""
+    from openpyxl.utils import get_column_letter
 
-    prefix, column = found["prefix"], -1
-    cells: dict[int, tuple[str, str]] = {}
-    for cell in _CELL.finditer(found["inner"] or ""):
-        place = _PLACE.search(cell["attributes"])
-        column = column_index_from_string(place[1]) - 1 if place else column + 1
-        cells[column] = _PLACE.sub("", cell["attributes"]), cell["inner"] or ""
-    for column, value in values.items():
-        attributes, inner = cells.get(column, ("", ""))
-        style = "".join(_STYLE.findall(attributes))
-        if value is None:
-            cells[column] = attributes, _STORED.sub("", inner)
-        elif isinstance(value, str):
-            text = (
-                f'<{prefix}t xml:space="preserve">{escape(replace_unprintable(value))}</{prefix}t>'
-            )
-            cells[column] = f'{style} t="inlineStr"', f"<{prefix}is>{text}</{prefix}is>"
-        else:
-            cells[column] = style, f"<{prefix}v>{number_text(value)}</{prefix}v>"
-    texts = (
-        f'<{prefix}c r="{get_column_letter(column + 1)}{row + 1}"{attributes}>{inner}</{prefix}c>'
-        for column, (attributes, inner) in sorted(cells.items())
-    )
-    return f"<{prefix}row{_SPANS.sub('', found['attributes'])}>{''.join(texts)}</{prefix}row>"
+    prefix = row_element["prefix"]
+    cells = _parse_cells(row_element["inner"] or "")
+    for column, value in changes.items():
+        cells[column] = _change_cell(cells.get(column, _CellXml()), value, prefix)
+
+    cell_elements = []
+    for column, cell in sorted(cells.items()):
+        address = f"{get_column_letter(column + 1)}{row_index + 1}"
+        cell_elements.append(f'<{prefix}c r="{address}"{cell.attributes}>{cell.inner}</{prefix}c>')
+    # The optional attribute `spans` says which columns are used, and may no longer be true.
+    attributes = _SPANS_ATTRIBUTE.sub("", row_element["attributes"])
+    return f"<{prefix}row{attributes}>{''.join(cell_elements)}</{prefix}row>"
 
 
-def calculated_when_opened(book: str) -> str:
-    """Return the main part of a workbook, with the request to compute all its formulas."""
-    return _CALCULATION.sub(r'\g<0> fullCalcOnLoad="1"', book)
+def _parse_cells(row_xml: str) -> dict[int, _CellXml]:
+    """Return the cells in the XML of a row, by the index of their column."""
+    from openpyxl.utils import column_index_from_string
+
+    cells = {}
+    column = -1
+    for element in _CELL_ELEMENT.finditer(row_xml):
+        # A cell without an address follows the previous one.
+        address = _ADDRESS_ATTRIBUTE.search(element["attributes"])
+        column = column_index_from_string(address["column"]) - 1 if address else column + 1
+        attributes = _ADDRESS_ATTRIBUTE.sub("", element["attributes"])
+        cells[column] = _CellXml(attributes, element["inner"] or "")
+    return cells
+
+
+def _change_cell(cell: _CellXml, value: str | float | None, prefix: str) -> _CellXml:
+    """Return a cell with a new value and its old style. None drops a formula's stored result.
+
+    `prefix` is the namespace prefix of the worksheet's tags.
+    """
+    if value is None:
+        return _CellXml(cell.attributes, _VALUE_ELEMENT.sub("", cell.inner))
+    style = "".join(_STYLE_ATTRIBUTE.findall(cell.attributes))
+    if isinstance(value, str):
+        text = escape(replace_unprintable(value))
+        text_element = f'<{prefix}t xml:space="preserve">{text}</{prefix}t>'
+        return _CellXml(f'{style} t="inlineStr"', f"<{prefix}is>{text_element}</{prefix}is>")
+    return _CellXml(style, f"<{prefix}v>{format_number(value)}</{prefix}v>")
+
+
+def request_recalculation(workbook_xml: str) -> str:
+    """Mark a workbook's main XML file so that all formulas are computed when it is opened."""
+    return _CALCULATION_TAG.sub(r'\g<0> fullCalcOnLoad="1"', workbook_xml)

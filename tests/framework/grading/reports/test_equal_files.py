@@ -42,7 +42,7 @@ def listed(*programs, teams=("", "", "")):
     files = EqualFiles(1)
     for number, program in enumerate(programs):
         files.add(number, program.encode(), teams[number])
-    return files.largest_first()
+    return files.list_groups()
 
 
 COPIES = {
@@ -91,7 +91,7 @@ def test_members_of_one_group_are_listed_only_with_somebody_else():
 def test_what_cannot_be_compared_is_counted(program):
     files = EqualFiles(1)
     files.add("ida", program)
-    assert (files.not_compared, files.largest_first()) == (1, [])
+    assert (files.skipped_count, files.list_groups()) == (1, [])
 
 
 def test_python_does_not_warn_of_a_students_file():

@@ -274,13 +274,13 @@ def test_a_group_is_found_although_moodle_wrote_its_name_as_html(fill, group, fo
 
 @pytest.mark.parametrize("empty", [",,,,,,,,,,\r\n", '"",""\n', "\n"])
 def test_empty_rows_count_as_no_cells_and_stay(empty, tmp_path, monkeypatch):
-    monkeypatch.setattr(delimited, "MOST_CELLS", 50)
+    monkeypatch.setattr(delimited, "MAX_CELLS", 50)
     path, text = tmp_path / "sheet.csv", ENGLISH + empty * 9_000 + PEOPLE + empty * 9_000
     path.write_bytes(text.encode())
     sheet = read_sheet(path)
     sheet.fill([moodle("Bo OLund", "58")]).write(path)
     assert path.read_bytes() == text.replace("7.00", "9.5").encode()
-    assert sheet.layout.rows[0].place == 9_001
+    assert sheet.layout.rows[0].index == 9_001
 
 
 def test_the_headers_that_are_offered_can_be_pasted_into_a_shell(fill):

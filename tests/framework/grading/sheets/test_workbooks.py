@@ -105,7 +105,7 @@ def test_cells_need_not_tell_their_places(made):
 
 
 def test_empty_rows_at_the_end_count_as_no_cells(made, monkeypatch):
-    monkeypatch.setattr(workbook, "MOST_CELLS", 20)
+    monkeypatch.setattr(workbook, "MAX_CELLS", 20)
     rows = "".join(f'<row r="{n}"><c r="A{n}"/></row>' for n in range(3, 99))
     target, _ = fill(made("Ida Holm", edits={"</sheetData>": f"{rows}</sheetData>"}), "One")
     assert rows in parts(target)[SHEET]
