@@ -2652,6 +2652,9 @@ RENAMED = {
         "SnapshotProperty.named": "format_node",
         "SnapshotProperty.recorded": "check_record",
     },
+    "lectures.lecture14_monitor.properties": {
+        "MOST_ENTRIES": "MAX_OVERTAKES",
+    },
     "lectures.lecture15_game.command": {
         "Level": "LevelResult",
         "LevelResult.answered": "answered_percentage",
@@ -2732,6 +2735,43 @@ RENAMED = {
         "OF_ALL": "COMMITMENT_PROPERTIES",
         "OfAccounts": "AccountProperty",
         "entry_of": "get_journal_entry",
+    },
+    "lectures.lecture20_eventual_consistency.base_properties": {
+        "EventualProperty.judge_the_end": "check_final_values",
+        "OperationObserver.living": "exclude_crashed",
+        "OperationObserver.reaches": "can_reach",
+    },
+    "lectures.lecture20_eventual_consistency.properties": {
+        "Convergence.judge_the_end": "check_final_values",
+        "Eventual": "EventualProperty",
+        "EventualHistory": "EventualUpdateHistory",
+        "EventualUpdateHistory.hint_for_unheard": "explain_missed_update",
+        "History": "UpdateHistory",
+        "NoUpdateLost.judge_the_end": "check_final_values",
+        "Numbers": "UpdateNumbers",
+        "Observed": "OperationObserver",
+        "UpdateHistory.named": "get_updates",
+        "UpdateHistory.report": "report_objection",
+        "UpdateHistory.value_of": "get_value",
+    },
+    "lectures.lecture20_eventual_consistency.put_history": {
+        "PutHistory.successors": "list_successors",
+        "PutHistory.written": "select_put_values",
+    },
+    "lectures.lecture20_eventual_consistency.quorum_properties": {
+        "HandedOff.judge_the_end": "check_final_values",
+        "Puts": "PutHistory",
+        "SiblingsAtHome.judge_the_end": "check_final_values",
+    },
+    "lectures.lecture20_eventual_consistency.specifications": {
+        "AddWins.objection": "find_objection",
+        "AddWins.proven": "infer_seen_updates",
+        "LastWrite.objection": "find_objection",
+        "LastWrite.proven": "infer_seen_updates",
+        "Specification.objection": "find_objection",
+        "Specification.proven": "infer_seen_updates",
+        "Sum.objection": "find_objection",
+        "Update": "ReplicaUpdate",
     },
     "monitor.distributed_monitor": {
         "State": "SerializableState",

@@ -1,4 +1,4 @@
-"""Key moments of lecture 14: the token brings the state, and a task runs or has to wait."""
+"""The key moments of lecture 14: the token brings the state, and a task runs or has to wait."""
 
 from __future__ import annotations
 
@@ -9,101 +9,127 @@ from typing import Any, NamedTuple
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
 
-class _Monitor(NamedTuple):
+class _MonitorSnapshot(NamedTuple):
     """A device's copy of the state, which is a `counter` or a `buffer` in the provided programs."""
 
     counter: int | None
     buffer: tuple[Any, ...] | None
     false_predicates: int
+    """How often the device has held the token, but found its predicate false."""
 
 
 class MonitorMoments(KeyMoments):
-    """Remembers the state with which the token has left, to compare it with what a task leaves."""
+    """Describes each task by comparing the state that it leaves with the state that it was sent."""
 
     def __init__(self) -> None:
-        self._in_transit: dict[int, _Monitor] = {}  # by the serial number of the token's message
-        self._last_task: tuple[int, _Monitor] | None = None  # its device, and the state it left
+        self._states_in_transit: dict[int, _MonitorSnapshot] = {}  # By the serial of the token.
+        self._last_task: tuple[int, _MonitorSnapshot] | None = None  # Its device and its result.
 
-    def read(self, device: Any) -> _Monitor:
-        """Return a device's copy of the state, and how often its predicate has been false."""
+    def read(self, device: Any) -> _MonitorSnapshot:
+        """Return a device's copy of the state. A `Turn` has that in `before` and `after`."""
         state = peek.attribute(device, "state")
         counter = peek.attribute(state, "value", int) if peek.is_a(state, "Counter") else None
         items = peek.attribute(state, "values", list)
-        failures = peek.attribute(device, "false_predicates", int) or 0
-        return _Monitor(counter, None if items is None else tuple(items), failures)
+        buffer = None if items is None else tuple(items)
+        false_predicates = peek.attribute(device, "false_predicates", int) or 0
+        return _MonitorSnapshot(counter, buffer, false_predicates)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report what a device does when the token arrives."""
-        if peek.is_a(turn.device, "SafeMonitorDevice") and not turn.received("MonitorToken"):
+        """Yield a caption for what a device does when it gets the token."""
+        receipts = turn.received("MonitorToken")
+        if peek.is_a(turn.device, "SafeMonitorDevice") and not receipts:
             yield from self._describe_safe_monitor(turn)
+        for receipt in receipts:
+            yield from self._describe_token_receipt(turn, receipt)
+
         if turn.of_kind("enter"):
             self._last_task = (turn.actor, turn.after)
-        for event in turn.received("MonitorToken"):
-            brought = self._in_transit.pop(event.envelope.serial, None)
-            if turn.after.false_predicates > turn.before.false_predicates:
-                yield event, _describe_wait(turn)
-            elif brought is not None and turn.of_kind("enter"):
-                sentence = _describe_task(turn, brought, event.envelope.sender)
-                if sentence:
-                    yield turn.of_kind("enter")[0], sentence
         for event in turn.sent("MonitorToken"):
-            if _carries(event.envelope.field("state"), turn.after):
-                self._in_transit[event.envelope.serial] = turn.after
+            if _is_serialization_of(event.envelope.field("state"), turn.after):
+                self._states_in_transit[event.envelope.serial] = turn.after
+
+    def _describe_token_receipt(self, turn: Turn, receipt: Event) -> Iterator[tuple[Event, str]]:
+        """Yield a caption for the wait or the task that follows the arrival of a token."""
+        token_state = self._states_in_transit.pop(receipt.envelope.serial, None)
+        entries = turn.of_kind("enter")
+        if _has_false_predicate(turn):
+            yield receipt, _describe_wait(turn)
+        elif token_state is not None and entries:
+            caption = _describe_task(turn, token_state, receipt.envelope.sender)
+            if caption:
+                yield entries[0], caption
 
     def _describe_safe_monitor(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Compare a task with the one before it, because the token may have any form here."""
+        """Yield a caption by comparing a task with the previous one, whatever the token is like."""
         entries = turn.of_kind("enter")
-        if turn.after.false_predicates > turn.before.false_predicates and not entries:
-            yield turn.last, _describe_wait(turn)
-        if not entries or self._last_task is None:
+        if not entries:
+            if _has_false_predicate(turn):
+                yield turn.last, _describe_wait(turn)
             return
-        previous, left = self._last_task
-        if previous == turn.actor:
+        if self._last_task is None:
             return
+        previous_device, previous_state = self._last_task
+        if previous_device == turn.actor:
+            return
+
         counter = turn.after.counter
-        follows_on = left.counter is None or counter == left.counter + 1
-        if counter is not None and counter == left.counter:
-            again = f"device {turn.actor} makes the count {counter} again"
-            yield entries[0], f"{again}: the update of device {previous} is lost"
-        elif follows_on and (sentence := _describe_task(turn, left, previous)):
-            yield entries[0], sentence
+        if counter is not None and counter == previous_state.counter:
+            repetition = f"device {turn.actor} makes the count {counter} again"
+            yield entries[0], f"{repetition}: the update of device {previous_device} is lost"
+        elif previous_state.counter is None or counter == previous_state.counter + 1:
+            caption = _describe_task(turn, previous_state, previous_device)
+            if caption:
+                yield entries[0], caption
 
 
-def _describe_wait(turn: Turn) -> str:
-    return f"device {turn.actor} has the token, but must wait: {_obstacle(turn)}"
+def _has_false_predicate(turn: Turn) -> bool:
+    """Return whether a device has found its predicate false during a turn."""
+    old_state: _MonitorSnapshot = turn.before
+    new_state: _MonitorSnapshot = turn.after
+    return new_state.false_predicates > old_state.false_predicates
 
 
-def _carries(data: object, monitor: _Monitor) -> bool:
-    """Return whether the bytes in a token are a device's state, as the template serializes it."""
-    numbers = (monitor.counter,) if monitor.buffer is None else monitor.buffer
+def _is_serialization_of(data: object, state: _MonitorSnapshot) -> bool:
+    """Return whether the bytes in a token are a state, serialized as the provided classes do it."""
+    numbers = (state.counter,) if state.buffer is None else state.buffer
     try:
         return data == struct.pack(f">{len(numbers)}i", *numbers)
-    except struct.error:
+    except struct.error:  # The state is neither a counter nor a buffer of integers.
         return False
 
 
-def _obstacle(turn: Turn) -> str:
-    """Return why the predicate of a device is false."""
+def _describe_wait(turn: Turn) -> str:
+    """Return the caption for a device whose predicate is false."""
+    return f"device {turn.actor} has the token, but must wait: {_explain_false_predicate(turn)}"
+
+
+def _explain_false_predicate(turn: Turn) -> str:
+    """Return why a device has to wait, as precisely as its program allows."""
     buffer = turn.after.buffer
     if buffer is not None and peek.is_a(turn.device, "BoundedBuffer"):
         capacity = peek.constant(turn.device, "produce", "CAPACITY")
-        if turn.actor > 0 and not buffer:
-            return "the buffer is empty"
-        if turn.actor == 0 and len(buffer) == capacity:
+        is_producer = turn.actor == 0
+        if is_producer and len(buffer) == capacity:
             return "the buffer is full"
+        if not is_producer and not buffer:
+            return "the buffer is empty"
     return "its condition is false"
 
 
-def _describe_task(turn: Turn, brought: _Monitor, sender: int) -> str:
+def _describe_task(turn: Turn, old_state: _MonitorSnapshot, sender: int) -> str:
+    """Return how a task has changed the state from `sender`, or "" if that cannot be told."""
     device = f"device {turn.actor}"
-    counter, buffer, _ = turn.after
-    if brought.counter is not None and counter is not None:
-        brings = f"the token brings the count {brought.counter} from device {sender}"
-        return f"{brings}, and {device} makes it {counter}"
-    if brought.buffer is None or buffer is None:
+    new_state = turn.after
+    if old_state.counter is not None and new_state.counter is not None:
+        arrival = f"the token brings the count {old_state.counter} from device {sender}"
+        return f"{arrival}, and {device} makes it {new_state.counter}"
+
+    old_buffer = old_state.buffer
+    new_buffer = new_state.buffer
+    if old_buffer is None or new_buffer is None:
         return ""
-    if brought.buffer and buffer == brought.buffer[1:]:
-        return f"{device} takes item {brought.buffer[0]}: the buffer has come with the token"
-    if buffer and buffer[:-1] == brought.buffer:
-        return f"{device} has the token, and puts item {buffer[-1]} into its buffer"
+    if old_buffer and new_buffer == old_buffer[1:]:
+        return f"{device} takes item {old_buffer[0]}: the buffer has come with the token"
+    if new_buffer and new_buffer[:-1] == old_buffer:
+        return f"{device} has the token, and puts item {new_buffer[-1]} into its buffer"
     return ""

@@ -1,4 +1,4 @@
-"""Picture of lecture 14: the token with its state and its queue, and who waits for it."""
+"""How a run of the monitor is drawn: the token with its state and queue, and who waits for it."""
 
 from __future__ import annotations
 
@@ -10,85 +10,109 @@ from emulators.api.lectures import Picture, peek
 from lectures.lecture04_mutual_exclusion.picture import format_queue
 from lectures.lecture14_monitor.key_moments import MonitorMoments
 
+_BYTES_PER_NUMBER = 4
 _MAX_NUMBERS_IN_LABEL = 4
 _MAX_PLAUSIBLE_NUMBER = 1 << 20
-"""Text or a pickle, if read as numbers, gives larger ones."""
+"""If bytes decode to a larger number, they are more likely to be text or a pickle."""
 
 
-def _marks(device: object) -> dict[str, Any]:
-    return {"name": _name(device), **_monitor_marks(device)}
+# -- devices
 
 
-def _name(device: object) -> str:
-    """Return what a device is called in the programs whose devices do different things."""
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show a device's name and progress. Only the holder of the token shows the shared state."""
+    token = peek.attribute(device, "token")
+    annotations = _annotate_holder(device, token) if token else _annotate_without_token(device)
+    return {"name": _name_device(device), **annotations}
+
+
+def _name_device(device: object) -> str:
+    """Return a name such as "consumer 2", or "" in a program whose devices are all alike."""
     index = peek.index(device)
     if index is None:
         return ""
     if peek.is_a(device, "BoundedBuffer"):
         return f"consumer {index}" if index > 0 else "producer 0"
     if peek.is_a(device, "ReadersWriters"):
-        return f"reader {index}" if index % 2 else f"writer {index}"
+        return f"reader {index}" if index % 2 == 1 else f"writer {index}"
     return ""
 
 
-def _monitor_marks(device: object) -> dict[str, Any]:
-    token = peek.attribute(device, "token")
-    entries = peek.attribute(device, "entries", int)
-    counts = {} if entries is None else {"tasks done": entries}
-    taken = peek.attribute(device, "received", list)
-    items = {"taken": taken} if taken else {}
-    if taken is not None:  # with a buffer, the items say more than their number
-        counts = {}
-    if not token:
-        is_waiting = peek.attribute(device, "wanted", bool)
-        held = ["token"] if _holds_in_library(device) else None
-        return {
-            "role": "waits" if is_waiting else None,
-            "holds": held,
-            "values": counts,
-            "cells": items,
-        }
-    queue = peek.attribute(token, "queue", (list, deque))
+def _annotate_holder(device: object, token: object) -> dict[str, Any]:
+    """Show the token with its queue, and the buffer or the counter that it protects."""
     state = peek.attribute(device, "state")
-    queued = {"queue": queue} if queue else {}
-    if (buffer := peek.attribute(state, "values", list)) is not None:
-        return {
-            "holds": ["token"],
-            "cells": {"buffer": buffer, **items, **queued},
-            "values": counts,
-        }
-    counter = {} if (value := peek.attribute(state, "value", int)) is None else {"counter": value}
-    return {"holds": ["token"], "values": counter | counts, "cells": queued}
+    queue = peek.attribute(token, "queue", (list, deque))
+    queue_cells = {"queue": queue} if queue else {}
+    values = _annotate_task_count(device)
+
+    buffer = peek.attribute(state, "values", list)
+    if buffer is not None:
+        cells = {"buffer": buffer, **_annotate_taken_items(device), **queue_cells}
+        return {"holds": ["token"], "cells": cells, "values": values}
+    counter = peek.attribute(state, "value", int)
+    if counter is not None:
+        values = {"counter": counter, **values}
+    return {"holds": ["token"], "values": values, "cells": queue_cells}
 
 
-def _holds_in_library(device: object) -> bool:
-    """Return whether a device leaves the token to the library's protocol, which has it."""
-    parts = peek.variables_of(
-        device
-    ).values()  # not by its class: an import would hand the library out
-    return any(peek.attribute(part, "holds") is True for part in parts)
+def _annotate_without_token(device: object) -> dict[str, Any]:
+    """Show the progress of a device whose attribute `token` is empty, and whether it waits."""
+    is_waiting = peek.attribute(device, "wanted", bool)
+    return {
+        "role": "waits" if is_waiting else None,
+        "holds": ["token"] if _has_token_in_library(device) else None,
+        "values": _annotate_task_count(device),
+        "cells": _annotate_taken_items(device),
+    }
 
 
-def _message_marks(message: object) -> dict[str, Any]:
+def _annotate_task_count(device: object) -> dict[str, Any]:
+    """Show how many tasks a device has done, except with a buffer, whose items say more."""
+    entries = peek.attribute(device, "entries", int)
+    uses_buffer = peek.attribute(device, "received", list) is not None
+    if entries is None or uses_buffer:
+        return {}
+    return {"tasks done": entries}
+
+
+def _annotate_taken_items(device: object) -> dict[str, Any]:
+    """Show the items that a consumer has taken from the buffer, if there are any."""
+    items = peek.attribute(device, "received", list)
+    return {"taken": items} if items else {}
+
+
+def _has_token_in_library(device: object) -> bool:
+    """Return whether a device delegates to a protocol of `emulators.monitor` that has the token."""
+    # Importing the protocol's class to test for it would put the library into students' handouts.
+    attributes = peek.variables_of(device).values()
+    return any(peek.attribute(value, "holds") is True for value in attributes)
+
+
+# -- messages
+
+
+def _annotate_message(message: object) -> dict[str, Any]:
+    """Draw the token on the message that carries it."""
     return {"holds": ["token"]} if peek.is_a(message, "MonitorToken") else {}
 
 
-# -- labels
-
-
 def _label_token(token: Any) -> str:
-    parts = []
-    if isinstance(state := getattr(token, "state", None), bytes):
-        parts.append(f"state: {_format_state(state)}")
+    """Label a token with its state, and with its queue unless that is empty."""
+    details = []
+    state = getattr(token, "state", None)
+    if isinstance(state, bytes):
+        details.append(f"state: {_format_state(state)}")
     if token.queue:
-        parts.append(format_queue(token.queue))
-    return f"Token ({'; '.join(parts)})" if parts else "Token"
+        details.append(format_queue(token.queue))
+    if not details:
+        return "Token"
+    return f"Token ({'; '.join(details)})"
 
 
 def _format_state(state: bytes) -> str:
-    """Return the numbers of the template's counter or buffer, or else the size of the state."""
-    count, rest = divmod(len(state), 4)
-    if rest == 0 and count <= _MAX_NUMBERS_IN_LABEL:
+    """Return the numbers in a serialized counter or short buffer, or else the size of the state."""
+    count, extra_bytes = divmod(len(state), _BYTES_PER_NUMBER)
+    if extra_bytes == 0 and count <= _MAX_NUMBERS_IN_LABEL:
         numbers = struct.unpack(f">{count}i", state)
         if all(abs(number) <= _MAX_PLAUSIBLE_NUMBER for number in numbers):
             return ", ".join(map(str, numbers)) or "empty"
@@ -96,8 +120,8 @@ def _format_state(state: bytes) -> str:
 
 
 PICTURE = Picture(
-    marks=_marks,
-    message_marks=_message_marks,
+    marks=_annotate_device,
+    message_marks=_annotate_message,
     sentences={"token": "{device} now has the token"},
     key_moments=MonitorMoments,
     labels={

@@ -1,11 +1,20 @@
-"""Properties of a distributed monitor: one token, whose state loses no change, and who gets it."""
+"""The guarantees of a distributed monitor: there is one token, it is fair, and no task is lost.
+
+They look only at events, so they hold whatever attributes a student's devices have.
+"""
 
 from __future__ import annotations
 
 from emulators.api.lectures import Event, Property, about
 
-MOST_ENTRIES = 2
+MAX_OVERTAKES = 2
 """How often a device may enter while all know that another is waiting. A queue allows it once."""
+_BYTES_PER_NUMBER = 4
+_PRODUCER = 0
+
+
+def _format_times(count: int) -> str:
+    return "once" if count == 1 else f"{count:,} times"
 
 
 class OneToken(Property):
@@ -13,46 +22,49 @@ class OneToken(Property):
 
     name = "one_token"
     sentence = "Only the device that has the token sends it."
-    vacuous = ("_sent", "no MonitorToken was sent")
+    vacuous = ("_send_count", "no MonitorToken was sent")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.holder: int | None = 0
-        self._sent = 0
-        self._last: tuple[Event, ...] = ()
+        self.holder: int | None = 0  # None while the token is in transit.
+        self._send_count = 0
+        self._last_send: Event | None = None
 
     def on_send(self, event: Event) -> None:
         """Report a token from a device that does not have it."""
         if not event.envelope.is_a("MonitorToken"):
             return
-        device = event.device
-        if device != self.holder:
-            where = "in transit" if self.holder is None else f"at device {self.holder}"
-            self.violated(
-                f"device {device} sends the token, but the token is {where}",
-                *self._last,
-                event,
-                hint="a device that has sent the token does not have it until it comes back",
-                notes=[*[""] * len(self._last), "has no token"],
-                about=[about.message(event), about.value(device, "token")],
-            )
+        if event.device != self.holder:
+            self._report_second_token(event)
         self.holder = None
-        self._sent += 1
-        self._last = (event,)
+        self._send_count += 1
+        self._last_send = event
 
     def on_receive(self, event: Event) -> None:
-        """Note which device has received the token."""
+        """Record which device has received the token."""
         if event.envelope.is_a("MonitorToken"):
             self.holder = event.device
 
+    def _report_second_token(self, send: Event) -> None:
+        """Report the sending of a second token, together with the last move of the real one."""
+        events = [send]
+        notes = ["has no token"]
+        if self._last_send is not None:
+            events.insert(0, self._last_send)
+            notes.insert(0, "")
+        location = "in transit" if self.holder is None else f"at device {self.holder}"
+        self.violated(
+            f"device {send.device} sends the token, but the token is {location}",
+            *events,
+            hint="a device that has sent the token does not have it until it comes back",
+            notes=notes,
+            about=[about.message(send), about.value(send.device, "token")],
+        )
+
     def looked_at(self) -> str:
         """Return how often the token was sent."""
-        return f"sent {_times(self._sent)}"
-
-
-def _times(number: int) -> str:
-    return "once" if number == 1 else f"{number:,} times"
+        return f"sent {_format_times(self._send_count)}"
 
 
 class NoStarvation(Property):
@@ -62,82 +74,99 @@ class NoStarvation(Property):
     device may enter at most twice before the request is served.
     """
 
-    # A device that has not received the request yet may hand the token back, unless the token has
-    # a queue.
+    # Earlier entries do not count, because a fair program need not use the token's queue. Without
+    # one, a device that has not received the request yet may hand the token back.
     name = "no_starvation"
     sentence = "Once every device has received a request, no device overtakes it more than twice."
-    vacuous = ("_events", "no MonitorRequest was sent")
+    vacuous = ("_evidence", "no MonitorRequest was sent")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.numbers: dict[int, int] = {}  # device -> the number of its last request
-        self.unaware: dict[int, set[int]] = {}  # waiting device -> who has not heard its request
-        self.passed: dict[int, dict[int, int]] = {}  # waiting device -> other one -> its entries
-        self.gone: set[int] = set()
-        self._events: dict[int, list[Event]] = {}
-        self._token: Event | None = None
-        self._heard: dict[tuple[int, int], Event] = {}  # by sender and receiver, open requests
+        self.request_numbers: dict[int, int] = {}  # Of the last request of each device.
+        # For each waiting device: who has not received its request yet, and how often each other
+        # device has entered since all have.
+        self.unaware_devices: dict[int, set[int]] = {}
+        self.overtakes: dict[int, dict[int, int]] = {}
+        self.stopped_devices: set[int] = set()
+        # For each device, its last request followed by the entries that have overtaken it.
+        self._evidence: dict[int, list[Event]] = {}
+        self._last_token_receipt: Event | None = None
+        self._request_receipts: dict[tuple[int, int], Event] = {}  # By sender and receiver.
 
     def on_send(self, event: Event) -> None:
-        """Note that a device waits for the token."""
-        device, envelope = event.device, event.envelope
-        if envelope.is_a("MonitorRequest"):
-            number = envelope.required("number")
-            if number != self.numbers.get(device):
-                self.numbers[device], self.passed[device] = number, {}
-                self.unaware[device] = {*range(self.number_of_devices)} - {device}
-                self._events[device] = [event]
+        """Start to watch a device when it sends a request with a new number."""
+        if not event.envelope.is_a("MonitorRequest"):
+            return
+        device = event.device
+        number = event.envelope.required("number")
+        if number != self.request_numbers.get(device):
+            self.request_numbers[device] = number
+            self.unaware_devices[device] = set(range(self.number_of_devices)) - {device}
+            self.overtakes[device] = {}
+            self._evidence[device] = [event]
 
     def on_receive(self, event: Event) -> None:
-        """Note who has heard an open request, and who waits no more."""
-        device, envelope = event.device, event.envelope
+        """Record that a device has received the token, or the open request of another device."""
+        envelope = event.envelope
         if envelope.is_a("MonitorToken"):
-            self._token = event
-            self._forget(device)
-        elif envelope.is_a("MonitorRequest") and envelope.sender in self.unaware:
-            is_open = envelope.required("number") == self.numbers[envelope.sender]
+            self._last_token_receipt = event
+            self._stop_watching(event.device)
+        elif envelope.is_a("MonitorRequest") and envelope.sender in self.unaware_devices:
+            is_open = envelope.required("number") == self.request_numbers[envelope.sender]
             if is_open:
-                self.unaware[envelope.sender].discard(device)
-                self._heard[envelope.sender, device] = event
+                self.unaware_devices[envelope.sender].discard(event.device)
+                self._request_receipts[envelope.sender, event.device] = event
 
     def on_end(self, event: Event) -> None:
-        """Note a device that neither waits nor hears any more."""
-        self.gone.add(event.device)
-        self._forget(event.device)
+        """Record that a device no longer waits for the token, nor receives any requests."""
+        self.stopped_devices.add(event.device)
+        self._stop_watching(event.device)
 
     on_crash = on_end
 
-    def _forget(self, device: int) -> None:
-        self.unaware.pop(device, None)
-        self.passed.pop(device, None)
-
     def on_enter(self, event: Event) -> None:
-        """Report a device that enters too often before one whose request all have heard."""
-        device = event.device
-        for other, entries in self.passed.items():
-            if other != device and self.unaware[other] <= self.gone:
-                entries[device] = entries.get(device, 0) + 1
-                self._events[other] = [*self._events[other], event]
-                if entries[device] > MOST_ENTRIES:
-                    self.violated(
-                        f"device {other} starves: every device has received its request, but "
-                        f"device {device} enters {entries[device]} times while it still waits",
-                        *(past for past in self._events[other] if past.device in (other, device)),
-                        hint="rule 4: append waiting devices to the token's queue, and serve "
-                        "the one at its head",
-                        about=self._subjects(other, device),
-                    )
+        """Count an entry against each open request that all running devices have received."""
+        entrant = event.device
+        for waiter, entry_counts in self.overtakes.items():
+            is_known_to_all = self.unaware_devices[waiter] <= self.stopped_devices
+            if waiter == entrant or not is_known_to_all:
+                continue
+            entry_counts[entrant] = entry_counts.get(entrant, 0) + 1
+            self._evidence[waiter].append(event)
+            if entry_counts[entrant] > MAX_OVERTAKES:
+                self._report_starvation(waiter, entrant)
 
-    def _subjects(self, waiting: int, inside: int) -> list[about.Subject]:
-        """Return why the token has passed a device by, or else why it has not left."""
-        token, asked = self._token, self._events[waiting][0]
-        if token and token.envelope.serial > asked.envelope.serial:
-            holder, choice = token.envelope.sender, about.message(token, "destination")
+    def _stop_watching(self, device: int) -> None:
+        self.unaware_devices.pop(device, None)
+        self.overtakes.pop(device, None)
+
+    def _report_starvation(self, waiter: int, entrant: int) -> None:
+        """Report that `entrant` has overtaken the request of `waiter` too often."""
+        events = [event for event in self._evidence[waiter] if event.device in (waiter, entrant)]
+        self.violated(
+            f"device {waiter} starves: every device has received its request, but "
+            f"device {entrant} enters {self.overtakes[waiter][entrant]} times while it still waits",
+            *events,
+            hint="rule 4: append waiting devices to the token's queue, and serve "
+            "the one at its head",
+            about=self._locate_unfair_choice(waiter, entrant),
+        )
+
+    def _locate_unfair_choice(self, waiter: int, entrant: int) -> list[about.Subject]:
+        """Return subjects that ask why the token has bypassed `waiter`, or stays with `entrant`."""
+        request = self._evidence[waiter][0]
+        token_receipt = self._last_token_receipt
+        # Messages are numbered in the order in which they are sent.
+        if token_receipt is not None and token_receipt.envelope.serial > request.envelope.serial:
+            culprit = token_receipt.envelope.sender
+            subjects = [about.message(token_receipt, "destination")]
         else:
-            holder, choice = inside, about.missing(inside, "MonitorToken")
-        heard = self._heard.get((waiting, holder))
-        return [choice, about.ignored(heard)] if heard else [choice]
+            culprit = entrant
+            subjects = [about.missing(entrant, "MonitorToken")]
+        if request_receipt := self._request_receipts.get((waiter, culprit)):
+            subjects.append(about.ignored(request_receipt))
+        return subjects
 
 
 class WriterAlone(Property):
@@ -145,52 +174,70 @@ class WriterAlone(Property):
 
     name = "writer_alone"
     sentence = "While a device writes, no other device reads or writes."
-    vacuous = ("_began", "no device logs that it reads or writes")
+    vacuous = ("_start_events", "no device logs that it reads or writes")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.at_work: dict[int, str] = {}
-        self._began: dict[int, Event] = {}
+        self.activities: dict[int, str] = {}  # For each busy device, "reads" or "writes".
+        self._start_events: dict[int, Event] = {}
 
     def on_log(self, event: Event) -> None:
-        """Report a device that begins beside a writer, or writes beside anybody."""
-        device, said = event.device, str(event.subject)
-        if said in ("has read", "has written"):
-            self.on_crash(event)
-        elif said in ("reads", "writes"):
-            for other, work in sorted(self.at_work.items()):
-                if other != device and "writes" in (said, work):
-                    reason = f"device {device} {said} while device {other} {work}"
-                    subjects = [about.call(device, "execute"), about.call(other, "execute")]
-                    self.violated(reason, self._began[other], event, about=subjects)
-            self.at_work[device], self._began[device] = said, event
+        """Follow the log lines with which a device starts and finishes reading or writing."""
+        text = str(event.subject)
+        if text in ("reads", "writes"):
+            self._check_conflicts(event, activity=text)
+            self.activities[event.device] = text
+            self._start_events[event.device] = event
+        elif text in ("has read", "has written"):
+            self.activities.pop(event.device, None)
 
     def on_crash(self, event: Event) -> None:
-        """Note that a device reads or writes no more."""
-        self.at_work.pop(event.device, None)
+        """Record that a crashed device no longer reads or writes."""
+        self.activities.pop(event.device, None)
+
+    def _check_conflicts(self, start: Event, activity: str) -> None:
+        """Report a device that starts an activity while another is busy, if either one writes."""
+        device = start.device
+        for other, other_activity in sorted(self.activities.items()):
+            if other != device and "writes" in (activity, other_activity):
+                self.violated(
+                    f"device {device} {activity} while device {other} {other_activity}",
+                    self._start_events[other],
+                    start,
+                    about=[about.call(device, "execute"), about.call(other, "execute")],
+                )
 
 
 class StateOfAll(Property):
-    """Base class for properties of the state in a token, which depends on all entries so far.
+    """A base class for properties that compare the state in the token with the entries so far.
 
-    The check stops when a device crashes, because that device's tasks may be lost with it.
+    A subclass overrides `wrong`, and perhaps `understands`. The check stops when a device crashes,
+    because that device's tasks may be lost with it.
     """
 
     name = "no_task_lost"
     sentence = "The state in the token reflects every executed task exactly once."
-    vacuous = ("_compared", "no MonitorToken with the state of the template was sent")
+    vacuous = ("_comparison_count", "no MonitorToken with the state of the template was sent")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.executed: dict[int, int] = {}
-        self.crashed = False
-        self._compared = 0
-        self._came: tuple[Event, ...] = ()  # the last token
+        self.executed: dict[int, int] = {}  # The number of tasks that each device has executed.
+        self.crashed = False  # Whether any device has crashed.
+        self._comparison_count = 0
+        self._last_send: Event | None = None
+
+    def understands(self, state: bytes) -> bool:
+        """Return whether a serialized state is of the kind that this property can check."""
+        return True
+
+    def wrong(self, state: bytes) -> str:
+        """Return what is wrong with a serialized state, or an empty string if it is correct."""
+        raise NotImplementedError
 
     def on_enter(self, event: Event) -> None:
-        """Count an entry into the critical section."""
+        """Count a task."""
         self.executed[event.device] = self.executed.get(event.device, 0) + 1
 
     def on_crash(self, event: Event) -> None:
@@ -198,42 +245,37 @@ class StateOfAll(Property):
         self.crashed = True
 
     def on_send(self, event: Event) -> None:
-        """Report a token whose state does not fit the number of entries so far."""
+        """Report a token whose state does not match the tasks executed so far."""
         if self.crashed or not event.envelope.is_a("MonitorToken"):
             return
         state = event.envelope.required("state")
         if isinstance(state, bytes) and self.understands(state):
-            self._compared += 1
-            wrong = self.wrong(state)
-            if wrong:
-                self.violated(
-                    f"device {event.device} sends the token, and {wrong}",
-                    event,
-                    about=[*map(about.ignored, self._came), about.message(event, "state")],
-                )
-        self._came = (event,)
+            self._comparison_count += 1
+            if problem := self.wrong(state):
+                self._report_wrong_state(event, problem)
+        self._last_send = event
+
+    def _report_wrong_state(self, send: Event, problem: str) -> None:
+        """Report a token, and ask what its sender did with the state that it had received."""
+        subjects = [about.message(send, "state")]
+        if self._last_send is not None:
+            subjects.insert(0, about.ignored(self._last_send))
+        self.violated(f"device {send.device} sends the token, and {problem}", send, about=subjects)
 
     def not_judged(self) -> str:
-        """Return why no state was compared, where that is so."""
+        """Return why the run had nothing to check, or an empty string if it had."""
         if not self.executed:
             return "nobody has entered the critical section"
-        return (
-            "a device has crashed" if self.crashed and not self._compared else super().not_judged()
-        )
+        if self.crashed and self._comparison_count == 0:
+            return "a device has crashed"
+        return super().not_judged()
 
     def looked_at(self) -> str:
         """Return how many states were compared."""
-        return f"compared {_times(self._compared)}" + ", until a device crashed" * self.crashed
-
-    def understands(self, state: bytes) -> bool:
-        """Return whether some bytes are a state of the kind that is judged here."""
-        return True
-
-    def wrong(self, state: bytes) -> str:
-        """Return in words what is wrong with a state, or an empty text. Subclasses override
-        this.
-        """
-        raise NotImplementedError
+        summary = f"compared {_format_times(self._comparison_count)}"
+        if self.crashed:
+            summary += ", until a device crashed"
+        return summary
 
 
 class AllCounted(StateOfAll):
@@ -243,14 +285,16 @@ class AllCounted(StateOfAll):
     """
 
     def understands(self, state: bytes) -> bool:
-        """Return whether some bytes can be a counter: another program has another state."""
-        return len(state) == 4
+        """Return whether a state has the size of a counter. Other programs have other states."""
+        return len(state) == _BYTES_PER_NUMBER
 
     def wrong(self, state: bytes) -> str:
-        """Compare the counter with the number of entries."""
-        value = int.from_bytes(state, "big", signed=True)
-        tasks = sum(self.executed.values())
-        return "" if value == tasks else f"its counter is {value} after {tasks} tasks"
+        """Return how a serialized counter differs from the number of tasks, or an empty string."""
+        counter = int.from_bytes(state, "big", signed=True)
+        task_count = sum(self.executed.values())
+        if counter == task_count:
+            return ""
+        return f"its counter is {counter} after {task_count} tasks"
 
 
 class AllInBuffer(StateOfAll):
@@ -260,10 +304,13 @@ class AllInBuffer(StateOfAll):
     """
 
     def wrong(self, state: bytes) -> str:
-        """Compare the number of items with how many were added and removed."""
-        put = self.executed.get(0, 0)
-        taken = sum(self.executed.values()) - put
-        items = len(state) // 4
-        if items == put - taken:
+        """Return how a serialized buffer's length differs from that expected, or an empty string.
+
+        Each task of the producer puts one item in, and each task of a consumer takes one out.
+        """
+        puts = self.executed.get(_PRODUCER, 0)
+        takes = sum(self.executed.values()) - puts
+        length = len(state) // _BYTES_PER_NUMBER
+        if length == puts - takes:
             return ""
-        return f"its buffer has {items} items after {put} were put in and {taken} taken out"
+        return f"its buffer has {length} items after {puts} were put in and {takes} taken out"

@@ -1,4 +1,8 @@
-"""The rules of Suzuki and Kasami, each judged at the message that breaks it."""
+"""The rules of the Suzuki-Kasami algorithm. Each is checked at the message that breaks it.
+
+In the token, `ln[j]` is the number of device j's last served request, and `queue` lists the devices
+that get the token next. A request is open until the token has reached its sender.
+"""
 
 from __future__ import annotations
 
@@ -6,10 +10,10 @@ from typing import Any
 
 from emulators.api.lectures import Event, Property, about, words
 
-_REQUEST = "rule 1: add one to your own entry in rn, send that number to all others, and wait"
-_OPEN = "rules 2 and 4: the token goes to a device whose request is open"
-_SERVED = "rule 4: set ln[i] = rn[i], so that ln holds the last served request of each device"
-_QUEUE = "rules 2 and 4: rn[j] never decreases, and every open request is queued"
+_REQUEST_HINT = "rule 1: add one to your own entry in rn, send that number to all others, and wait"
+_DESTINATION_HINT = "rules 2 and 4: the token goes to a device whose request is open"
+_SERVED_HINT = "rule 4: set ln[i] = rn[i], so that ln holds the last served request of each device"
+_QUEUE_HINT = "rules 2 and 4: rn[j] never decreases, and every open request is queued"
 
 
 class RequestRule(Property):
@@ -20,64 +24,77 @@ class RequestRule(Property):
 
     name = "request_rule"
     sentence = "Each request has the next number and goes to all other devices."
-    vacuous = ("numbers", "no MonitorRequest was sent")
+    vacuous = ("request_numbers", "no MonitorRequest was sent")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.numbers: dict[int, int] = {}  # device -> the number of its last request
-        self.unasked: dict[int, set[int]] = {}  # device -> who has not been sent that request
-        self.waiting: set[int] = set()
-        self._last: dict[int, Event] = {}
+        self.request_numbers: dict[int, int] = {}  # Of the last request of each device.
+        self.unasked_devices: dict[int, set[int]] = {}  # Who has not been sent that request yet.
+        self.waiting_devices: set[int] = set()
+        self._last_sends: dict[int, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Report a request with a wrong number or destination."""
-        device, sent = event.device, event.envelope
-        if not sent.is_a("MonitorRequest") or sent.destination == device:
+        """Start to track a device's next request, or check any other request that it sends."""
+        device = event.device
+        envelope = event.envelope
+        if not envelope.is_a("MonitorRequest") or envelope.destination == device:
             return
-        number, last = sent.required("number"), self.numbers.get(device, 0)
-        if number == last + 1 and device not in self.waiting:
-            self._judge_destinations(device)
-            self.numbers[device] = number
-            self.unasked[device] = {*range(self.number_of_devices)} - {device}
-            self.waiting.add(device)
-        elif number == last + 1:
-            self._report(
-                event, f"sends request {number} before it has received the token", "number"
-            )
-        elif number != last or not last:
-            self._report(
-                event,
-                f"sends request {words.format_value(number)}; its next number is {last + 1}",
-                "number",
-            )
-        elif device not in self.waiting and sent.destination not in self.unasked[device]:
-            self._report(event, f"sends request {number} again, although it was served", "number")
-        self.unasked.get(device, set()).discard(sent.destination)
-        self._last[device] = event
+        number = envelope.required("number")
+        next_number = self.request_numbers.get(device, 0) + 1
+        if number == next_number and device not in self.waiting_devices:
+            self._check_destinations(device)
+            self.request_numbers[device] = number
+            self.unasked_devices[device] = set(range(self.number_of_devices)) - {device}
+            self.waiting_devices.add(device)
+        else:
+            self._check_repetition(event, number)
+        if device in self.unasked_devices:
+            self.unasked_devices[device].discard(envelope.destination)
+        self._last_sends[device] = event
 
     def on_receive(self, event: Event) -> None:
-        """Note that a request is served."""
+        """Record that the token has served the request of its receiver."""
         if event.envelope.is_a("MonitorToken"):
-            self.waiting.discard(event.device)
+            self.waiting_devices.discard(event.device)
 
     def on_end(self, event: Event) -> None:
-        """Judge the last request of a device."""
-        self._judge_destinations(event.device)
+        """Check the destinations of a device's last request."""
+        self._check_destinations(event.device)
 
-    def _judge_destinations(self, device: int) -> None:
-        if left_out := sorted(self.unasked.get(device, ())):
-            what = f"does not send request {self.numbers[device]} to {words.devices(left_out)}"
-            self._report(self._last[device], what, "destination")
+    def _check_repetition(self, send: Event, number: Any) -> None:
+        """Report a message that starts no new request, unless it is a copy of the current one."""
+        device = send.device
+        last_number = self.request_numbers.get(device, 0)
+        next_number = last_number + 1
+        if number == next_number:
+            mistake = f"sends request {number} before it has received the token"
+        elif number != last_number or last_number == 0:
+            number_text = words.format_value(number)
+            mistake = f"sends request {number_text}; its next number is {next_number}"
+        elif device in self.waiting_devices:
+            return
+        elif send.envelope.destination in self.unasked_devices[device]:
+            return  # The token has arrived before the device could ask everybody.
+        else:
+            mistake = f"sends request {number} again, although it was served"
+        self._report(send, mistake, field="number")
 
-    def _report(self, event: Event, what: str, field: str) -> None:
-        reason = f"device {event.device} {what}"
-        self.violated(reason, event, hint=_REQUEST, about=about.message(event, field))
+    def _check_destinations(self, device: int) -> None:
+        """Report a device whose last request has not gone to all other devices."""
+        if unasked_devices := self.unasked_devices.get(device):
+            destinations = words.devices(sorted(unasked_devices))
+            mistake = f"does not send request {self.request_numbers[device]} to {destinations}"
+            self._report(self._last_sends[device], mistake, field="destination")
+
+    def _report(self, send: Event, mistake: str, field: str) -> None:
+        """Report a request with a wrong `field`. `mistake` is a sentence without its subject."""
+        reason = f"device {send.device} {mistake}"
+        self.violated(reason, send, hint=_REQUEST_HINT, about=about.message(send, field))
 
     def looked_at(self) -> str:
         """Return how many requests there were."""
-        requests = sum(self.numbers.values())
-        return f"{requests:,} request{'s' * (requests != 1)}"
+        return words.plural(sum(self.request_numbers.values()), "request")
 
 
 class TokenRules(Property):
@@ -90,134 +107,177 @@ class TokenRules(Property):
 
     name = "token_rules"
     sentence = "The token goes only to waiting devices, and its ln and queue track open requests."
-    vacuous = ("_sent", "no MonitorToken was sent")
+    vacuous = ("_send_count", "no MonitorToken was sent")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.holder: int | None = 0
-        self.has_entered = False  # the holder, since the token came
-        self.numbers: dict[int, int] = {}  # device -> the number of its last request
-        self.waiting: dict[int, set[int]] = {}  # device -> who has received its open request
-        self.due: set[int] = set()  # whose request the holder had before the token, or its entry
-        self.has_queue = False
+        self.holder: int | None = 0  # None while the token is in transit.
+        self.has_holder_entered = False  # Since the token arrived.
+        self.request_numbers: dict[int, int] = {}  # Of the last request of each device.
+        self.open_requests: dict[int, set[int]] = {}  # By waiting device, who has received it.
+        # The devices whose requests the holder knew when it last entered, or else got the token.
+        self.devices_to_queue: set[int] = set()
+
+        # What the run has revealed so far about how the program uses the token's queue.
+        self.uses_queue = False
         self.last_queue: tuple[Any, ...] = ()
-        self.appends = False  # whether a holder has added to a queue that was not empty
-        self.queues_only_waiting = True
-        self._heard: dict[tuple[int, int], Event] = {}  # by sender and receiver
-        self._sent = 0
+        self.extends_queue = False  # Whether a holder has added to a queue that was not empty.
+        self.queues_only_waiters = True
+
+        self._request_receipts: dict[tuple[int, int], Event] = {}  # By sender and receiver.
+        self._send_count = 0
 
     def on_send(self, event: Event) -> None:
-        """Note a new request, or judge a token."""
-        device, sent = event.device, event.envelope
-        if sent.is_a("MonitorRequest"):
-            number = sent.required("number")
-            if isinstance(number, int) and number != self.numbers.get(device):
-                self.numbers[device], self.waiting[device] = number, set()
-        elif sent.is_a("MonitorToken") and device == self.holder:  # or else there are two
-            self._judge(event, sent.required("ln"), sent.required("queue") or ())
-            self.holder, self.due = None, set()
-            self._sent += 1
+        """Record a new request, or check a token. `one_token` reports one from a wrong sender."""
+        device = event.device
+        envelope = event.envelope
+        if envelope.is_a("MonitorRequest"):
+            number = envelope.required("number")
+            if isinstance(number, int) and number != self.request_numbers.get(device):
+                self.request_numbers[device] = number
+                self.open_requests[device] = set()
+        elif envelope.is_a("MonitorToken") and device == self.holder:
+            self._check_token(event)
+            self.holder = None
+            self.devices_to_queue = set()
+            self._send_count += 1
 
     def on_receive(self, event: Event) -> None:
-        """Note who has the token, and who has heard an open request."""
-        device, sent = event.device, event.envelope
-        if sent.is_a("MonitorToken"):
-            self.holder, self.has_entered = device, False
-            self.waiting.pop(device, None)
-            self.due = self._known_to(device)
-        elif (
-            sent.is_a("MonitorRequest")
-            and sent.sender in self.waiting
-            and sent.required("number") == self.numbers.get(sent.sender)
-        ):
-            self.waiting[sent.sender].add(device)
-            self._heard[sent.sender, device] = event
+        """Record that a device has received the token, or the open request of another device."""
+        device = event.device
+        envelope = event.envelope
+        if envelope.is_a("MonitorToken"):
+            self.holder = device
+            self.has_holder_entered = False
+            self.open_requests.pop(device, None)
+            self.devices_to_queue = self._find_known_waiters(device)
+        elif envelope.is_a("MonitorRequest") and envelope.sender in self.open_requests:
+            is_open = envelope.required("number") == self.request_numbers.get(envelope.sender)
+            if is_open:
+                self.open_requests[envelope.sender].add(device)
+                self._request_receipts[envelope.sender, device] = event
 
     def on_enter(self, event: Event) -> None:
-        """Note that the request of the holder is served."""
+        """Record that the holder enters. It must queue the requests that it knows by now."""
         if event.device == self.holder:
-            self.has_entered, self.due = True, self._known_to(event.device)
+            self.has_holder_entered = True
+            self.devices_to_queue = self._find_known_waiters(event.device)
 
     def on_end(self, event: Event) -> None:
-        """Report a device that leaves with the token, although it has been asked for it."""
+        """Report a device that ends with the token, although it has been asked for it."""
         device = event.device
-        for other in sorted(self._known_to(device)) if device == self.holder else ():
-            heard = self._heard[other, device]
+        if device != self.holder:
+            return
+        for waiter in sorted(self._find_known_waiters(device)):
+            receipt = self._request_receipts[waiter, device]
             self.violated(
                 f"device {device} ends with the token, although it has received the open request "
-                f"of device {other}",
-                heard,
+                f"of device {waiter}",
+                receipt,
                 event,
-                hint=_OPEN,
-                about=[about.ignored(heard), about.missing(device, "MonitorToken")],
+                hint=_DESTINATION_HINT,
+                about=[about.ignored(receipt), about.missing(device, "MonitorToken")],
             )
 
-    def _known_to(self, device: int) -> set[int]:
-        return {other for other, heard in self.waiting.items() if device in heard} - {device}
+    def _find_known_waiters(self, device: int) -> set[int]:
+        """Return the other devices whose open request `device` has received."""
+        return {
+            waiter
+            for waiter, receivers in self.open_requests.items()
+            if waiter != device and device in receivers
+        }
 
-    def _judge(self, event: Event, ln: Any, queue: Any) -> None:
-        device, to = event.device, event.envelope.destination
-        served = dict(enumerate(ln)) if isinstance(ln, (list, tuple)) else {}
-        is_open = device in queue or served.get(device) != self.numbers.get(device, 0)
-        if is_open and not self.has_entered:
-            self.waiting.setdefault(device, set())
-        in_line = [to, *queue]
-        for other, number in served.items():
-            self._judge_served(event, other, number, other in in_line)
-        if to not in self.waiting:
+    def _check_token(self, send: Event) -> None:
+        """Check the `ln`, the destination and the queue of a token that its holder sends."""
+        sender = send.device
+        destination = send.envelope.destination
+        ln = send.envelope.required("ln")
+        queue = send.envelope.required("queue") or ()
+        served_numbers = dict(enumerate(ln)) if isinstance(ln, (list, tuple)) else {}
+
+        # A holder whose predicate was false may leave its own request open.
+        is_marked_served = served_numbers.get(sender) == self.request_numbers.get(sender, 0)
+        still_wants_token = sender in queue or not is_marked_served
+        if still_wants_token and not self.has_holder_entered:
+            self.open_requests.setdefault(sender, set())
+
+        next_holders = [destination, *queue]
+        for device, number in served_numbers.items():
+            self._check_served_number(send, device, number, is_in_line=device in next_holders)
+        if destination not in self.open_requests:
             self.violated(
-                f"device {device} sends the token to device {to}, which has no open request",
-                event,
-                hint=_OPEN,
-                about=about.message(event, "destination"),
+                f"device {sender} sends the token to device {destination}, "
+                "which has no open request",
+                send,
+                hint=_DESTINATION_HINT,
+                about=about.message(send, "destination"),
             )
-        came_empty = not self.last_queue
-        self._note_use_of_queue(queue)
-        if self.has_queue and self.queues_only_waiting and (came_empty or self.appends):
-            for other in sorted(self.due):
-                if other not in in_line:
-                    self._report_forgotten(event, other)
+        self._check_queue(send, queue)
 
-    def _note_use_of_queue(self, queue: Any) -> None:
-        """Find out whether the program uses the queue as rule 4 does."""
-        self.has_queue |= bool(queue)
-        waiting = list(self.waiting)  # the items of the queue need not be hashable
-        if any(item not in waiting for item in queue):
-            self.queues_only_waiting = False
+    def _check_served_number(self, send: Event, device: int, number: Any, is_in_line: bool) -> None:
+        """Check a token in which `ln[device]` is `number`.
+
+        A device `is_in_line` if it is the token's destination or in its queue. Its open request may
+        then already count as served.
+        """
+        last_request = self.request_numbers.get(device, 0)
+        last_served = last_request - 1 if device in self.open_requests else last_request
+        last_served = max(0, last_served)
+        if number == last_served or (is_in_line and number == last_request):
+            return
+        if last_served == 0:
+            fact = f"no request of device {device} was served"
+        else:
+            fact = f"request {last_served} of device {device} was served last"
+        self.violated(
+            f"device {send.device} sends the token with "
+            f"ln[{device}] = {words.format_value(number)}; {fact}",
+            send,
+            hint=_SERVED_HINT,
+            about=about.message(send, "ln"),
+        )
+
+    def _check_queue(self, send: Event, queue: Any) -> None:
+        """Report a request that is missing from the queue, if the program queues as rule 4 does."""
+        has_arrived_empty = not self.last_queue
+        self._record_queue(queue)
+        if not self.uses_queue or not self.queues_only_waiters:
+            return
+        if not has_arrived_empty and not self.extends_queue:
+            return  # The program may refill the queue only when it is empty.
+        next_holders = [send.envelope.destination, *queue]
+        for waiter in sorted(self.devices_to_queue):
+            if waiter not in next_holders:
+                self._report_unqueued_request(send, waiter)
+
+    def _record_queue(self, queue: Any) -> None:
+        """Learn from the queue in a token how the program uses that queue."""
+        if queue:
+            self.uses_queue = True
+        waiters = list(self.open_requests)  # A list, since the queue's items need not be hashable.
+        if any(item not in waiters for item in queue):
+            self.queues_only_waiters = False
         if self.last_queue and any(item not in self.last_queue for item in queue):
-            self.appends = True
+            self.extends_queue = True
         self.last_queue = tuple(queue)
 
-    def _judge_served(self, event: Event, other: int, number: Any, is_in_line: bool) -> None:
-        last = self.numbers.get(other, 0)
-        right = max(0, last - (other in self.waiting))
-        if number != right and not (is_in_line and number == last):
-            self.violated(
-                f"device {event.device} "
-                f"sends the token with ln[{other}] = {words.format_value(number)}; "
-                + (f"request {right}" if right else "no request")
-                + f" of device {other} was served{' last' * bool(right)}",
-                event,
-                hint=_SERVED,
-                about=about.message(event, "ln"),
-            )
-
-    def _report_forgotten(self, event: Event, other: int) -> None:
-        heard = self._heard[other, event.device]
+    def _report_unqueued_request(self, send: Event, waiter: int) -> None:
+        """Report a token whose sender has received the request of `waiter`, but not queued it."""
+        receipt = self._request_receipts[waiter, send.device]
         self.violated(
-            f"device {event.device} passes the token on but does not queue device {other}, "
-            f"whose open request {self.numbers[other]} it has received",
-            heard,
-            event,
-            hint=_QUEUE,
+            f"device {send.device} passes the token on but does not queue device {waiter}, "
+            f"whose open request {self.request_numbers[waiter]} it has received",
+            receipt,
+            send,
+            hint=_QUEUE_HINT,
             about=[
-                about.message(event, "queue"),
-                about.value(event.device, "rn", other),
-                about.ignored(heard),
+                about.message(send, "queue"),
+                about.value(send.device, "rn", waiter),
+                about.ignored(receipt),
             ],
         )
 
     def looked_at(self) -> str:
-        """Return how many tokens were judged."""
-        return f"{self._sent:,} token{'s' * (self._sent != 1)} sent"
+        """Return how many tokens were checked."""
+        return f"{words.plural(self._send_count, 'token')} sent"

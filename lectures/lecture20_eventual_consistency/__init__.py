@@ -1,4 +1,7 @@
-"""Declaration of lecture 20, eventual consistency."""
+"""The declaration of lecture 20: replicated data types, anti-entropy, and sloppy quorums.
+
+Properties and the workload are imported inside functions, since many commands need neither.
+"""
 
 from __future__ import annotations
 
@@ -13,77 +16,107 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _of_replicas(meaning: str, is_exact: bool) -> Sequence[Declared]:
+def _load_replica_properties(specification_name: str, is_exact: bool) -> Sequence[Declared]:
+    """Return the properties of a data type, given the name of its class in `specifications`.
+
+    `is_exact` says that each message carries all the updates that its sender has seen.
+    """
     from emulators.api.lectures import configured
     from lectures.lecture20_eventual_consistency import properties, specifications
 
-    specification = getattr(specifications, meaning)()
-    kinds = properties.RightValues, properties.Convergence, properties.NoUpdateLost
-    of_values = (configured(kind, specification, is_exact) for kind in kinds)
-    return [*of_values, properties.Available, properties.FewMessages]
-
-
-def _of_quorums() -> Sequence[Declared]:
-    from lectures.lecture20_eventual_consistency import quorum_properties as of
-    from lectures.lecture20_eventual_consistency import quorum_rules as rules
-
+    specification = getattr(specifications, specification_name)()
     return [
-        *(of.OnlySiblings, of.FreshReads, of.SiblingsAtHome),
-        *(of.HandedOff, of.Quorums, of.SloppilyAvailable),
-        *(rules.NodeRules, rules.GetRule, rules.SloppyRule),
+        configured(properties.RightValues, specification, is_exact),
+        configured(properties.Convergence, specification, is_exact),
+        configured(properties.NoUpdateLost, specification, is_exact),
+        properties.Available,
+        properties.FewMessages,
     ]
 
 
-def _workload() -> Workload:
+def _load_dynamo_properties() -> Sequence[Declared]:
+    from lectures.lecture20_eventual_consistency import quorum_properties, quorum_rules
+
+    return [
+        quorum_properties.OnlySiblings,
+        quorum_properties.FreshReads,
+        quorum_properties.SiblingsAtHome,
+        quorum_properties.HandedOff,
+        quorum_properties.Quorums,
+        quorum_properties.SloppilyAvailable,
+        quorum_rules.NodeRules,
+        quorum_rules.GetRule,
+        quorum_rules.SloppyRule,
+    ]
+
+
+def _load_workload() -> Workload:
     from lectures.lecture20_eventual_consistency.workload import WORKLOAD
 
     return WORKLOAD
 
 
-_VALUES = ("right_values", "convergence", "no_update_lost")
-_TIMES = {"long_backlog": Corner(share=0.15), "equal_times": Corner(network={"clock": []})}
-_UPDATES = {
-    **_TIMES,
+_VALUE_PROMISES = ("right_values", "convergence", "no_update_lost")
+
+_TIMING_CORNERS = {
+    "long_backlog": Corner(share=0.15),
+    "equal_times": Corner(network={"clock": []}),
+}
+_REPLICA_CORNERS = {
+    **_TIMING_CORNERS,
     "busy_users": Corner(share=0.5),
     "equal_values": Corner(),
     "empty_values": Corner(share=0.2),
     "similar_values": Corner(share=0.15),
 }
-_ASSUMES = Assumptions(
+
+_ANTI_ENTROPY_ASSUMPTIONS = Assumptions(
     longest_delay=2.0,
     faults_until=3.0,
     devices=(2, 4),
-    corners={**_UPDATES, "other_data_type": Corner()},
+    corners={**_REPLICA_CORNERS, "other_data_type": Corner()},
 )
-_ONCE = _ASSUMES._replace(corners={**_UPDATES, "extra_states": Corner()})
-_CART = _ASSUMES._replace(
+_SEND_ONCE_ASSUMPTIONS = _ANTI_ENTROPY_ASSUMPTIONS._replace(
+    corners={**_REPLICA_CORNERS, "extra_states": Corner()}
+)
+_DYNAMO_ASSUMPTIONS = _ANTI_ENTROPY_ASSUMPTIONS._replace(
     faults_until=5.0,
     devices=(7, 8),
-    corners={**_TIMES, "blind_puts": Corner(), "two_digit_indices": Corner(devices=12, share=0.05)},
+    corners={
+        **_TIMING_CORNERS,
+        "blind_puts": Corner(),
+        "two_digit_indices": Corner(devices=12, share=0.05),
+    },
 )
 
 
-def _sent_once(meaning: str) -> Algorithm:
-    """Return an algorithm in which every message brings all that its sender has seen."""
-    exact = partial(_of_replicas, meaning, is_exact=True)
-    return Algorithm(_VALUES, survives=("delay", "duplicate"), assumes=_ONCE, properties=exact)
+def _declare_send_once(specification_name: str) -> Algorithm:
+    """Declare a data type on `SendOnce`, which sends whole states and cannot repair a loss."""
+    return Algorithm(
+        _VALUE_PROMISES,
+        survives=("delay", "duplicate"),
+        assumes=_SEND_ONCE_ASSUMPTIONS,
+        properties=partial(_load_replica_properties, specification_name, is_exact=True),
+    )
 
 
-def _shared(meaning: str) -> Algorithm:
-    return Algorithm(properties=partial(_of_replicas, meaning, is_exact=False))
+def _declare_anti_entropy(specification_name: str) -> Algorithm:
+    """Declare a data type on the student's anti-entropy, whose messages may carry anything."""
+    load_properties = partial(_load_replica_properties, specification_name, is_exact=False)
+    return Algorithm(properties=load_properties)
 
 
 LECTURE = Lecture(
     "Eventual consistency",
     algorithms={
-        "SendOnce": _sent_once("AddWins"),
-        "CounterOnce": _sent_once("Sum"),
-        "RegisterOnce": _sent_once("LastWrite"),
-        "SetOnce": _sent_once("AddWins"),
-        "AntiEntropy": _shared("AddWins"),
-        "SharedCounter": _shared("Sum"),
-        "SharedRegister": _shared("LastWrite"),
-        "SharedSet": _shared("AddWins"),
+        "SendOnce": _declare_send_once("AddWins"),
+        "CounterOnce": _declare_send_once("Sum"),
+        "RegisterOnce": _declare_send_once("LastWrite"),
+        "SetOnce": _declare_send_once("AddWins"),
+        "AntiEntropy": _declare_anti_entropy("AddWins"),
+        "SharedCounter": _declare_anti_entropy("Sum"),
+        "SharedRegister": _declare_anti_entropy("LastWrite"),
+        "SharedSet": _declare_anti_entropy("AddWins"),
         "Dynamo": Algorithm(
             (
                 "right_values",
@@ -97,17 +130,18 @@ LECTURE = Lecture(
                 "few_messages",
             ),
             devices=(7, 8),
-            properties=_of_quorums,
-            assumes=_CART,
+            properties=_load_dynamo_properties,
+            assumes=_DYNAMO_ASSUMPTIONS,
         ),
     },
-    promises=("available", "few_messages", *_VALUES),
+    promises=("available", "few_messages", *_VALUE_PROMISES),
     survives=("loss", "duplicate", "delay", "partition"),
-    assumes=_ASSUMES,
+    assumes=_ANTI_ENTROPY_ASSUMPTIONS,
     devices=(2, 5),
     limits=Limits(rounds=600, time=60.0, messages=50_000),
-    properties=partial(_of_replicas, "AddWins", is_exact=False),
+    properties=partial(_load_replica_properties, "AddWins", is_exact=False),
     picture=PICTURE,
-    workload=_workload,
+    workload=_load_workload,
+    # The clocks disagree, which exposes a register that orders its writes by the time of day.
     network=lambda constant: {"clock": [{"offset": [-5, 5]}]},
 )

@@ -1,8 +1,8 @@
-"""Contents of a replicated object as marks: what its attributes hold, under their own names.
+"""Turns the attributes of a student's data type into annotations for the visualization.
 
-Only the form of a value says how it is drawn. A row of numbers is one value, such as the entries of
-a counter. What lies in a set or under the keys of a dictionary is a cell for each entry, such as an
-element above its tag. Beside cells a single number, which may count the tags, is left out.
+Students choose their own attributes, so only the shape of a value decides how it is drawn. A list
+or dictionary of numbers, such as the entries of a counter, is one line of text. Any other
+collection gets a cell for each entry, such as an element above its tag.
 """
 
 from __future__ import annotations
@@ -14,110 +14,157 @@ from typing import Any
 from emulators.api.lectures import peek
 
 Entry = tuple[object, ...]
-"""The numbers, texts and other plain values that make up an entry, in their order."""
-_GIVEN = ("index", "number_of_replicas")
-_SETS, _ROWS = (set, frozenset), (list, deque)
-_DEEPEST = 6
+"""One member of a collection, flattened into its numbers, strings and other simple values."""
+
+_PROVIDED_ATTRIBUTES = ("index", "number_of_replicas")
+_SETS = (set, frozenset)
+_LISTS = (list, deque)
+_COLLECTIONS = (*_SETS, *_LISTS, dict)
+"""Tuples are missing on purpose: a tuple, such as a timestamp, is drawn as a single value."""
+_MAX_DEPTH = 6
+"""How deeply nested objects are followed, since they may refer to each other."""
+_EMPTY_ENTRY = ("–",)
 
 
-def contents(data: object, value: object) -> dict[str, Any]:
-    """Return the marks of an object, but for a text or a set of texts that just is its `value`."""
-    values: dict[str, object] = {}
+def annotate_contents(data: object, value: object) -> dict[str, Any]:
+    """Return the annotations for a replica's `data`, leaving out what only repeats its `value`."""
+    inline_attributes: dict[str, object] = {}
     cells: dict[str, object] = {}
-    for name, held in _attributes(data):
-        if isinstance(held, (str, *_SETS)) and held and _is_same(held, value):
+    for name, attribute in _iter_attributes(data):
+        if _repeats_value(attribute, value):
             continue
-        if isinstance(held, (*_SETS, *_ROWS, dict)) and not _is_of_numbers(held):
-            has_tags = _is_of_sets(held)
-            entries = [_cell(entry, has_tags) for entry in _entries(held)]
-            cells[name] = entries if isinstance(held, _ROWS) else set(entries)
+        if isinstance(attribute, _COLLECTIONS) and not _is_numeric_table(attribute):
+            cells[name] = _build_cells(attribute)
         else:
-            values[name] = held
-    texts = {
-        name: _text(held) for name, held in values.items() if not cells or type(held) is not int
-    }
-    return {"cells": cells, "values": texts} if cells else {"values": texts}
+            inline_attributes[name] = attribute
+
+    texts = {}
+    for name, attribute in inline_attributes.items():
+        # Beside a collection, a single integer most likely just counts the tags.
+        if not cells or type(attribute) is not int:
+            texts[name] = _format_inline(attribute)
+    if cells:
+        return {"cells": cells, "values": texts}
+    return {"values": texts}
 
 
-def _is_same(held: Any, value: object) -> bool:
-    return held == value or (isinstance(value, list) and sorted(held, key=str) == value)
+def _repeats_value(attribute: object, value: object) -> bool:
+    """Return whether an attribute is a non-empty string or set that equals the replica's value."""
+    if not isinstance(attribute, (str, set, frozenset)) or not attribute:
+        return False
+    if attribute == value:
+        return True
+    # The snapshot of a set is a sorted list.
+    return isinstance(value, list) and sorted(attribute, key=str) == value
 
 
-def _attributes(holder: object, depth: int = 0) -> Iterator[tuple[str, object]]:
-    """Return what an object holds, by name. Those of the program's own classes are opened."""
-    for attribute, held in peek.own_attributes(holder).items():
-        if (attribute in _GIVEN and not depth) or callable(held):
+def _iter_attributes(owner: object, depth: int = 0) -> Iterator[tuple[str, object]]:
+    """Yield the label and the value of each attribute to draw, descending into nested objects."""
+    for raw_name, attribute in peek.own_attributes(owner).items():
+        is_provided = depth == 0 and raw_name in _PROVIDED_ATTRIBUTES
+        if is_provided or callable(attribute):
             continue
-        name = attribute.lstrip("_")
-        if _is_object(held) and depth < _DEEPEST:
-            parts = [*_attributes(held, depth + 1)]
-            yield from ((f"{name}.{part}" if parts[1:] else name, its) for part, its in parts)
-        elif isinstance(held, dict) and held and all(map(_is_row_of_numbers, held.values())):
-            yield from ((f"{name}[{_text(key)}]", row) for key, row in held.items())
+        name = raw_name.lstrip("_")
+        if _is_student_object(attribute) and depth < _MAX_DEPTH:
+            fields = list(_iter_attributes(attribute, depth + 1))
+            for field_name, field in fields:
+                label = name if len(fields) == 1 else f"{name}.{field_name}"
+                yield label, field
+        elif isinstance(attribute, dict) and _has_only_numeric_lists(attribute):
+            for key, numbers in attribute.items():
+                yield f"{name}[{_format_inline(key)}]", numbers
         else:
-            yield name, held
+            yield name, attribute
 
 
-def _is_object(value: object) -> bool:
-    is_collection = isinstance(value, (tuple, dict, *_SETS, *_ROWS))
-    return not is_collection and peek.is_of_student(type(value))
+def _is_student_object(value: object) -> bool:
+    """Return whether a value is an instance of a student's class, and not a collection."""
+    if isinstance(value, (tuple, *_COLLECTIONS)):
+        return False
+    return peek.is_of_student(type(value))
 
 
-def _is_row_of_numbers(value: object) -> bool:
-    return isinstance(value, _ROWS) and _is_of_numbers(value)
+def _has_only_numeric_lists(table: dict[Any, Any]) -> bool:
+    """Return whether a dictionary is not empty, and each of its values is a list of numbers."""
+    if not table:
+        return False
+    return all(isinstance(row, _LISTS) and _is_numeric_table(row) for row in table.values())
 
 
-def _is_of_numbers(held: Any) -> bool:
-    """Return whether a list or a dictionary has numbers and nothing else."""
-    parts = [*held, *held.values()] if isinstance(held, dict) else held
-    is_table = bool(parts) and not isinstance(held, _SETS)
-    return is_table and all(type(part) in (int, float) for part in parts)
+def _is_numeric_table(collection: Any) -> bool:
+    """Return whether a collection is a non-empty list or dictionary with nothing but numbers."""
+    if isinstance(collection, _SETS) or not collection:
+        return False
+    items = list(collection)
+    if isinstance(collection, dict):
+        items.extend(collection.values())
+    return all(type(item) in (int, float) for item in items)
 
 
-def _is_of_sets(held: object) -> bool:
-    """Return whether entries lie in sets, where numbers serve to tell equal elements apart."""
-    if isinstance(held, dict):
-        return all(isinstance(members, _SETS) for members in held.values())
-    return isinstance(held, _SETS)
+def _build_cells(collection: Any) -> object:
+    """Return a cell for each entry of a collection: in a list if they have an order, else a set."""
+    # In a set, or in a dictionary of sets, numbers serve as tags that tell equal elements apart.
+    if isinstance(collection, dict):
+        has_tags = all(isinstance(members, _SETS) for members in collection.values())
+    else:
+        has_tags = isinstance(collection, _SETS)
+    cells = [_format_cell(entry, has_tags) for entry in _list_entries(collection)]
+    return cells if isinstance(collection, _LISTS) else set(cells)
 
 
-def _entries(held: Any) -> list[Entry]:
-    """Return the entries of a collection; under a key there is one for each member."""
-    if not isinstance(held, dict):
-        return [*map(_flat, held)]
-    found: list[Entry] = []
-    for key, under in held.items():
-        members = _entries(under) if isinstance(under, (*_SETS, *_ROWS, dict)) else [_flat(under)]
-        found += [(*_flat(key), *member) for member in members or [("–",)]]
-    return found
+def _list_entries(collection: Any) -> list[Entry]:
+    """Return the entries of a collection. A dictionary repeats a key for each member under it."""
+    if not isinstance(collection, dict):
+        return [_flatten(member) for member in collection]
+    entries: list[Entry] = []
+    for key, value in collection.items():
+        if isinstance(value, _COLLECTIONS):
+            members = _list_entries(value) or [_EMPTY_ENTRY]
+        else:
+            members = [_flatten(value)]
+        entries.extend(_flatten(key) + member for member in members)
+    return entries
 
 
-def _flat(value: Any, depth: int = 0) -> Entry:
-    if depth < _DEEPEST and _is_object(value):
-        value = tuple(peek.own_attributes(value).values())
-    if depth < _DEEPEST and isinstance(value, (tuple, *_ROWS)):
-        return tuple(leaf for part in value for leaf in _flat(part, depth + 1))
-    return (_text(value),) if isinstance(value, (*_SETS, dict)) else (value,)
+def _flatten(value: Any, depth: int = 0) -> Entry:
+    """Return the simple values inside nested tuples, lists and objects, in order."""
+    if isinstance(value, (set, frozenset, dict)):
+        return (_format_inline(value),)
+    if depth >= _MAX_DEPTH:
+        return (value,)
+    if _is_student_object(value):
+        parts = list(peek.own_attributes(value).values())
+    elif isinstance(value, (tuple, *_LISTS)):
+        parts = list(value)
+    else:
+        return (value,)
+    leaves: list[object] = []
+    for part in parts:
+        leaves.extend(_flatten(part, depth + 1))
+    return tuple(leaves)
 
 
-def _cell(entry: Entry, has_tag: bool) -> tuple[str, str] | str:
-    """Return an entry as its first text above all the rest, if it has both."""
-    place = next((at for at, part in enumerate(entry) if isinstance(part, str)), None)
-    if place is None or len(entry) == 1:
+def _format_cell(entry: Entry, has_tag: bool) -> tuple[str, str] | str:
+    """Return the first string of an entry with the rest as a caption, or else a single line."""
+    string_positions = [index for index, part in enumerate(entry) if isinstance(part, str)]
+    if not string_positions or len(entry) == 1:
         return ",".join(map(str, entry))
-    rest = entry[:place] + entry[place + 1 :]
-    caption = ",".join(map(str, rest))
-    if has_tag and all(type(part) is int for part in rest):
+    other_parts = list(entry)
+    element = other_parts.pop(string_positions[0])
+    caption = ",".join(map(str, other_parts))
+    if has_tag and all(type(part) is int for part in other_parts):
         caption = f"tag {caption}"
-    return str(entry[place]), caption
+    return str(element), caption
 
 
-def _text(value: Any) -> str:
-    """Return a value in a line, and the members of a set in the same order in every run."""
+def _format_inline(value: Any) -> str:
+    """Format a value on one line. Sets and dictionaries are sorted, so that all runs look alike."""
     if isinstance(value, dict):
         return ", ".join(f"{key}: {value[key]}" for key in sorted(value, key=str))
     if isinstance(value, _SETS):
-        return f"{{{', '.join(sorted(map(str, value)))}}}"
+        members = ", ".join(sorted(map(str, value)))
+        return "{" + members + "}"
     if isinstance(value, tuple):
-        return f"({', '.join(map(str, _flat(value)))})"
+        parts = ", ".join(map(str, _flatten(value)))
+        return f"({parts})"
     return str(value)

@@ -41,9 +41,9 @@ class DataType:
 
     def appearance(self) -> dict[str, Any]:
         """Return what the visualization shows next to the value: by default, the attributes."""
-        from lectures.lecture20_eventual_consistency.contents import contents
+        from lectures.lecture20_eventual_consistency.contents import annotate_contents
 
-        return contents(self, snapshot(self.value()))
+        return annotate_contents(self, snapshot(self.value()))
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:

@@ -1,7 +1,7 @@
-"""Key moments of lecture 20: how concurrent updates are resolved, and when the replicas agree.
+"""The key moments of lecture 20: how concurrent updates are resolved, and when the replicas agree.
 
-A student's data type may keep its state in any form. So which updates a replica knows is worked out
-from the operations and the messages, and the replica is only asked for its value.
+A student's data type may keep its state in any form. So the updates that a replica knows are worked
+out from the operations and the messages, and the replica is asked only for its value.
 """
 
 from __future__ import annotations
@@ -24,30 +24,29 @@ from lectures.lecture20_eventual_consistency.given import (
     snapshot,
 )
 
-Moments = Iterator[tuple[Event, str]]
+Captions = Iterator[tuple[Event, str]]
 Knowledge = frozenset[int]
-"""Some updates, each by its position among all updates of the run."""
+"""A set of updates, each given by its position among all updates of the run."""
 
-_VERBS = {
+_VERB_BY_METHOD = {
     "add": "adds",
     "remove": "removes",
     "write": "writes",
     "increment": "increments by",
     "decrement": "decrements by",
 }
-"""By method that updates a replica."""
 
 
-class _Update(NamedTuple):
+class _ObservedUpdate(NamedTuple):
     replica: int
     method: str
     argument: Any
-    past: Knowledge
+    predecessors: Knowledge
     """The updates that its replica knew when it was made."""
 
 
-def _value_of(device: Any) -> Any:
-    """Return what a device shows, or None if its program cannot say."""
+def _peek_value(device: Any) -> Any:
+    """Return the value of a device, or None if the student's `value` method fails."""
     try:
         return snapshot(device.value())
     except Exception:
@@ -59,24 +58,25 @@ def _has_element(value: Any, element: Any) -> bool:
 
 
 class ReplicaMoments(KeyMoments):
-    """Finds the key moments of the replicated data types, and of the cart."""
+    """Finds the key moments of the replicated data types, and of Dynamo."""
 
     def __init__(self) -> None:
-        self._updates: list[_Update] = []
-        self._known: defaultdict[int, Knowledge] = defaultdict(frozenset)  # by replica
-        self._in_transit: dict[int, Knowledge] = {}  # by the serial of a message
+        self._updates: list[_ObservedUpdate] = []
+        self._knowledge_by_replica: defaultdict[int, Knowledge] = defaultdict(frozenset)
+        self._knowledge_by_message: dict[int, Knowledge] = {}
+        # A crash loses updates, and a student's own message may carry any. After either, the
+        # knowledge above is only a guess, so there are no more captions.
         self._is_certain = True
-        """False after a crash, which loses updates, or a student's message, which may carry any."""
-        self._do_all_agree = False  # as the last key moment says
-        self._winning_element: Any = None  # of the last add that has won since all agreed
+        self._has_announced_agreement = False  # Since the last update.
+        self._winning_element: Any = None  # Of the last add to win since the replicas last agreed.
 
     def read(self, device: Any) -> Any:
-        """Return the values that a stand-in holds."""
+        """Return the values that a stand-in holds, or None for any other device."""
         is_stand_in = isinstance(device, StorageNode) and device.index in STAND_INS
-        return _value_of(device) if is_stand_in else None
+        return _peek_value(device) if is_stand_in else None
 
-    def describe(self, turn: Turn) -> Moments:
-        """Yield the key moments of a replica, a client or a stand-in."""
+    def describe(self, turn: Turn) -> Captions:
+        """Yield the captions for a turn of a replica, a client or a stand-in."""
         if isinstance(turn.device, Replica):
             yield from self._describe_replica(turn)
         elif isinstance(turn.device, Shopper):
@@ -84,144 +84,172 @@ class ReplicaMoments(KeyMoments):
         elif isinstance(turn.before, Elements) and isinstance(turn.after, Elements):
             yield from _describe_stand_in(turn)
 
-    def _describe_replica(self, turn: Turn) -> Moments:
-        replica = turn.actor
-        merge = None
-        known_before = self._known[replica]
+    def _describe_replica(self, turn: Turn) -> Captions:
+        """Track what a replica learns in a turn, and caption its updates and its last merge."""
+        old_knowledge = self._knowledge_by_replica[turn.actor]
+        last_merge = None
         for event in turn.events:
-            known = self._known[replica]
-            is_foreign = event.kind == "receive" and not event.envelope.is_a("State")
-            if event.kind == "crash" or is_foreign:
+            is_custom_receipt = event.kind == "receive" and not event.envelope.is_a("State")
+            if event.kind == "crash" or is_custom_receipt:
                 self._is_certain = False
             elif event.kind == "invoke":
                 yield from self._describe_operation(event)
             elif event.kind == "send" and event.envelope.is_a("State"):
-                self._in_transit[event.envelope.serial] = known
+                knowledge = self._knowledge_by_replica[turn.actor]
+                self._knowledge_by_message[event.envelope.serial] = knowledge
             elif event.kind == "receive":
-                received = self._in_transit.get(event.envelope.original, known)
-                if not received <= known:
-                    self._known[replica] = known | received
-                    merge = event
-        if merge is not None and self._is_certain:
-            sentence = self._explain_merge(turn, known_before)
-            if sentence:
-                yield merge, sentence
+                incoming = self._knowledge_by_message.get(event.envelope.original, frozenset())
+                if incoming - self._knowledge_by_replica[turn.actor]:
+                    self._knowledge_by_replica[turn.actor] |= incoming
+                    last_merge = event
+        if last_merge is not None and self._is_certain:
+            caption = self._explain_merge(turn, old_knowledge)
+            if caption:
+                yield last_merge, caption
 
-    def _describe_operation(self, invocation: Event) -> Moments:
-        method, argument, _key = invocation.subject
-        if method not in _VERBS:
+    def _describe_operation(self, call: Event) -> Captions:
+        """Record a call if it is an update, and yield a caption if that update is notable."""
+        method = call.subject.name
+        if method not in _VERB_BY_METHOD:
             return
-        known = self._known[invocation.device]
-        self._known[invocation.device] = known | {len(self._updates)}
-        self._updates.append(_Update(invocation.device, method, argument, known))
-        if self._is_certain and (sentence := self._explain_update()):
-            yield invocation, sentence
+        knowledge = self._knowledge_by_replica[call.device]
+        number = len(self._updates)
+        self._updates.append(_ObservedUpdate(call.device, method, call.subject.argument, knowledge))
+        self._knowledge_by_replica[call.device] = knowledge | {number}
+        if not self._is_certain:
+            return
+        caption = self._explain_latest_update()
+        self._has_announced_agreement = False
+        if caption:
+            yield call, caption
 
-    def _explain_update(self) -> str:
-        """Say that the last update conflicts with one that is unseen, or ends an agreement."""
+    def _explain_latest_update(self) -> str:
+        """Return a caption if the latest update conflicts with another, or ends an agreement."""
         *earlier_updates, update = self._updates
-        has_ended_agreement = self._do_all_agree
-        self._do_all_agree = False
-        action = f"device {update.replica} {_VERBS[update.method]} {in_words(update.argument)}"
+        verb = _VERB_BY_METHOD[update.method]
+        action = f"device {update.replica} {verb} {in_words(update.argument)}"
         for number, other in enumerate(earlier_updates):
             is_opposite = {update.method, other.method} == {"add", "remove"}
-            if is_opposite and other.argument == update.argument and number not in update.past:
+            is_concurrent = number not in update.predecessors
+            if is_opposite and is_concurrent and other.argument == update.argument:
                 return f"{action} without having seen device {other.replica}'s {other.method}"
-        return f"{action}, which no other replica knows yet" if has_ended_agreement else ""
-
-    def _explain_merge(self, turn: Turn, known_before: Knowledge) -> str:
-        """Say which of some concurrent updates wins, or that all replicas agree."""
-        data = peek.attribute(turn.device, "data")
-        if isinstance(data, BaseSet):
-            conflict = self._explain_winning_add(turn, known_before)
-            return self._explain_agreement(turn) or conflict  # an agreement names the winner too
-        if isinstance(data, BaseRegister):
-            return self._explain_winning_write(turn, known_before) or self._explain_agreement(turn)
-        return self._explain_agreement(turn)
-
-    def _explain_winning_add(self, turn: Turn, known_before: Knowledge) -> str:
-        known = self._known[turn.actor]
-        new_updates = [self._updates[number] for number in sorted(known - known_before)]
-        for element in dict.fromkeys(update.argument for update in new_updates):
-            add = self._winning_add(element, known)
-            if add is None or self._winning_add(element, known_before) is not None:
-                continue
-            if _has_element(_value_of(turn.device), element):
-                self._winning_element = element
-                wins = f"device {add.replica}'s add of {in_words(element)} wins"
-                if add.replica != turn.actor:
-                    wins += f" at device {turn.actor}"
-                return f"{wins}: the remove had not seen it"
+        if self._has_announced_agreement:
+            return f"{action}, which no other replica knows yet"
         return ""
 
-    def _winning_add(self, element: Any, known: Knowledge) -> _Update | None:
-        """Return a known add that no known remove has seen, if one of those is concurrent."""
-        updates = self._updates
-        of_element = [number for number in sorted(known) if updates[number].argument == element]
-        removes = {number for number in of_element if updates[number].method == "remove"}
-        for number in of_element:
-            update = updates[number]
-            if update.method != "add" or removes <= update.past:
+    def _explain_merge(self, turn: Turn, old_knowledge: Knowledge) -> str:
+        """Return a caption if a merge resolves a conflict, or makes all replicas agree."""
+        data = peek.attribute(turn.device, "data")
+        if isinstance(data, BaseSet):
+            # This comes first because it records the winner, which an agreement then mentions.
+            conflict_caption = self._explain_winning_add(turn, old_knowledge)
+            return self._explain_agreement(turn) or conflict_caption
+        if isinstance(data, BaseRegister):
+            conflict_caption = self._explain_winning_write(turn, old_knowledge)
+            if conflict_caption:
+                return conflict_caption
+        return self._explain_agreement(turn)
+
+    def _explain_winning_add(self, turn: Turn, old_knowledge: Knowledge) -> str:
+        """Return a caption if a merge has just made an add win over a concurrent remove."""
+        knowledge = self._knowledge_by_replica[turn.actor]
+        new_updates = [self._updates[number] for number in sorted(knowledge - old_knowledge)]
+        for update in new_updates:
+            element = update.argument
+            add = self._find_winning_add(element, knowledge)
+            if add is None or self._find_winning_add(element, old_knowledge) is not None:
                 continue
-            if not any(number in updates[remove].past for remove in removes):
-                return update
+            if _has_element(_peek_value(turn.device), element):
+                self._winning_element = element
+                outcome = f"device {add.replica}'s add of {in_words(element)} wins"
+                if add.replica != turn.actor:
+                    outcome += f" at device {turn.actor}"
+                return f"{outcome}: the remove had not seen it"
+        return ""
+
+    def _find_winning_add(self, element: Any, knowledge: Knowledge) -> _ObservedUpdate | None:
+        """Return an add in `knowledge` that no remove has seen, and that is concurrent with one."""
+        adds = self._select_updates(knowledge, "add", element)
+        removes = self._select_updates(knowledge, "remove", element)
+        for number, add in adds.items():
+            follows_all_removes = add.predecessors.issuperset(removes)
+            is_undone = any(number in remove.predecessors for remove in removes.values())
+            if not follows_all_removes and not is_undone:
+                return add
         return None
 
-    def _explain_winning_write(self, turn: Turn, known_before: Knowledge) -> str:
-        writes = self._latest_writes(self._known[turn.actor])
-        value = _value_of(turn.device)
-        losers = [write for write in writes if write.argument != value]
-        if not 0 < len(losers) < len(writes) or writes == self._latest_writes(known_before):
-            return ""
-        keeps = f"device {turn.actor} keeps {in_words(value)}, not {in_words(losers[0].argument)}"
-        return f"{keeps}: of concurrent writes, one must win"
+    def _select_updates(
+        self, knowledge: Knowledge, method: str, element: Any
+    ) -> dict[int, _ObservedUpdate]:
+        """Return the updates in `knowledge` that call `method` with `element`, by their number."""
+        updates = {}
+        for number in sorted(knowledge):
+            update = self._updates[number]
+            if update.method == method and update.argument == element:
+                updates[number] = update
+        return updates
 
-    def _latest_writes(self, known: Knowledge) -> list[_Update]:
-        """Return the known writes that no other known write has seen."""
-        last_by_replica = {self._updates[number].replica: number for number in sorted(known)}
-        candidates = sorted(last_by_replica.values())
-        return [
-            self._updates[number]
-            for number in candidates
-            if not any(number in self._updates[other].past for other in candidates)
-        ]
+    def _explain_winning_write(self, turn: Turn, old_knowledge: Knowledge) -> str:
+        """Return a caption if a merge has just made a register choose among concurrent writes."""
+        writes = self._list_latest_writes(self._knowledge_by_replica[turn.actor])
+        value = _peek_value(turn.device)
+        losers = [write for write in writes if write.argument != value]
+        has_winner = len(losers) < len(writes)
+        if not losers or not has_winner or writes == self._list_latest_writes(old_knowledge):
+            return ""
+        choice = f"{in_words(value)}, not {in_words(losers[0].argument)}"
+        return f"device {turn.actor} keeps {choice}: of concurrent writes, one must win"
+
+    def _list_latest_writes(self, knowledge: Knowledge) -> list[_ObservedUpdate]:
+        """Return the writes in `knowledge` that no other write in it has seen."""
+        last_by_replica = {self._updates[number].replica: number for number in sorted(knowledge)}
+        candidates = set(last_by_replica.values())
+        for number in last_by_replica.values():
+            candidates -= self._updates[number].predecessors
+        return [self._updates[number] for number in sorted(candidates)]
 
     def _explain_agreement(self, turn: Turn) -> str:
-        """Say that all replicas know all updates and show the same value, if they do."""
+        """Return a caption if all replicas know all updates and show the same value."""
         update_count = len(self._updates)
-        if any(len(self._known[index]) < update_count for index in range(len(turn.devices))):
+        for replica in range(len(turn.devices)):
+            if len(self._knowledge_by_replica[replica]) < update_count:
+                return ""
+        value = _peek_value(turn.device)
+        if value is None or any(_peek_value(device) != value for device in turn.devices):
             return ""
-        value = _value_of(turn.device)
-        if value is None or any(_value_of(device) != value for device in turn.devices):
-            return ""
-        self._do_all_agree = True
-        agree = f"all replicas show {in_words(value)}"
+
+        self._has_announced_agreement = True
         element = self._winning_element
         self._winning_element = None
-        if _has_element(value, element) and self._winning_add(element, self._known[turn.actor]):
-            return f"{agree}: the add has won over the concurrent remove"
+        knowledge = self._knowledge_by_replica[turn.actor]
+        agreement = f"all replicas show {in_words(value)}"
+        if _has_element(value, element) and self._find_winning_add(element, knowledge):
+            return f"{agreement}: the add has won over the concurrent remove"
         if update_count == 1:
-            return f"{agree}: the update has reached each of them"
-        return f"{agree}: each has merged all {update_count} updates"
+            return f"{agreement}: the update has reached each of them"
+        return f"{agreement}: each has merged all {update_count} updates"
 
 
-def _describe_siblings(turn: Turn) -> Moments:
+def _describe_siblings(turn: Turn) -> Captions:
+    """Yield a caption for each get of a client that returns more than one value."""
     for response in turn.of_kind("respond"):
-        found = response.subject
-        if isinstance(found, Elements) and len(found) > 1:
-            siblings = words.listed([in_words(value) for value in found])
+        result = response.subject
+        if isinstance(result, Elements) and len(result) > 1:
+            siblings = words.listed([in_words(value) for value in result])
             yield response, f"device {turn.actor} reads {siblings}: the cart keeps them as siblings"
 
 
-def _describe_stand_in(turn: Turn) -> Moments:
+def _describe_stand_in(turn: Turn) -> Captions:
+    """Yield a caption for each value that a message makes a stand-in store or hand off."""
     receipts = turn.received()
     if not receipts:
         return
-    stands_in = f"device {turn.actor} stands in for a home node"
+    receipt = receipts[-1]
+    stand_in = f"device {turn.actor}"
     for value in turn.after:
         if value not in turn.before:
-            yield receipts[-1], f"{stands_in}, and stores {in_words(value)}"
+            yield receipt, f"{stand_in} stands in for a home node, and stores {in_words(value)}"
     for value in turn.before:
-        is_home = any(_has_element(_value_of(turn.devices[home]), value) for home in HOME)
-        if value not in turn.after and is_home:
-            yield receipts[-1], f"device {turn.actor} drops {in_words(value)}: a home node has it"
+        is_at_home = any(_has_element(_peek_value(turn.devices[node]), value) for node in HOME)
+        if value not in turn.after and is_at_home:
+            yield receipt, f"{stand_in} drops {in_words(value)}: a home node has it"

@@ -1,4 +1,7 @@
-"""Picture of lecture 20: the value of each replica, and the parts of the nodes in the bonus."""
+"""How a run of lecture 20 is drawn: the positions and roles of devices, and the message labels.
+
+The provided classes show their own values through `appearance`.
+"""
 
 from __future__ import annotations
 
@@ -11,96 +14,128 @@ from emulators.api.lectures import Picture, peek
 if TYPE_CHECKING:
     from emulators.api.lectures import KeyMoments
 
-_PARTS = ("home", "home", "home", "stand-in", "stand-in")
+_HOME_POSITIONS = [(0.1, 0.1), (0.5, 0.0), (0.9, 0.1)]
+_STAND_IN_POSITIONS = [(0.3, 1.0), (0.7, 1.0)]
+_NODE_POSITIONS = _HOME_POSITIONS + _STAND_IN_POSITIONS
+_CLIENT_Y = 0.55
+_PROVIDED_FIELDS = ("index", "number_of_replicas")
 
 
-def _marks(device: object) -> dict[str, Any]:
+# -- devices
+
+
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show the role of a device in Dynamo. Replicas have no role."""
     if peek.is_a(device, "StorageNode"):
-        return {"role": _PARTS[min(peek.index(device) or 0, len(_PARTS) - 1)]}
-    return {"role": "client"} if peek.is_a(device, "Shopper") else {}
+        index = peek.index(device) or 0
+        is_home = index < len(_HOME_POSITIONS)
+        return {"role": "home" if is_home else "stand-in"}
+    if peek.is_a(device, "Shopper"):
+        return {"role": "client"}
+    return {}
 
 
-def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
-    """Return the home nodes at the top, the stand-ins at the bottom, and the clients between.
+def _arrange_devices(devices: Sequence[object]) -> list[tuple[float, float]]:
+    """Return the position of each device, or an empty list for the default layout.
 
-    Replicas stand one below the other, so that what they hold can be compared.
+    Replicas form a column, so that their contents are easy to compare. Dynamo has its home nodes at
+    the top, its stand-ins at the bottom, and its clients in between.
     """
     if all(peek.is_a(device, "Replica") for device in devices):
         from emulators.api.lectures import layout
 
-        return [*layout.column(devices)]
-    clients = sum(peek.is_a(device, "Shopper") for device in devices)
-    if not clients or len(devices) - clients != len(_PARTS):
+        return list(layout.column(devices))
+    client_count = sum(1 for device in devices if peek.is_a(device, "Shopper"))
+    node_count = len(devices) - client_count
+    if client_count == 0 or node_count != len(_NODE_POSITIONS):
         return []
-    between = [(number / max(1, clients - 1), 0.55) for number in range(clients)]
-    return [(0.1, 0.1), (0.5, 0.0), (0.9, 0.1), (0.3, 1.0), (0.7, 1.0), *between]
+    gap_count = max(1, client_count - 1)
+    client_positions = [(number / gap_count, _CLIENT_Y) for number in range(client_count)]
+    return _NODE_POSITIONS + client_positions
 
 
 # -- labels
 
-_PROVIDED_FIELDS = ("index", "number_of_replicas")
-
 
 def _label_state(message: Any) -> str:
-    """Return what a state holds, and not its value, in which a removal would not be seen."""
+    """Label a state or a delta with its attributes, because its value would hide removals."""
     data = message.data
     fields = {name: data[name] for name in data if name not in _PROVIDED_FIELDS}
-    if any(isinstance(value, Sized) and not isinstance(value, str) for value in fields.values()):
-        # Beside collections, a single number only counts tags.
+    if any(_is_collection(value) for value in fields.values()):
+        # Beside a collection, a single integer most likely just counts the tags.
         fields = {name: value for name, value in fields.items() if value and type(value) is not int}
     if not fields:
         return f"Empty {message.class_name.lower()}"
-    contents = "; ".join(f"{name} {_format_contents(value)}" for name, value in fields.items())
+    contents = "; ".join(f"{name} {_format_field(value)}" for name, value in fields.items())
     return f"{message.class_name} ({contents})"
 
 
-def _format_contents(value: Any) -> str:
-    """Return pairs of an element and a tag as ``milk, 2 × tea``, and anything else as it is."""
+def _is_collection(value: object) -> bool:
+    return isinstance(value, Sized) and not isinstance(value, str)
+
+
+def _format_field(value: Any) -> str:
+    """Format pairs of an element and a tag as ``milk, 2 × tea``, and anything else with `repr`."""
+    elements = _list_tagged_elements(value)
+    if not elements:
+        return repr(value)
+    counts = Counter(_format_element(element) for element in elements)
+    parts = []
+    for element, count in sorted(counts.items()):
+        parts.append(element if count == 1 else f"{count} × {element}")
+    return ", ".join(parts)
+
+
+def _list_tagged_elements(value: Any) -> list[str]:
+    """Return the elements in a collection of (element, tag) pairs. Any other value has none."""
     try:
-        elements = [element for element, _tag in _items_of(value)]
+        pairs = list(value)
+        if any(isinstance(pair, str) for pair in pairs):
+            return []  # A string of two letters would unpack like a pair.
+        elements = [element for element, _tag in pairs]
     except (LookupError, TypeError, ValueError):
-        return repr(value)
-    if not elements or not all(isinstance(element, str) for element in elements):
-        return repr(value)
-    counts = Counter(element or '""' for element in elements)
-    return ", ".join(
-        element if count == 1 else f"{count} × {element}"
-        for element, count in sorted(counts.items())
-    )
+        return []
+    if all(isinstance(element, str) for element in elements):
+        return elements
+    return []
 
 
-def _items_of(collection: Any) -> list[Any]:
-    """Return the items of a collection, unless they are strings, which unpack into letters."""
-    items = list(collection)
-    if any(isinstance(item, str) for item in items):
-        raise TypeError("not a collection of pairs")
-    return items
+def _format_element(element: object) -> str:
+    """Format an element of a set. The empty string is quoted to make it visible."""
+    return str(element) or '""'
 
 
 def _label_elements(elements: Any) -> str:
-    return "{" + ", ".join(str(element) or '""' for element in elements) + "}"
+    """Label the snapshot of a set, as in ``{jam, tea}``."""
+    return "{" + ", ".join(_format_element(element) for element in elements) + "}"
 
 
 def _format_versions(message: Any) -> str:
+    """List the values of the versions in a message, without their vectors."""
     return ", ".join(str(version.value) for version in message.versions) or "nothing"
 
 
 def _label_store(store: Any) -> str:
+    """Label a request to store a version, with the home nodes in its hint, if it has any."""
     label = f"Store #{store.request} ({store.version.value})"
-    return f"{label} for {', '.join(map(str, store.hint))}" if store.hint else label
+    if not store.hint:
+        return label
+    home_nodes = ", ".join(map(str, store.hint))
+    return f"{label} for {home_nodes}"
 
 
-def _key_moments() -> KeyMoments:
+def _create_key_moments() -> KeyMoments:
+    """Create the finder of key moments. It is imported late, since it loads the provided code."""
     from lectures.lecture20_eventual_consistency.key_moments import ReplicaMoments
 
     return ReplicaMoments()
 
 
 PICTURE = Picture(
-    key_moments=_key_moments,
+    key_moments=_create_key_moments,
     hidden_timers=("Watched._keep_looking", "Replica._use"),
-    places=_places,
-    marks=_marks,
+    places=_arrange_devices,
+    marks=_annotate_device,
     sentences={
         "value": "{device} now shows {value}",
         "invoke:add": "{device} adds {value}",

@@ -1,246 +1,220 @@
-"""Properties of replicated data. They look at operations and their results, and at no state."""
+"""The properties of the replicated data types and of anti-entropy (rules 1 to 7).
+
+They look only at operations, results and messages, so a data type may keep its state in any form.
+`UpdateHistory` maintains the two bounds on a replica's updates that `specifications` describes.
+"""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Envelope, Event, Property, about, seconds, ticks
-from lectures.lecture20_eventual_consistency.given import LOOK_EVERY, in_words
+from emulators.api.lectures import Event, Property, about, seconds, words
+from lectures.lecture20_eventual_consistency.base_properties import (
+    CATCH_UP,
+    EventualProperty,
+    OperationObserver,
+)
+from lectures.lecture20_eventual_consistency.given import in_words
 from lectures.lecture20_eventual_consistency.specifications import (
     Objection,
+    ReplicaUpdate,
     Specification,
-    Update,
+    UpdateNumbers,
 )
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
-CATCH_UP = 10
-"""Seconds without an update or a fault after which the replicas have to agree."""
-_SLOW = ticks(0.15)
-"""A message that is on its way for longer is late."""
-_QUERIES = ("read", "get")
-Numbers = frozenset[int]
+_MAX_TRACED_UPDATES = 2
+"""How many of the updates behind a violation a report traces back to the student's code."""
+_MAX_SUBJECTS = 3
+"""How many calls a report traces back to the student's code."""
+_RESPONSE_DEADLINE = 0.1
+"""The seconds after which a response no longer counts as immediate."""
+_MESSAGES_PER_SECOND = 25
+_EXTRA_MESSAGES = 50
 
 
-class Observed(Property):
-    """Base class of properties that know the last result of each device, and the last fault."""
-
-    events_only = True
-    clock_optional = True
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.shown: dict[int, Any] = {}
-        self.down: set[int] = set()
-        self.partitions: list[list[list[int]]] = []
-        self._calls: dict[int, Event] = {}
-        self._receipts: dict[int, Event] = {}
-        self._disturbed = 0
-
-    def about_value(self, device: int) -> list[about.Subject]:
-        """Return what a device has done with its last message, and what it shows."""
-        receipts = filter(None, [self._receipts.get(device)])
-        return [*map(about.ignored, receipts), about.call(device, "value")]
-
-    def on_invoke(self, event: Event) -> None:
-        """Note an operation."""
-        self._calls[event.device] = event
-        if event.subject.name not in _QUERIES:
-            self._disturbed = event.time
-
-    def on_respond(self, event: Event) -> None:
-        """Note a result."""
-        self.shown[event.device] = event.subject
-
-    def on_receive(self, event: Event) -> None:
-        """Note a message, and whether it is late."""
-        self._receipts[event.device] = event
-        self._disturbed = max(self._disturbed, _late_arrival(event.envelope))
-
-    def on_lose(self, event: Event) -> None:
-        """Note a message that is lost although its way is open."""
-        if self.reaches(event.envelope.sender, event.device):
-            self._disturbed = event.time
-
-    def on_partition(self, event: Event) -> None:
-        """Note who is cut off."""
-        self.partitions.append(event.subject)
-        self._disturbed = event.time
-
-    def on_heal(self, event: Event) -> None:
-        """Note that a partition is over."""
-        self.partitions.remove(event.subject)
-        self._disturbed = event.time
-
-    def on_crash(self, event: Event) -> None:
-        """Note that a device is down."""
-        self.down.add(event.device)
-        self.shown.pop(event.device, None)
-        self._disturbed = event.time
-
-    def on_restart(self, event: Event) -> None:
-        """Note that a device is back."""
-        self.down.discard(event.device)
-        self._disturbed = event.time
-
-    def reaches(self, sender: int, destination: int) -> bool:
-        """Return whether a message can arrive now."""
-        ends = {sender, destination}
-        return destination not in self.down and not any(
-            sum(not ends.isdisjoint(group) for group in groups) > 1 for groups in self.partitions
-        )
-
-    def living(self, devices: Iterable[int]) -> list[int]:
-        """Return those of some devices that are not down."""
-        return [device for device in devices if device not in self.down]
-
-    def is_calm(self, run: RunView, duration: float) -> bool:
-        """Return whether nothing has disturbed the last seconds of a run."""
-        last = max([self._disturbed, *map(_late_arrival, run.in_transit())])
-        return seconds(run.time - last) > duration + LOOK_EVERY
+# -- base classes
 
 
-def _late_arrival(envelope: Envelope) -> int:
-    """Return when a message arrives if it is late, or else 0."""
-    return envelope.arrives if envelope.arrives - envelope.sent > _SLOW else 0
+class UpdateHistory(OperationObserver):
+    """A base class that tracks which updates each replica has surely seen, and possibly seen.
 
-
-class Eventual(Observed):
-    """Base class of properties that must hold when the replicas have had the time to catch up."""
-
-    needs_clock = True
-    _is_too_early = False
-
-    def end(self, run: RunView) -> None:
-        """Report what is wrong, unless the replicas may still mend it."""
-        self.judge_the_end()
-        if self.violation is not None and (self.partitions or not self.has_had_time(run)):
-            self.violation, self._is_too_early = None, True
-
-    def has_had_time(self, run: RunView) -> bool:
-        """Return whether the replicas must have caught up."""
-        return self.is_calm(run, CATCH_UP)
-
-    def judge_the_end(self) -> None:
-        """Report what is wrong with the last results."""
-        raise NotImplementedError
-
-    def not_judged(self) -> str:
-        """Return why the replicas need not have caught up."""
-        if self._is_too_early:
-            return f"the run does not end with {CATCH_UP} seconds free of updates and faults"
-        return "" if self._calls else "there was no operation"
-
-    def exempt(self) -> dict[int, str]:
-        """Return the crashed devices."""
-        return dict.fromkeys(self.down, "it has crashed")
-
-
-class History(Observed):
-    """Base class of properties that know which updates each replica has seen.
-
-    With `is_exact`, each message brings all that its sender has seen, and the next read shows it.
+    With `is_exact`, each message carries all the updates that its sender has seen, and the next
+    read of its receiver shows them. The two bounds are then equal.
     """
 
     def __init__(self, specification: Specification, is_exact: bool) -> None:
         super().__init__()
-        self._specification, self.is_exact = specification, is_exact
-        self.updates: list[Update] = []
-        self.surely: dict[int, Numbers] = defaultdict(frozenset)
-        self.perhaps: dict[int, Numbers] = defaultdict(frozenset)
-        self.carried: dict[int, Numbers] = {}
-        self.unread: dict[int, Numbers] = defaultdict(frozenset)
-        self._events: list[list[Event]] = []  # the call of each update, and its answer
-        self._running: dict[int, int] = {}  # replica -> its update that has no answer yet
+        self._specification = specification
+        self.is_exact = is_exact
+        self.updates: list[ReplicaUpdate] = []
+        self.surely_seen: dict[int, UpdateNumbers] = defaultdict(frozenset)
+        self.possibly_seen: dict[int, UpdateNumbers] = defaultdict(frozenset)
+        self.updates_by_message: dict[int, UpdateNumbers] = {}
+        # With `is_exact`, the updates that each replica has received since its last read.
+        self.unread_updates: dict[int, UpdateNumbers] = defaultdict(frozenset)
+        self._update_events: list[list[Event]] = []  # The call and the response of each update.
+        self._pending_updates: dict[int, int] = {}  # By replica, the number of its open update.
 
-    def value_of(self, device: int) -> Any:
-        """Return what a replica has shown last."""
-        return self.shown.get(device, self._specification.initial)
+    def get_value(self, device: int) -> Any:
+        """Return the value that a replica has shown last."""
+        return self.last_results.get(device, self._specification.initial)
 
-    def on_invoke(self, event: Event) -> None:
-        """Note an update, and what its replica has seen."""
-        super().on_invoke(event)
-        device, (method, argument, _) = event.device, event.subject
-        if method == "read" and self.is_exact:
-            self.perhaps[device] |= self.unread.pop(device, frozenset())
-            self.surely[device] = self.perhaps[device]
-        number = len(self.updates)
-        update = Update(number, device, method, argument, self.surely[device], self.perhaps[device])
-        if method != "read" and not self._specification.is_void(update, self.value_of(device)):
-            self.updates.append(update)
-            self._events.append([event])
-            self._running[device] = number
-            self.surely[device] |= {number}
-            self.perhaps[device] |= {number}
-
-    def on_send(self, event: Event) -> None:
-        """Note what a message can tell."""
-        self.carried[event.envelope.serial] = self.perhaps[event.device]
-
-    def on_duplicate(self, event: Event) -> None:
-        """Note that a copy tells the same."""
-        self.carried[event.envelope.serial] = self.carried[event.envelope.original]
-
-    def on_receive(self, event: Event) -> None:
-        """Note what a replica can have learnt."""
-        super().on_receive(event)
-        (self.unread if self.is_exact else self.perhaps)[event.device] |= self.carried[
-            event.envelope.serial
-        ]
-
-    def on_respond(self, event: Event) -> None:
-        """Note what a value proves."""
-        super().on_respond(event)
-        if (number := self._running.pop(event.device, None)) is not None:
-            self._events[number].append(event)
-        self.examine(event)
-
-    def examine(self, event: Event) -> None:
-        """Compare a result with the updates that its replica has seen."""
-        device, value = event.device, event.subject
-        seen = self.named(self.surely[device]), self.named(self.perhaps[device])
-        if objection := self._specification.objection(value, *seen):
-            self.on_wrong_value(event, objection)
-        elif not self.is_exact:
-            self.surely[device] |= {*self._specification.proven(value, *seen)}
-
-    def on_wrong_value(self, event: Event, objection: Objection) -> None:
-        """Hear of a result that the updates do not explain."""
-
-    def named(self, numbers: Numbers) -> list[Update]:
-        """Return the updates with these numbers, the oldest first."""
+    def get_updates(self, numbers: UpdateNumbers) -> list[ReplicaUpdate]:
+        """Return the updates with these numbers, oldest first."""
         return [self.updates[number] for number in sorted(numbers)]
 
-    def report(
+    def on_invoke(self, event: Event) -> None:
+        """Record an update. With `is_exact`, a read takes in all that has arrived before it."""
+        super().on_invoke(event)
+        device = event.device
+        is_read = event.subject.name == "read"
+        if is_read and self.is_exact:
+            self.possibly_seen[device] |= self.unread_updates.pop(device, frozenset())
+            self.surely_seen[device] = self.possibly_seen[device]
+        update = ReplicaUpdate(
+            number=len(self.updates),
+            device=device,
+            method=event.subject.name,
+            argument=event.subject.argument,
+            surely_seen=self.surely_seen[device],
+            possibly_seen=self.possibly_seen[device],
+        )
+        if not is_read and not self._specification.is_void(update, self.get_value(device)):
+            self._record_update(update, event)
+
+    def _record_update(self, update: ReplicaUpdate, call: Event) -> None:
+        """Append an update to the history. Its own replica has seen it from now on."""
+        self.updates.append(update)
+        self._update_events.append([call])
+        self._pending_updates[update.device] = update.number
+        self.surely_seen[update.device] |= {update.number}
+        self.possibly_seen[update.device] |= {update.number}
+
+    def on_send(self, event: Event) -> None:
+        """Assume that a message may carry every update that its sender may have seen."""
+        self.updates_by_message[event.envelope.serial] = self.possibly_seen[event.device]
+
+    def on_duplicate(self, event: Event) -> None:
+        """Let a duplicate carry the same updates as its original."""
+        envelope = event.envelope
+        self.updates_by_message[envelope.serial] = self.updates_by_message[envelope.original]
+
+    def on_receive(self, event: Event) -> None:
+        """Record the updates that a replica may have learned from a message."""
+        super().on_receive(event)
+        numbers = self.updates_by_message[event.envelope.serial]
+        if self.is_exact:
+            self.unread_updates[event.device] |= numbers
+        else:
+            self.possibly_seen[event.device] |= numbers
+
+    def on_respond(self, event: Event) -> None:
+        """Complete the replica's open update, if it has one, and examine the value it returns."""
+        super().on_respond(event)
+        number = self._pending_updates.pop(event.device, None)
+        if number is not None:
+            self._update_events[number].append(event)
+        self.examine_result(event)
+
+    def examine_result(self, response: Event) -> None:
+        """Check a value against the replica's updates, and learn from it which ones it has seen."""
+        device = response.device
+        value = response.subject
+        sure_updates = self.get_updates(self.surely_seen[device])
+        possible_updates = self.get_updates(self.possibly_seen[device])
+        objection = self._specification.find_objection(value, sure_updates, possible_updates)
+        if objection is not None:
+            self.on_wrong_value(response, objection)
+        elif not self.is_exact:
+            numbers = self._specification.infer_seen_updates(value, sure_updates, possible_updates)
+            self.surely_seen[device] |= frozenset(numbers)
+
+    def on_wrong_value(self, event: Event, objection: Objection) -> None:
+        """Handle a response whose value the updates do not explain. By default, ignore it."""
+
+    def report_objection(
         self, who: str, objection: Objection, *last: Event, subjects: Sequence[about.Subject] = ()
     ) -> None:
-        """Report an objection with its updates, which follow the first of the `subjects`."""
-        guilty: list[Event] = []
+        """Report a violation that shows the updates in an objection, and then the events in `last`.
+
+        `who` starts the sentence, as in "device 1". The report traces the first of `subjects` back
+        to the program, then the latest updates, and then the other subjects.
+        """
+        events: list[Event] = []
         notes: list[str] = []
         for update, note in sorted(objection.notes.items()):
-            events = [event for event in self._events[update.number] if event not in last]
-            guilty += events
-            notes += [note, ""][: len(events)]
-        updates = sorted(objection.notes, reverse=True)[:2]
-        calls = [about.call(update.device, update.method, update.argument) for update in updates]
+            update_events = self._update_events[update.number]
+            earlier_events = [event for event in update_events if event not in last]
+            for position, event in enumerate(earlier_events):
+                events.append(event)
+                notes.append(note if position == 0 else "")
+
+        latest_updates = sorted(objection.notes, reverse=True)[:_MAX_TRACED_UPDATES]
+        update_calls = [_locate_update(update) for update in latest_updates]
         self.violated(
             f"{who} {objection.reason}",
-            *guilty,
+            *events,
             *last,
             hint=objection.hint,
             notes=notes,
-            about=[*subjects[:1], *calls, *subjects[1:]],
+            about=[*subjects[:1], *update_calls, *subjects[1:]],
         )
 
     def looked_at(self) -> str:
         """Return how many updates there were."""
-        return f"{len(self.updates)} update{'s' * (len(self.updates) != 1)}"
+        return words.plural(len(self.updates), "update")
 
 
-class RightValues(History):
+def _locate_update(update: ReplicaUpdate) -> about.Subject:
+    """Return the call that made an update, as a subject for a report."""
+    return about.call(update.device, update.method, update.argument)
+
+
+def _locate_unsent_update(update: ReplicaUpdate) -> list[about.Subject]:
+    """Return the subjects that ask why the replica of an update has not passed it on."""
+    return [about.missing(update.device, "State"), about.device(update.device)]
+
+
+class EventualUpdateHistory(UpdateHistory, EventualProperty):
+    """A base class for properties that compare the final values with the updates."""
+
+    _has_lost_message = False
+
+    def examine_result(self, response: Event) -> None:
+        """Learn from a value which updates a replica has seen, unless that is known exactly."""
+        if not self.is_exact:
+            super().examine_result(response)
+
+    def on_lose(self, event: Event) -> None:
+        """Remember that a message was lost, because that changes the hint."""
+        super().on_lose(event)
+        self._has_lost_message = True
+
+    def explain_missed_update(self, device: int) -> str:
+        """Return the hint for an update that never reaches `device`."""
+        if self._has_lost_message:
+            return f"rule 5: who tells device {device} about this if a message is lost?"
+        return f"rule 5: no message was lost, but nobody tells device {device}"
+
+    def has_had_time(self, run: RunView) -> bool:
+        """Return whether the replicas must have caught up by now.
+
+        With `is_exact`, nothing is ever sent again, so only messages in transit can still help.
+        """
+        if self.is_exact:
+            return not run.in_transit()
+        return super().has_had_time(run)
+
+
+# -- the values of the replicas (rules 1 to 5)
+
+
+class RightValues(UpdateHistory):
     """Property that each result follows from the updates that its replica has seen.
 
     With `SendOnce`, the check knows exactly which updates a replica has seen. With your own
@@ -254,45 +228,20 @@ class RightValues(History):
     vacuous = ("updates", "there was no update")
 
     def on_wrong_value(self, event: Event, objection: Objection) -> None:
-        """Report it; a read comes with the message before it."""
-        device, method = event.device, self._calls[event.device].subject.name
-        before = [self._receipts[device]] if method == "read" and device in self._receipts else []
-        cause = [*map(about.ignored, before)] if method == "read" else [about.call(device, method)]
-        subjects = [*cause, about.call(device, "value")]
-        self.report(f"device {device}", objection, *before, event, subjects=subjects)
+        """Report a wrong value with its likely cause: the update, or the message before a read."""
+        device = event.device
+        method = self._last_calls[device].subject.name
+        events = [event]
+        if method == "read":
+            subjects = self.locate_wrong_value(device)
+            if device in self._last_receipts:
+                events.insert(0, self._last_receipts[device])
+        else:
+            subjects = [about.call(device, method), about.call(device, "value")]
+        self.report_objection(f"device {device}", objection, *events, subjects=subjects)
 
 
-class EventualHistory(History, Eventual):
-    """Base class of properties that compare the last results with the updates."""
-
-    _has_lost = False
-
-    def examine(self, event: Event) -> None:
-        """Note what a result proves, unless the messages have told that."""
-        if not self.is_exact:
-            super().examine(event)
-
-    def on_lose(self, event: Event) -> None:
-        """Note that the network has lost something."""
-        super().on_lose(event)
-        self._has_lost = True
-
-    def hint_for_unheard(self, device: int) -> str:
-        """Return what the run shows if an update never reaches a device."""
-        if self._has_lost:
-            return f"rule 5: who tells device {device} about this if a message is lost?"
-        return f"rule 5: no message was lost, but nobody tells device {device}"
-
-    def about_unheard(self, update: Update) -> list[about.Subject]:
-        """Return why the replica of an update does not pass it on."""
-        return [about.missing(update.device, "State"), about.device(update.device)]
-
-    def has_had_time(self, run: RunView) -> bool:
-        """Return whether the replicas must have caught up; exact messages do it as they arrive."""
-        return not run.in_transit() if self.is_exact else super().has_had_time(run)
-
-
-class NoUpdateLost(EventualHistory):
+class NoUpdateLost(EventualUpdateHistory):
     """Property that the last results follow from all updates.
 
     The check accepts a run that ends during a partition, or within 10 s of an update, a lost
@@ -303,23 +252,39 @@ class NoUpdateLost(EventualHistory):
     name = "no_update_lost"
     sentence = "Every replica eventually shows the result of all updates."
 
-    def judge_the_end(self) -> None:
-        """Report the first replica whose value lacks something."""
-        lasting = [update for update in self.updates if update.device not in self.down]
-        for device in self.living(range(self.number_of_devices)):
-            objection = self._specification.objection(self.value_of(device), lasting, self.updates)
-            if objection is None:
-                continue
-            unheard = [update for update in lasting if update.number not in self.perhaps[device]]
-            if unheard:
-                reason = f"has not heard about “{unheard[0]}” at device {unheard[0].device}"
-                hint = self.hint_for_unheard(device)
-                objection = Objection(reason, hint, {unheard[0]: f"never reaches {device}"})
-            subjects = self.about_unheard(unheard[0]) if unheard else self.about_value(device)
-            self.report(f"in the end device {device}", objection, subjects=subjects)
+    def check_final_values(self) -> None:
+        """Report the first replica whose value does not reflect all updates."""
+        # The updates of a crashed replica may or may not have reached the others.
+        required_updates = [
+            update for update in self.updates if update.device not in self.crashed_devices
+        ]
+        for device in self.exclude_crashed(range(self.number_of_devices)):
+            value = self.get_value(device)
+            objection = self._specification.find_objection(value, required_updates, self.updates)
+            if objection is not None:
+                self._report_final_value(device, objection, required_updates)
+
+    def _report_final_value(
+        self, device: int, objection: Objection, required_updates: list[ReplicaUpdate]
+    ) -> None:
+        """Blame the protocol if an update cannot have reached `device`, and else the data type."""
+        missed_updates = [
+            update for update in required_updates if update.number not in self.possibly_seen[device]
+        ]
+        if missed_updates:
+            update = missed_updates[0]
+            objection = Objection(
+                f"has not heard about “{update}” at device {update.device}",
+                hint=self.explain_missed_update(device),
+                notes={update: f"never reaches {device}"},
+            )
+            subjects = _locate_unsent_update(update)
+        else:
+            subjects = self.locate_wrong_value(device)
+        self.report_objection(f"in the end device {device}", objection, subjects=subjects)
 
 
-class Convergence(EventualHistory):
+class Convergence(EventualUpdateHistory):
     """Property that the last results are equal, and so are those of the same updates.
 
     The check accepts a run that ends during a partition, or within 10 s of an update, a lost
@@ -332,69 +297,90 @@ class Convergence(EventualHistory):
 
     def __init__(self, specification: Specification, is_exact: bool) -> None:
         super().__init__(specification, is_exact)
-        self.values: dict[Numbers, Any] = {}  # the first result of each set of updates
-        self._results: dict[Numbers, Event] = {}
+        # The first result of each set of updates. Searches compare the values, but not the events.
+        self.first_values: dict[UpdateNumbers, Any] = {}
+        self._first_responses: dict[UpdateNumbers, Event] = {}
 
-    def examine(self, event: Event) -> None:
-        """Report a result that differs from an earlier one of the same updates."""
+    def examine_result(self, response: Event) -> None:
+        """Report a value that differs from an earlier value of exactly the same updates."""
         if not self.is_exact:
             return
-        device, seen = event.device, self.surely[event.device]
-        before = self._results.setdefault(seen, event)
-        if self.values.setdefault(seen, event.subject) == event.subject:
-            return
-        values = before.subject, event.subject
-        writes = [update for update in self.named(seen) if update.argument in values][-2:]
-        other = "it" if before.device == device else f"device {before.device}"
+        numbers = self.surely_seen[response.device]
+        first_response = self._first_responses.setdefault(numbers, response)
+        first_value = self.first_values.setdefault(numbers, response.subject)
+        if first_value != response.subject:
+            self._report_ambiguity(first_response, response, self.get_updates(numbers))
+
+    def _report_ambiguity(self, earlier: Event, later: Event, updates: list[ReplicaUpdate]) -> None:
+        """Report two responses that show different values for the same `updates`."""
+        values = (earlier.subject, later.subject)
+        writes = [update for update in updates if update.argument in values]
+        rival_writes = writes[-2:]
+        hint = "rule 4: the same updates give the same value, whatever the order of the merges"
+        if len(rival_writes) == 2:
+            hint += "; what breaks the tie between these two?"
+
+        write_calls = [self._update_events[write.number][0] for write in rival_writes]
+        replicas = {later.device, earlier.device}
+        subjects = [about.call(replica, "merge") for replica in replicas]
+        subjects.extend(_locate_update(write) for write in rival_writes)
+        earlier_replica = "it" if earlier.device == later.device else f"device {earlier.device}"
         self.violated(
-            f"device {device} shows {in_words(event.subject)}, "
-            f"but with the same updates {other} has shown {in_words(before.subject)}",
-            *(self._events[update.number][0] for update in writes),
-            *(before, event),
-            hint="rule 4: the same updates give the same value, whatever the order of the merges"
-            + "; what breaks the tie between these two?" * (len(writes) == 2),
-            about=[
-                *(about.call(replica, "merge") for replica in {device, before.device}),
-                *(about.call(update.device, update.method, update.argument) for update in writes),
-            ][:3],
+            f"device {later.device} shows {in_words(later.subject)}, "
+            f"but with the same updates {earlier_replica} has shown {in_words(earlier.subject)}",
+            *write_calls,
+            earlier,
+            later,
+            hint=hint,
+            about=subjects[:_MAX_SUBJECTS],
         )
 
     def end(self, run: RunView) -> None:
-        """Judge the last results, unless a merge has shown the mistake."""
+        """Check the final values, unless there is a violation already, which must not be lifted."""
         if self.violation is None:
             super().end(run)
 
-    def judge_the_end(self) -> None:
-        """Report two replicas that differ."""
-        first, *others = self.living(range(self.number_of_devices)) or [0]
-        for other in others:
-            if self.value_of(first) != self.value_of(other):
-                self._differ(first, other)
-
-    def _differ(self, first: int, other: int) -> None:
-        values = [in_words(self.value_of(device)) for device in (first, other)]
-        reason = f"in the end device {first} shows {values[0]} and device {other} shows {values[1]}"
-        unshared = self.named(self.perhaps[first] ^ self.perhaps[other])
-        if unshared:
-            update = unshared[0]
-            deaf = other if update.number in self.perhaps[first] else first
-            self.violated(
-                reason,
-                *self._events[update.number],
-                hint=self.hint_for_unheard(deaf),
-                notes=[f"never reaches {deaf}"],
-                about=self.about_unheard(update),
-            )
+    def check_final_values(self) -> None:
+        """Report two running replicas whose values differ."""
+        replicas = self.exclude_crashed(range(self.number_of_devices))
+        if not replicas:
             return
-        hint = "rule 4: both have seen the same updates" * self.is_exact
-        merges = [about.call(device, "merge") for device in (first, other)]
-        calls = (self._calls[device] for device in (first, other) if device in self._calls)
+        first, *others = replicas
+        for other in others:
+            if self.get_value(first) != self.get_value(other):
+                self._report_divergence(first, other)
+
+    def _report_divergence(self, first: int, second: int) -> None:
+        """Blame an update that has reached only one of two replicas, or else their merges."""
+        reason = (
+            f"in the end device {first} shows {in_words(self.get_value(first))} "
+            f"and device {second} shows {in_words(self.get_value(second))}"
+        )
+        unshared_updates = self.get_updates(self.possibly_seen[first] ^ self.possibly_seen[second])
+        if not unshared_updates:
+            self._report_faulty_merge(reason, first, second)
+            return
+        update = unshared_updates[0]
+        stale_replica = second if update.number in self.possibly_seen[first] else first
         self.violated(
             reason,
-            *sorted(calls, key=lambda call: call.time),
-            hint=hint,
-            about=[*merges, *self.about_value(other)],
+            *self._update_events[update.number],
+            hint=self.explain_missed_update(stale_replica),
+            notes=[f"never reaches {stale_replica}"],
+            about=_locate_unsent_update(update),
         )
+
+    def _report_faulty_merge(self, reason: str, first: int, second: int) -> None:
+        """Report two replicas that differ, although the same updates may have reached both."""
+        replicas = (first, second)
+        calls = [self._last_calls[replica] for replica in replicas if replica in self._last_calls]
+        calls.sort(key=lambda call: call.time)
+        merges = [about.call(replica, "merge") for replica in replicas]
+        hint = "rule 4: both have seen the same updates" if self.is_exact else ""
+        self.violated(reason, *calls, hint=hint, about=merges + self.locate_wrong_value(second))
+
+
+# -- response times and traffic (rules 6 and 7)
 
 
 class Available(Property):
@@ -402,60 +388,62 @@ class Available(Property):
 
     name = "available"
     sentence = "A replica responds immediately, even while it is cut off."
-    needs_clock = events_only = True
-    vacuous = ("_answers", "there was no operation")
+    needs_clock = True
+    events_only = True
+    vacuous = ("_response_count", "there was no operation")
 
     def __init__(self) -> None:
         super().__init__()
-        self._open: dict[int, Event] = {}
-        self._answers = 0
+        self._open_calls: dict[int, Event] = {}
+        self._response_count = 0
 
     def on_invoke(self, event: Event) -> None:
-        """Note an operation; the one before should be over."""
-        self._judge(event.device, event.time)
-        self._open.setdefault(event.device, event)
+        """Start to time a call, unless an earlier call of the device is still open."""
+        self._check_delay(event.device, event.time)
+        self._open_calls.setdefault(event.device, event)
 
     def on_respond(self, event: Event) -> None:
-        """Note an answer."""
-        self._judge(event.device, event.time)
-        self._open.pop(event.device, None)
-        self._answers += 1
+        """Check how long a call has taken."""
+        self._check_delay(event.device, event.time)
+        self._open_calls.pop(event.device, None)
+        self._response_count += 1
 
     def on_send(self, event: Event) -> None:
-        """Judge the open operations, since time has passed."""
-        for device in self._open:
-            self._judge(device, event.time)
+        """Check all open calls, so that one that never returns is reported early."""
+        for device in self._open_calls:
+            self._check_delay(device, event.time)
 
     def on_end(self, event: Event) -> None:
-        """Report a replica that stops."""
-        hint = "rule 6: a replica serves forever, so its run method must not return"
+        """Report a replica whose `run` method returns."""
         self.violated(
             f"device {event.device} stops and no longer responds to its user",
             event,
-            hint=hint,
+            hint="rule 6: a replica serves forever, so its run method must not return",
             about=about.device(event.device),
         )
 
     def end(self, run: RunView) -> None:
-        """Judge the operations without an answer."""
-        for device in self._open.keys() - {failure.device for failure in run.failures}:
-            self._judge(device, run.time)
+        """Check the calls that are still open, except at devices that have failed."""
+        failed_devices = {failure.device for failure in run.failures}
+        for device in self._open_calls.keys() - failed_devices:
+            self._check_delay(device, run.time)
 
-    def _judge(self, device: int, now: int) -> None:
-        call = self._open.get(device)
-        if call is not None and seconds(now - call.time) >= 0.1:
-            self.violated(
-                f"device {device} keeps its user waiting for “{call.subject}”",
-                call,
-                hint="rule 6: an update changes the replica's own data; the others hear about it "
-                "later",
-                notes=["waits"],
-                about=[about.call(device, "updated"), about.call(device, call.subject.name)],
-            )
+    def _check_delay(self, device: int, now: int) -> None:
+        """Report a device if it has a call that has been open for too long."""
+        call = self._open_calls.get(device)
+        if call is None or seconds(now - call.time) < _RESPONSE_DEADLINE:
+            return
+        self.violated(
+            f"device {device} keeps its user waiting for “{call.subject}”",
+            call,
+            hint="rule 6: an update changes the replica's own data; the others hear about it later",
+            notes=["waits"],
+            about=[about.call(device, "updated"), about.call(device, call.subject.name)],
+        )
 
     def looked_at(self) -> str:
         """Return how many operations were answered."""
-        return f"{self._answers} operations"
+        return f"{self._response_count} operations"
 
 
 class FewMessages(Property):
@@ -463,21 +451,25 @@ class FewMessages(Property):
 
     name = "few_messages"
     sentence = "A device sends any other device at most 25 messages per second, plus 50 extra."
-    needs_clock = events_only = True
-    vacuous = ("_sent", "no message was sent")
+    needs_clock = True
+    events_only = True
+    vacuous = ("_message_counts", "no message was sent")
 
     def __init__(self) -> None:
         super().__init__()
-        self._sent: Counter[tuple[int, int]] = Counter()
+        self._message_counts: Counter[tuple[int, int]] = Counter()  # By sender and destination.
 
     def on_send(self, event: Event) -> None:
-        """Count a message."""
-        channel = event.device, event.envelope.destination
-        self._sent[channel] += 1
-        if self._sent[channel] > 50 + 25 * seconds(event.time):
+        """Count a message, and report it if it exceeds the budget of its channel."""
+        sender = event.device
+        destination = event.envelope.destination
+        self._message_counts[sender, destination] += 1
+        count = self._message_counts[sender, destination]
+        elapsed = seconds(event.time)
+        if count > _EXTRA_MESSAGES + _MESSAGES_PER_SECOND * elapsed:
             self.violated(
-                f"device {channel[0]} sends device {channel[1]} {self._sent[channel]} messages "
-                f"in {seconds(event.time):.1f} seconds",
+                f"device {sender} sends device {destination} {count} messages "
+                f"in {elapsed:.1f} seconds",
                 event,
                 hint="rule 7: at most 25 messages per second on average, plus 50 extra",
                 about=about.message(event),
@@ -485,4 +477,4 @@ class FewMessages(Property):
 
     def looked_at(self) -> str:
         """Return how many messages there were."""
-        return f"{self._sent.total():,} messages"
+        return f"{self._message_counts.total():,} messages"

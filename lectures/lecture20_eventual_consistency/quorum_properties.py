@@ -1,193 +1,153 @@
-"""Properties of the bonus: a cart that clients get and put, on home nodes and stand-ins."""
+"""The guarantees of Dynamo, the bonus task: what clients get, and what the nodes end up holding."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Event, Property, about, seconds
+from lectures.lecture20_eventual_consistency.base_properties import (
+    EventualProperty,
+    OperationObserver,
+)
 from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, Elements, R, W
-from lectures.lecture20_eventual_consistency.properties import Eventual, Observed
+from lectures.lecture20_eventual_consistency.put_history import PutHistory
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
 ANSWER_WITHIN = 3
-"""Seconds without a fault in which a client that reaches a quorum has to answer."""
+"""The seconds without a fault in which a client that can reach a quorum has to answer."""
 _NODES = HOME + STAND_INS
-_QUORUMS = {"get": R, "put": W}
-_RULES = {"put": 10, "get": 11}
-_REPLACES = "rule 9: a put replaces everything that its client has read or written"
+_QUORUM_SIZES = {"get": R, "put": W}
+_RULE_NUMBERS = {"put": 10, "get": 11}
+_CONTEXT_RULE = "rule 9: a put replaces everything that its client has read or written"
+
+_Contacts = frozenset[tuple[int, int]]
+"""Pairs of the number of a client's call and a device that has learned of that call."""
 
 
-class Puts(Observed):
-    """Base class of properties that know which values each put replaces."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.replaced: dict[str, frozenset[str]] = {}
-        self.context: dict[int, frozenset[str]] = defaultdict(frozenset)
-        self.done: list[str] = []
-        self._puts: dict[str, Event] = {}
-        self._is_by_hand = False
-        self._repeated = ""  # a value that a person has put again
-
-    def on_request(self, event: Event) -> None:
-        """Note that a person chooses the values."""
-        self._is_by_hand = True
-
-    def violated(self, *report: Any, **details: Any) -> None:
-        """Report a violation, as long as each value stands for one put."""
-        if not self._repeated:
-            super().violated(*report, **details)
-
-    def not_judged(self) -> str:
-        """Return why the puts cannot be told apart, or what else keeps them from being judged."""
-        if self._repeated:
-            return f"{self._repeated} was put twice, but puts are identified by their values"
-        return super().not_judged()
-
-    def on_invoke(self, event: Event) -> None:
-        """Note what a put replaces."""
-        super().on_invoke(event)
-        if event.subject.name == "put":
-            value = event.subject.argument
-            if self._is_by_hand and value in self.replaced:
-                self._repeated = value
-            self.replaced[value], self._puts[value] = self.context[event.device], event
-            self.context[event.device] |= {value}
-
-    def on_respond(self, event: Event) -> None:
-        """Note what a client has read, and which puts are done."""
-        super().on_respond(event)
-        call = self._calls[event.device].subject
-        if call.name == "put":
-            self.done.append(call.argument)
-        elif call.name == "get":
-            for value in self.written(event.subject):
-                self.context[event.device] |= {value, *self.replaced[value]}
-
-    def about_put(self, value: str) -> about.Subject:
-        """Return the call in which a client has written a value."""
-        return about.call(self._puts[value].device, "put", value)
-
-    def written(self, result: object) -> list[str]:
-        """Return the values in a result that some put has written."""
-        return [value for value in self.replaced if isinstance(result, list) and value in result]
-
-    def successors(self, value: str, among: list[str]) -> list[str]:
-        """Return those of some values that replace a value."""
-        return [later for later in among if value in self.replaced[later]]
-
-    def lacking(self, values: Iterable[str], held: list[str]) -> list[str]:
-        """Return those of some values that are neither `held`, nor replaced by one that is."""
-        return [value for value in values if value not in held and not self.successors(value, held)]
-
-    def looked_at(self) -> str:
-        """Return how many puts there were."""
-        return f"{len(self.replaced)} put{'s' * (len(self.replaced) != 1)}"
-
-
-class OnlySiblings(Puts):
+class OnlySiblings(PutHistory):
     """Property that a get returns written values, of which none replaces another."""
 
     name = "right_values"
     sentence = "A get returns only values that were put, none of which replaces another."
-    vacuous = ("replaced", "there was no put")
+    vacuous = ("replaced_values", "there was no put")
 
     def on_respond(self, event: Event) -> None:
-        """Judge the result of a get."""
+        """Check the result of a get."""
         super().on_respond(event)
-        if self._calls[event.device].subject.name != "get":
+        client = event.device
+        if self._last_calls[client].subject.name != "get":
             return
-        values, returns = self.written(event.subject), f"device {event.device} gets {event.subject}"
-        if not isinstance(event.subject, list) or len(values) < len(event.subject):
-            hint = "rule 11: get returns a set of just the values, without their vectors"
-            reason = f"{returns}, which is not a set of values that were put"
-            self.violated(reason, event, hint=hint, about=about.call(event.device, "get"))
+        outcome = f"device {client} gets {event.subject}"
+        if not self.has_only_put_values(event.subject):
+            self.violated(
+                f"{outcome}, which is not a set of values that were put",
+                event,
+                hint="rule 11: get returns a set of just the values, without their vectors",
+                about=about.call(client, "get"),
+            )
+        values = self.select_put_values(event.subject)
         for value in values:
-            for later in self.successors(value, values):
+            for successor in self.list_successors(value, values):
                 self.violated(
-                    f"{returns}, although {later} replaces {value}",
-                    *(self._puts[value], self._puts[later], event),
-                    hint=_REPLACES,
-                    about=[about.call(event.device, "get"), self.about_put(later)],
+                    f"{outcome}, although {successor} replaces {value}",
+                    self._put_calls[value],
+                    self._put_calls[successor],
+                    event,
+                    hint=_CONTEXT_RULE,
+                    about=[about.call(client, "get"), self.locate_put(successor)],
                     notes=["is replaced", f"knows {value}"],
                 )
 
 
-class FreshReads(Puts):
+class FreshReads(PutHistory):
     """Property of runs without faults: the quorums of a get and of a put overlap."""
 
     name = "fresh_reads"
     sentence = "Without faults, a get returns every completed put, or a put that replaces it."
-    vacuous = ("done", "no put was answered")
+    vacuous = ("completed_puts", "no put was answered")
 
     def __init__(self) -> None:
         super().__init__()
-        self.due: dict[int, list[str]] = {}
+        self.required_values: dict[int, list[str]] = {}  # For the current call of each device.
 
     def on_invoke(self, event: Event) -> None:
-        """Note which puts are finished."""
+        """Require a get to reflect the puts that are complete when it starts."""
         super().on_invoke(event)
-        self.due[event.device] = [*self.done] if event.subject.name == "get" else []
+        is_get = event.subject.name == "get"
+        self.required_values[event.device] = list(self.completed_puts) if is_get else []
 
     def on_respond(self, event: Event) -> None:
-        """Judge the result of a get."""
+        """Report a get that misses a put that was complete when the get started."""
         super().on_respond(event)
-        values = self.written(event.subject)
-        for value in self.lacking(self.due[event.device], values):
+        values = self.select_put_values(event.subject)
+        for value in self.list_missing(self.required_values[event.device], values):
             self.violated(
                 f"device {event.device} gets {event.subject} after the put of {value}",
-                *(self._puts[value], event),
-                about=[about.call(event.device, "get"), self.about_put(value)],
+                self._put_calls[value],
+                event,
+                about=[about.call(event.device, "get"), self.locate_put(value)],
                 notes=["is complete", f"lacks {value}"],
             )
 
 
-class SiblingsAtHome(Puts, Eventual):
+class SiblingsAtHome(PutHistory, EventualProperty):
     """Property that the home nodes end with exactly the values that no put replaces."""
 
     name = "no_update_lost"
     sentence = "Each home node eventually holds exactly the values that no put has replaced."
 
-    def judge_the_end(self) -> None:
-        """Report a value that is missing, or is one too many."""
-        for node in self.living(HOME):
-            held = self.shown.get(node, Elements())
-            holds = f"in the end device {node} holds {held}"
-            if not isinstance(held, list) or len(self.written(held)) < len(held):
-                reason = f"{holds}, which is not a set of values that were put"
+    def check_final_values(self) -> None:
+        """Report a home node that lacks a value, or holds a value that it should not."""
+        for node in self.exclude_crashed(HOME):
+            contents = self.last_results.get(node, Elements())
+            outcome = f"in the end device {node} holds {contents}"
+            if not self.has_only_put_values(contents):
+                reason = f"{outcome}, which is not a set of values that were put"
                 self.violated(reason, about=about.call(node, "value"))
                 return
-            for value in self.done:
-                if value not in held and not self.successors(value, [*self.replaced]):
-                    self.violated(
-                        f"{holds}, but lacks {value}",
-                        self._puts[value],
-                        about=[*self._about_holders(value), *self.about_value(node)],
-                        notes=["nothing replaces it"],
-                    )
-                for later in self.successors(value, self.done) if value in held else ():
-                    self.violated(
-                        f"{holds}, although {later} replaces {value}",
-                        *(self._puts[value], self._puts[later]),
-                        hint=_REPLACES,
-                        about=[self.about_put(later), *self.about_value(node)],
-                        notes=["is replaced", f"knows {value}"],
-                    )
+            for value in self.completed_puts:
+                if value in contents:
+                    self._check_stored_value(node, value, outcome)
+                else:
+                    self._check_absent_value(node, value, outcome)
 
-    def _about_holders(self, value: str) -> list[about.Subject]:
-        """Return a node that keeps a value to itself, or else the stand-ins that have been used."""
-        shown = {node: self.shown[node] for node in _NODES if node in self.shown}
-        holders = [node for node, held in shown.items() if value in self.written(held)]
-        if holders:
-            return [about.device(holders[0])]
-        return [about.call(node, "value") for node in STAND_INS if node in shown][:1]
+    def _check_stored_value(self, node: int, value: str, outcome: str) -> None:
+        """Report a node's value if a completed put replaces it. `outcome` starts the sentence."""
+        for successor in self.list_successors(value, self.completed_puts):
+            self.violated(
+                f"{outcome}, although {successor} replaces {value}",
+                self._put_calls[value],
+                self._put_calls[successor],
+                hint=_CONTEXT_RULE,
+                about=[self.locate_put(successor), *self.locate_wrong_value(node)],
+                notes=["is replaced", f"knows {value}"],
+            )
+
+    def _check_absent_value(self, node: int, value: str, outcome: str) -> None:
+        """Report a value that a node lacks, unless any put, even an unfinished one, replaces it."""
+        if not self.list_successors(value, among=self.replaced_values):
+            self.violated(
+                f"{outcome}, but lacks {value}",
+                self._put_calls[value],
+                about=self._locate_stranded_value(value) + self.locate_wrong_value(node),
+                notes=["nothing replaces it"],
+            )
+
+    def _locate_stranded_value(self, value: str) -> list[about.Subject]:
+        """Return a subject for a node that still holds a value, or else for a stand-in in use."""
+        for node in _NODES:
+            if value in self.select_put_values(self.last_results.get(node)):
+                return [about.device(node)]
+        for node in STAND_INS:
+            if node in self.last_results:
+                return [about.call(node, "value")]
+        return []
 
 
-class HandedOff(Eventual):
+class HandedOff(EventualProperty):
     """Property that the stand-ins end with nothing.
 
     The check accepts a run that ends during a partition, or within 10 s of an update, a lost
@@ -197,127 +157,144 @@ class HandedOff(Eventual):
     name = "handed_off"
     sentence = "The stand-ins eventually hold nothing."
 
-    def judge_the_end(self) -> None:
-        """Report a stand-in that still holds something."""
-        for node in self.living(STAND_INS) if not self.down.intersection(HOME) else ():
-            if self.shown.get(node):
+    def check_final_values(self) -> None:
+        """Report a stand-in that still holds a value."""
+        if self.crashed_devices.intersection(HOME):
+            return  # A stand-in may be holding a version for the crashed node.
+        for node in self.exclude_crashed(STAND_INS):
+            if contents := self.last_results.get(node):
                 self.violated(
-                    f"in the end device {node}, a stand-in, holds {self.shown[node]}",
-                    self._calls[node],
+                    f"in the end device {node}, a stand-in, holds {contents}",
+                    self._last_calls[node],
                     hint="rule 13: a stand-in keeps offering a version until a home node "
                     "acknowledges it",
-                    about=[*self.about_value(node), about.device(node)],
+                    about=[*self.locate_wrong_value(node), about.device(node)],
                 )
 
     def looked_at(self) -> str:
         """Return how many stand-ins were used."""
-        return f"{len(self.shown.keys() & {*STAND_INS})} have held something"
+        used_stand_ins = [node for node in STAND_INS if node in self.last_results]
+        return f"{len(used_stand_ins)} have held something"
 
 
 class Quorums(Property):
     """Property that enough nodes have heard of an operation, and the client of that."""
 
+    # The messages are the student's own, so replies cannot be recognized. Instead, a node counts
+    # for a call if any chain of messages leads from the call to the node, and back to the client.
     name = "quorums"
     sentence = f"A get waits for {R} nodes, and a put waits for {W}."
     events_only = True
-    vacuous = ("_answers", "no operation was answered")
+    vacuous = ("_response_count", "no operation was answered")
 
     def __init__(self) -> None:
         super().__init__()
-        # For each device and message: the pairs of an operation and a node that has heard of it.
-        self.known: dict[int, frozenset[tuple[int, int]]] = defaultdict(frozenset)
-        self.carried: dict[int, frozenset[tuple[int, int]]] = {}
-        self.open: dict[int, int] = {}
+        self.contacts_by_device: dict[int, _Contacts] = defaultdict(frozenset)
+        self.contacts_by_message: dict[int, _Contacts] = {}
+        self.open_calls: dict[int, int] = {}  # By client, a position in `_calls`.
         self._calls: list[Event] = []
-        self._answers = 0
+        self._response_count = 0
 
     def on_invoke(self, event: Event) -> None:
-        """Note an operation of a client."""
-        if event.subject.name in _QUORUMS:
-            self.open[event.device] = len(self._calls)
-            self.known[event.device] |= {(len(self._calls), event.device)}
-            self._calls.append(event)
+        """Number a get or a put. So far, only its own client knows of it."""
+        if event.subject.name not in _QUORUM_SIZES:
+            return
+        number = len(self._calls)
+        self._calls.append(event)
+        self.open_calls[event.device] = number
+        self.contacts_by_device[event.device] |= {(number, event.device)}
 
     def on_send(self, event: Event) -> None:
-        """Note what a message can tell."""
-        self.carried[event.envelope.serial] = self.known[event.device]
+        """Assume that a message may carry everything that its sender knows."""
+        self.contacts_by_message[event.envelope.serial] = self.contacts_by_device[event.device]
 
     def on_duplicate(self, event: Event) -> None:
-        """Note that a copy tells the same."""
-        self.carried[event.envelope.serial] = self.carried[event.envelope.original]
+        """Let a duplicate carry the same knowledge as its original."""
+        envelope = event.envelope
+        self.contacts_by_message[envelope.serial] = self.contacts_by_message[envelope.original]
 
     def on_receive(self, event: Event) -> None:
-        """Note of which open operations a device can have heard."""
-        pairs = self.known[event.device] | self.carried[event.envelope.serial]
-        current = {pair for pair in pairs if pair[0] in self.open.values()}
-        self.known[event.device] = frozenset(
-            current | {(call, event.device) for call, _ in current}
-        )
+        """Merge a message's knowledge of open calls into that of its receiver."""
+        receiver = event.device
+        incoming_contacts = self.contacts_by_message[event.envelope.serial]
+        open_contacts = set()
+        for number, device in self.contacts_by_device[receiver] | incoming_contacts:
+            if number in self.open_calls.values():
+                open_contacts.add((number, device))
+                open_contacts.add((number, receiver))
+        self.contacts_by_device[receiver] = frozenset(open_contacts)
 
     def on_respond(self, event: Event) -> None:
-        """Count the nodes behind an answer."""
-        if (number := self.open.pop(event.device, None)) is None:
+        """Report a client that completes a call before enough nodes can have replied to it."""
+        client = event.device
+        number = self.open_calls.pop(client, None)
+        if number is None:
             return
-        self._answers += 1
+        self._response_count += 1
         call = self._calls[number]
-        nodes = [node for node in _NODES if (number, node) in self.known[event.device]]
-        if len(nodes) < _QUORUMS[call.subject.name]:
-            heard = f"only from device {nodes[0]}" if nodes else "from no node"
+        method = call.subject.name
+        nodes = [node for node in _NODES if (number, node) in self.contacts_by_device[client]]
+        if len(nodes) < _QUORUM_SIZES[method]:
+            sources = f"only from device {nodes[0]}" if nodes else "from no node"
             self.violated(
-                f"device {event.device} completes “{call.subject}”, but has heard {heard}",
-                *(call, event),
-                hint=f"rule {_RULES[call.subject.name]}: each node counts once, and only if it "
+                f"device {client} completes “{call.subject}”, but has heard {sources}",
+                call,
+                event,
+                hint=f"rule {_RULE_NUMBERS[method]}: each node counts once, and only if it "
                 "has answered this operation",
-                about=about.call(event.device, call.subject.name),
+                about=about.call(client, method),
             )
 
     def looked_at(self) -> str:
         """Return how many operations were answered."""
-        return f"{self._answers} operations"
+        return f"{self._response_count} operations"
 
 
-class SloppilyAvailable(Observed):
+class SloppilyAvailable(OperationObserver):
     """Property that any nodes will do for a quorum."""
 
     name = "available"
     sentence = f"A client that can reach any {W} nodes answers within {ANSWER_WITHIN} seconds."
     needs_clock = True
-    vacuous = ("_waiting", "there was no operation")
+    vacuous = ("_open_calls", "there was no operation")
 
     def __init__(self) -> None:
         super().__init__()
-        self._waiting: dict[int, Event | None] = {}
+        self._open_calls: dict[int, Event | None] = {}  # None for a client between two calls.
 
     def on_invoke(self, event: Event) -> None:
-        """Note an operation of a client."""
-        if event.subject.name in _QUORUMS:
-            self._waiting[event.device] = event
+        """Start to time a get or a put. Unlike a fault, it gives other clients no extra time."""
+        if event.subject.name in _QUORUM_SIZES:
+            self._open_calls[event.device] = event
 
     def on_respond(self, event: Event) -> None:
-        """Note an answer."""
-        if event.device in self._waiting:
-            self._judge(event.time)
-            self._waiting[event.device] = None
+        """Check the open calls, and close that of the client that responds."""
+        if event.device in self._open_calls:
+            self._check_open_calls(event.time)
+            self._open_calls[event.device] = None
 
     def on_heal(self, event: Event) -> None:
-        """Judge who has waited for the end of a partition."""
-        self._judge(event.time)
+        """Check the open calls before a partition ends, since that restarts their deadlines."""
+        self._check_open_calls(event.time)
         super().on_heal(event)
 
     def end(self, run: RunView) -> None:
-        """Judge the operations without an answer."""
+        """Check the calls that are still open, unless a recent fault excuses them."""
         if self.is_calm(run, ANSWER_WITHIN):
-            self._judge(run.time)
+            self._check_open_calls(run.time)
 
-    def _judge(self, now: int) -> None:
-        for client in self.living(self._waiting):
-            call = self._waiting[client]
-            nodes = [node for node in _NODES if self.reaches(client, node)]
-            if call is None or len(nodes) < _QUORUMS[call.subject.name]:
+    def _check_open_calls(self, now: int) -> None:
+        """Report a client that can reach a quorum, but has waited too long since the last fault."""
+        for client in self.exclude_crashed(self._open_calls):
+            call = self._open_calls[client]
+            if call is None:
                 continue
-            if seconds(now - max(call.time, self._disturbed)) > ANSWER_WITHIN:
+            reachable_nodes = [node for node in _NODES if self.can_reach(client, node)]
+            has_quorum = len(reachable_nodes) >= _QUORUM_SIZES[call.subject.name]
+            start = max(call.time, self._last_disturbance)
+            if has_quorum and seconds(now - start) > ANSWER_WITHIN:
                 self.violated(
-                    f"device {client} can reach {len(nodes)} nodes, but does not finish "
+                    f"device {client} can reach {len(reachable_nodes)} nodes, but does not finish "
                     f"“{call.subject}”",
                     call,
                     about=[about.device(client), about.call(client, call.subject.name)],
@@ -327,4 +304,4 @@ class SloppilyAvailable(Observed):
 
     def looked_at(self) -> str:
         """Return how many clients there were."""
-        return f"{len(self._waiting)} clients"
+        return f"{len(self._open_calls)} clients"

@@ -1,6 +1,7 @@
-"""Rules of the bonus about what nodes hold and tell, each judged when a value shows the mistake.
+"""The rules of Dynamo, the bonus task. Each is checked at the step that reveals a mistake.
 
-The messages are the student's own, so a version is known only by its value, in `value()` of a node.
+The messages are the student's own, so a version is known only by its value, which the `value`
+method of a node returns.
 """
 
 from __future__ import annotations
@@ -9,87 +10,107 @@ from typing import Any
 
 from emulators.api.lectures import Event, Property, about, seconds
 from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, R, snapshot
-from lectures.lecture20_eventual_consistency.quorum_properties import Puts
+from lectures.lecture20_eventual_consistency.put_history import PutHistory
 
-_SHORTEST_WAIT, _LONGEST_WAIT = 0.2, 1.25
-"""Seconds before a client asks again: the 0.3 and 1 of the rule, with room for one that polls."""
+# Rule 12 asks for a timeout of 0.3 to 1 second. These limits add a margin for a client that polls.
+_MIN_TIMEOUT = 0.2
+_MAX_TIMEOUT = 1.25
 
 
-def _value(node: Any) -> Any:
-    """Return the value of the copy of a node, or None if `value` needs more than a copy has."""
+def _read_value(node: Any) -> Any:
+    """Return the value of a copy of a node, or None if its `value` method fails on the copy."""
     try:
         return snapshot(node.value())
-    except Exception:  # a mistake in it is reported when its user looks at the node itself
+    except Exception:  # A real bug in the method is reported when the node's user calls it.
         return None
 
 
-class Holdings(Puts):
-    """Base class of rules that look at what the nodes hold."""
+class NodeContentsRule(PutHistory):
+    """A base class for rules that inspect what the nodes hold."""
 
-    vacuous = ("replaced", "there was no put")
+    vacuous = ("replaced_values", "there was no put")
 
-    def held_by(self, node: int) -> list[str] | None:
-        """Return the values that a node holds now, before its user sees them; None if unknown."""
-        value = self.summary(node, _value)
-        return None if value is None else self.written(value)
+    def read_contents(self, node: int) -> list[str] | None:
+        """Return the values that a node holds right now, or None if they cannot be read.
+
+        Its entry in `last_results` may be older, because its user reads it only now and then.
+        """
+        value = self.summary(node, _read_value)
+        return None if value is None else self.select_put_values(value)
 
 
-class NodeRules(Holdings):
+class NodeRules(NodeContentsRule):
     """Property that a node keeps exactly its siblings, and a stand-in until they are at home."""
 
     name = "node_rules"
     sentence = "A node drops a version exactly when it holds a later one or has handed it off."
 
     def on_respond(self, event: Event) -> None:
-        """Compare what a node shows with what it has shown before."""
-        before = self.written(self.shown.get(event.device))
+        """Check the values that a node shows, and those that it has dropped since the last time."""
+        old_values = self.select_put_values(self.last_results.get(event.device))
         super().on_respond(event)
-        if event.device in HOME + STAND_INS:
-            held = self.written(event.subject)
-            self._judge_siblings(event, held)
-            for value in self.lacking(before, held):
-                self._judge_loss(event, value)
+        if event.device not in HOME + STAND_INS:
+            return
+        new_values = self.select_put_values(event.subject)
+        self._check_siblings(event, new_values)
+        for value in self.list_missing(old_values, new_values):
+            self._check_dropped_value(event, value)
 
-    def _judge_siblings(self, event: Event, held: list[str]) -> None:
-        for value in held:
-            for later in self.successors(value, held):
+    def _check_siblings(self, response: Event, values: list[str]) -> None:
+        """Report a node if one of its values replaces another."""
+        node = response.device
+        for value in values:
+            for successor in self.list_successors(value, values):
                 self.violated(
-                    f"device {event.device} holds {event.subject}, "
-                    f"although {later} replaces {value}",
-                    *(self._puts[value], self._puts[later], event),
+                    f"device {node} holds {response.subject}, "
+                    f"although {successor} replaces {value}",
+                    self._put_calls[value],
+                    self._put_calls[successor],
+                    response,
                     hint="rules 8 and 9: a put replaces everything that its client has read or "
                     "written, and a node drops a version once it holds one that replaces it",
-                    about=[self.about_put(later), *self.about_value(event.device)],
+                    about=[self.locate_put(successor), *self.locate_wrong_value(node)],
                     notes=["is replaced", f"knows {value}"],
                 )
 
-    def _may_hold(self, node: int, value: str) -> bool:
-        held = self.held_by(node)
-        return held is None or not self.lacking([value], held)
-
-    def _judge_loss(self, event: Event, value: str) -> None:
-        node = event.device
+    def _check_dropped_value(self, response: Event, value: str) -> None:
+        """Report a node that has dropped a value without a successor, unless it handed it off."""
+        node = response.device
         if node in HOME:
             reason = f"device {node} drops {value}, but holds nothing that replaces it"
-            rule = "rules 8 and 9: a put replaces only what its client has read or written"
-        elif self.down or any(self._may_hold(home, value) for home in HOME):
+            hint = "rules 8 and 9: a put replaces only what its client has read or written"
+        elif self._may_be_handed_off(value):
             return
         else:
             reason = f"device {node}, a stand-in, forgets {value}, which no home node has"
-            rule = (
+            hint = (
                 "rule 13: a stand-in keeps a version until a home node has acknowledged that "
                 "version"
             )
+        subjects = self.locate_wrong_value(node)
+        if remaining_values := self.select_put_values(response.subject):
+            subjects.append(self.locate_put(remaining_values[-1]))
         self.violated(
             reason,
-            *(self._puts[value], event),
-            hint=rule,
-            about=[*self.about_value(node), *map(self.about_put, self.written(event.subject)[-1:])],
+            self._put_calls[value],
+            response,
+            hint=hint,
+            about=subjects,
             notes=["", f"lacks {value}"],
         )
 
+    def _may_be_handed_off(self, value: str) -> bool:
+        """Return whether a home node may have a value or a successor, or lost it in a crash."""
+        if self.crashed_devices:
+            return True
+        for node in HOME:
+            contents = self.read_contents(node)
+            if contents is None or not self.list_missing([value], contents):
+                return True
+        return False
 
-class GetRule(Holdings):
+
+class GetRule(NodeContentsRule):
     """Property that a get returns what the nodes of its quorum hold."""
 
     name = "get_rule"
@@ -99,54 +120,73 @@ class GetRule(Holdings):
 
     def __init__(self) -> None:
         super().__init__()
-        # For each client in a get: what each node has held all the time, and who was heard of.
-        self.due: dict[int, dict[int, list[str]]] = {}
-        self.heard: dict[int, set[int]] = {}
+        # For each client with an open get: the values that a reply of each node has to reflect,
+        # and the nodes from which the client has received anything.
+        self.required_values: dict[int, dict[int, list[str]]] = {}
+        self.responders: dict[int, set[int]] = {}
 
     def on_invoke(self, event: Event) -> None:
-        """Note what the nodes hold when a get begins."""
+        """Record what each node holds when a get starts."""
         super().on_invoke(event)
-        if event.subject.name == "get":
-            held = {node: self.written(self.shown.get(node)) for node in HOME + STAND_INS}
-            self.due[event.device], self.heard[event.device] = held, set()
+        if event.subject.name != "get":
+            return
+        self.required_values[event.device] = {
+            node: self.select_put_values(self.last_results.get(node)) for node in HOME + STAND_INS
+        }
+        self.responders[event.device] = set()
 
     def on_send(self, event: Event) -> None:
-        """Leave out what a stand-in has handed off before its answer."""
-        node, due = event.device, self.due.get(event.envelope.destination, {})
-        if node in STAND_INS and due.get(node):
-            held = self.held_by(node) or []
-            due[node] = [value for value in due[node] if value in held]
+        """When a stand-in replies to a get, stop requiring what it has handed off meanwhile."""
+        node = event.device
+        values_by_node = self.required_values.get(event.envelope.destination, {})
+        if node in STAND_INS and values_by_node.get(node):
+            contents = self.read_contents(node) or []
+            values_by_node[node] = [value for value in values_by_node[node] if value in contents]
 
     def on_receive(self, event: Event) -> None:
-        """Note a node that may have answered."""
+        """Count any message from a node as a possible reply to the receiver's open get."""
         super().on_receive(event)
-        if event.envelope.sender in self.due.get(event.device, ()):
-            self.heard[event.device].add(event.envelope.sender)
+        sender = event.envelope.sender
+        if sender in self.required_values.get(event.device, {}):
+            self.responders[event.device].add(sender)
 
     def on_crash(self, event: Event) -> None:
-        """Expect nothing of a node that has lost its state."""
+        """Require nothing of a node that has lost its state."""
         super().on_crash(event)
-        for due in self.due.values():
-            due[event.device] = []
+        for values_by_node in self.required_values.values():
+            values_by_node[event.device] = []
 
     def on_respond(self, event: Event) -> None:
-        """Judge the result of a get."""
+        """Report a get that a quorum has answered, but whose result covers too few of its nodes."""
         super().on_respond(event)
-        if (due := self.due.pop(event.device, None)) is None:
+        values_by_node = self.required_values.pop(event.device, None)
+        if values_by_node is None:
             return
-        heard, values = sorted(self.heard.pop(event.device)), self.written(event.subject)
-        missed = [(node, lack[0]) for node in heard if (lack := self.lacking(due[node], values))]
-        if len(heard) >= R > len(heard) - len(missed):
-            node, value = missed[0]
-            self.violated(
-                f"device {event.device} gets {event.subject}, "
-                f"although device {node} has answered and holds {value}",
-                *(self._puts[value], self._calls[event.device], event),
-                hint="rule 11: every node, including a stand-in, answers with all its versions, "
-                "and get returns the siblings among all answers to this operation",
-                about=[about.call(event.device, "get"), about.call(node, "value")],
-                notes=["", "", f"lacks {value}"],
-            )
+        responders = sorted(self.responders.pop(event.device))
+        if len(responders) < R:
+            return  # The property `quorums` reports this.
+
+        result = self.select_put_values(event.subject)
+        omissions = {node: self.list_missing(values_by_node[node], result) for node in responders}
+        ignored_nodes = [node for node in responders if omissions[node]]
+        if len(responders) - len(ignored_nodes) < R:
+            node = ignored_nodes[0]
+            self._report_omission(event, node, omissions[node][0])
+
+    def _report_omission(self, response: Event, node: int, value: str) -> None:
+        """Report the response to a get, which lacks a value that `node` holds."""
+        client = response.device
+        self.violated(
+            f"device {client} gets {response.subject}, "
+            f"although device {node} has answered and holds {value}",
+            self._put_calls[value],
+            self._last_calls[client],
+            response,
+            hint="rule 11: every node, including a stand-in, answers with all its versions, "
+            "and get returns the siblings among all answers to this operation",
+            about=[about.call(client, "get"), about.call(node, "value")],
+            notes=["", "", f"lacks {value}"],
+        )
 
 
 class SloppyRule(Property):
@@ -158,61 +198,76 @@ class SloppyRule(Property):
 
     name = "sloppy_rule"
     sentence = "A client asks the home nodes first, and retries after 0.3 to 1 second."
-    needs_clock = events_only = True
-    vacuous = ("_calls", "there was no operation")
+    needs_clock = True
+    events_only = True
+    vacuous = ("_last_calls", "there was no operation")
 
     def __init__(self) -> None:
         super().__init__()
-        self._calls: dict[int, Event] = {}
-        self._idle: dict[int, int] = {}  # client that has not asked again -> since when it waits
-        self._has_waited: set[int] = set()
+        self._last_calls: dict[int, Event] = {}
+        # For each client that has not retried its open call yet, the time when its wait began.
+        self._wait_starts: dict[int, int] = {}
+        self._timed_out_clients: set[int] = set()
 
     def on_invoke(self, event: Event) -> None:
-        """Note an operation of a client."""
+        """Start to time the first wait of a get or a put."""
         if event.subject.name in ("get", "put"):
-            self._calls[event.device], self._idle[event.device] = event, event.time
+            self._last_calls[event.device] = event
+            self._wait_starts[event.device] = event.time
 
     def on_respond(self, event: Event) -> None:
-        """Note that a client waits no more."""
-        self._idle.pop(event.device, None)
+        """Stop timing a client, because its call is over."""
+        self._wait_starts.pop(event.device, None)
 
     on_crash = on_respond
 
     def on_receive(self, event: Event) -> None:
-        """Note a message, with which a timeout may begin anew."""
-        if event.device in self._idle:
-            self._judge_wait(event)
-            self._idle[event.device] = event.time
+        """Check a client's wait and restart it, since a client may time each message separately."""
+        if event.device in self._wait_starts:
+            self._check_wait(event)
+            self._wait_starts[event.device] = event.time
 
     def on_send(self, event: Event) -> None:
-        """Judge when a client asks."""
-        if (client := event.device) not in self._idle:
+        """Report a client that retries too late, or asks a stand-in too early."""
+        client = event.device
+        if client not in self._wait_starts:
             return
-        self._judge_wait(event)
-        if self._seconds(event, self._calls[client].time) >= _SHORTEST_WAIT:
-            del self._idle[client]
-        elif event.envelope.destination in STAND_INS and client not in self._has_waited:
+        self._check_wait(event)
+        if self._may_have_timed_out(event):
+            del self._wait_starts[client]  # This message is the first retry.
+        elif event.envelope.destination in STAND_INS and client not in self._timed_out_clients:
             self._report(event, "asks a stand-in before it has waited for the home nodes")
 
-    def _seconds(self, event: Event, since: int) -> float:
-        return seconds(event.time - since) * (1 + self.clock_of(event.device).drift)
+    def _check_wait(self, event: Event) -> None:
+        """Record whether a waiting client may have timed out, and report it if it is overdue."""
+        if self._may_have_timed_out(event):
+            self._timed_out_clients.add(event.device)
+        duration = self._measure_local_seconds(event, since=self._wait_starts[event.device])
+        # In real time, a busy computer can delay any timeout.
+        if duration > _MAX_TIMEOUT and not self.in_real_time:
+            self._report(event, f"waits for {duration:.1f} seconds without retrying")
 
-    def _judge_wait(self, event: Event) -> None:
-        if self._seconds(event, self._calls[event.device].time) >= _SHORTEST_WAIT:
-            self._has_waited.add(event.device)
-        wait = self._seconds(event, self._idle[event.device])
-        if wait > _LONGEST_WAIT and not self.in_real_time:
-            self._report(event, f"waits for {wait:.1f} seconds without retrying")
+    def _may_have_timed_out(self, event: Event) -> bool:
+        """Return whether the call of an event's client has lasted long enough for a timeout."""
+        call = self._last_calls[event.device]
+        return self._measure_local_seconds(event, since=call.time) >= _MIN_TIMEOUT
 
-    def _report(self, event: Event, does: str) -> None:
-        call = self._calls[event.device]
+    def _measure_local_seconds(self, event: Event, since: int) -> float:
+        """Return the time from the tick `since` to an event, on the clock of the event's device."""
+        clock_rate = 1 + self.clock_of(event.device).drift
+        return seconds(event.time - since) * clock_rate
+
+    def _report(self, event: Event, mistake: str) -> None:
+        """Report an event of a client. `mistake` is a sentence without its subject."""
+        call = self._last_calls[event.device]
         self.violated(
-            f"in “{call.subject}”, device {event.device} {does}",
-            *(call, event),
+            f"in “{call.subject}”, device {event.device} {mistake}",
+            call,
+            event,
             hint="rule 12: after 0.3 to 1 second, a client retries and also asks the stand-ins",
             about=about.call(event.device, call.subject.name),
         )
 
     def looked_at(self) -> str:
         """Return how many clients there were."""
-        return f"{len(self._calls)} clients"
+        return f"{len(self._last_calls)} clients"

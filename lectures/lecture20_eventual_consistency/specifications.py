@@ -1,8 +1,8 @@
-"""What each data type may show, given the updates that a replica has seen.
+"""Says which values each data type may show, given the updates that a replica has seen.
 
-Nobody knows what a message of a student's own contains. So there are two bounds: a replica has
-`surely` seen its own updates and those that its value proves, and `perhaps` all that happened
-before. A value is wrong only if nothing between these bounds explains it.
+A checker cannot know what a student's own message contains, so it works with two bounds. A replica
+has `surely` seen its own updates and those that its values reveal. It has `perhaps` seen every
+update that happened before. A value is wrong only if nothing between these bounds explains it.
 """
 
 from __future__ import annotations
@@ -12,167 +12,223 @@ from typing import Any, NamedTuple
 
 from lectures.lecture20_eventual_consistency.given import Elements, in_words
 
+UpdateNumbers = frozenset[int]
 
-class Update(NamedTuple):
-    """An update, with the numbers of those that its replica had surely seen, and perhaps."""
+
+class ReplicaUpdate(NamedTuple):
+    """An update, with bounds on the earlier updates that its replica had seen at the time."""
 
     number: int
+    """Its position among all updates of the run."""
     device: int
     method: str
     argument: Any
-    surely: frozenset[int]
-    perhaps: frozenset[int]
+    surely_seen: UpdateNumbers
+    possibly_seen: UpdateNumbers
 
     def __str__(self) -> str:
         return f"{self.method} {in_words(self.argument)}"
 
 
 class Objection(NamedTuple):
-    """Why a value is wrong: words that follow "Device 1", and the updates that prove it."""
+    """An explanation of why a replica's value is wrong."""
 
     reason: str
+    """A sentence without its subject, such as "lacks tea"."""
     hint: str
-    notes: dict[Update, str]
+    notes: dict[ReplicaUpdate, str]
+    """The updates that prove it, each with a few words for the diagram."""
 
 
-Updates = list[Update]
-_IS_A_SET = "rule 3: the value is the set of elements that have an add that no remove has undone"
+Updates = list[ReplicaUpdate]
+
+_COUNTER_RULE = (
+    "rule 1: each update counts once, however old a state is and however often it arrives"
+)
+_REGISTER_RULE = "rule 2: a register shows None at first, then the last write"
+_SET_RULE = "rule 3: the value is the set of elements that have an add that no remove has undone"
 
 
 class Specification:
-    """Base class of the meanings of data types."""
+    """The base class for what a replicated data type means.
+
+    In all methods, `surely` lists the updates that a replica must have seen, and `perhaps` those
+    that it may have seen. The second list includes the first, and both start with the oldest.
+    """
 
     initial: Any = None
+    """The value of a replica before any update."""
 
-    def objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
-        """Return why a replica that has seen these updates cannot show a value, or None."""
+    def find_objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
+        """Return why a replica that has seen these updates cannot show `value`, or else None."""
         raise NotImplementedError
 
-    def proven(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
-        """Return the numbers of updates that a replica must have seen to show a right value."""
+    def infer_seen_updates(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
+        """Return the numbers of the updates that a replica reveals by showing a correct value."""
         return ()
 
-    def is_void(self, update: Update, before: Any) -> bool:
-        """Return whether an update does nothing at a replica with this value."""
+    def is_void(self, update: ReplicaUpdate, before: Any) -> bool:
+        """Return whether an update has no effect at a replica whose value is `before`."""
         return False
 
 
 class Sum(Specification):
-    """Counter: the sum of the updates."""
+    """A counter, whose value is the sum of its increments and decrements."""
 
     initial = 0
 
-    def objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
-        """Object unless the sure updates and some of the others add up to the value."""
-        least = sum(map(_step, surely))
-        sums = {least}
-        sure = {update.number for update in surely}
-        for step in (_step(update) for update in perhaps if update.number not in sure):
-            sums |= {total + step for total in sums}
-        if any(value == total for total in sums):
+    def find_objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
+        """Object unless all updates in `surely`, plus any others in `perhaps`, sum to `value`."""
+        sure_total = sum(_get_signed_amount(update) for update in surely)
+        sure_numbers = {update.number for update in surely}
+        possible_totals = {sure_total}
+        for update in perhaps:
+            if update.number not in sure_numbers:
+                amount = _get_signed_amount(update)
+                possible_totals |= {total + amount for total in possible_totals}
+        # A student's value may be unhashable, so it cannot be looked up in the set.
+        if any(value == total for total in possible_totals):
             return None
-        but = f"the updates add up to {least}" if len(sums) == 1 else "no updates add up to that"
-        return Objection(
-            f"shows {value}, but {but}",
-            "rule 1: each update counts once, however old a state is and however often it arrives",
-            {update: f"{_step(update):+}" for update in perhaps},
-        )
+
+        if len(possible_totals) == 1:
+            reason = f"shows {value}, but the updates add up to {sure_total}"
+        else:
+            reason = f"shows {value}, but no updates add up to that"
+        notes = {update: f"{_get_signed_amount(update):+}" for update in perhaps}
+        return Objection(reason, _COUNTER_RULE, notes)
 
 
-def _step(update: Update) -> int:
-    return int(update.argument if update.method == "increment" else -update.argument)
+def _get_signed_amount(update: ReplicaUpdate) -> int:
+    """Return what an increment or a decrement adds to a counter."""
+    amount = int(update.argument)
+    return amount if update.method == "increment" else -amount
 
 
 class LastWrite(Specification):
-    """Register: a write that no other one came after."""
+    """A register, whose value comes from a write that no other write has seen."""
 
-    def objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
-        """Object to a value from nowhere, and to one that was overwritten."""
-        writes = [write for write in perhaps if write.argument == value]
-        if value is None and not surely:
-            return None
-        text, rule = in_words(value), "rule 2: a register shows None at first, then the last write"
+    def find_objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
+        """Object to a value that was never written, or that has surely been overwritten."""
         if value is None:
-            reason = f"shows None, although {in_words(surely[-1].argument)} was written"
-            return Objection(reason, rule, {surely[-1]: "is lost"})
-        if not writes:
-            return Objection(f"shows {text}, which was never written", rule, {})
-        overwritten = {number for write in surely for number in write.surely}
-        if any(write.number not in overwritten for write in writes):
-            return None
-        later = [write for write in surely if writes[-1].number in write.surely]
-        return Objection(
-            f"shows {text}, although {in_words(later[0].argument)} was written after it",
-            "rule 2: a write replaces every write that its replica has seen, whatever the "
-            "clocks say",
-            {writes[-1]: "comes back", later[0]: f"overwrites {text}"},
-        )
+            if not surely:
+                return None
+            lost_write = surely[-1]
+            reason = f"shows None, although {in_words(lost_write.argument)} was written"
+            return Objection(reason, _REGISTER_RULE, notes={lost_write: "is lost"})
 
-    def proven(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
-        """Return the write that is shown, and those that it has overwritten."""
         writes = [write for write in perhaps if write.argument == value]
-        return {writes[0].number, *writes[0].surely} if len(writes) == 1 else ()
+        if not writes:
+            reason = f"shows {in_words(value)}, which was never written"
+            return Objection(reason, _REGISTER_RULE, notes={})
+        overwritten_numbers = _collect_predecessors(surely)
+        if all(write.number in overwritten_numbers for write in writes):
+            return _explain_overwritten_value(value, writes[-1], surely)
+        return None
+
+    def infer_seen_updates(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
+        """If only one write has this value, return its number and those of all that it replaces."""
+        writes = [write for write in perhaps if write.argument == value]
+        if len(writes) != 1:
+            return ()
+        [write] = writes
+        return write.surely_seen | {write.number}
+
+
+def _collect_predecessors(updates: Updates) -> set[int]:
+    """Return the numbers of all updates that at least one of `updates` has surely seen."""
+    numbers: set[int] = set()
+    for update in updates:
+        numbers |= update.surely_seen
+    return numbers
+
+
+def _explain_overwritten_value(
+    value: Any, stale_write: ReplicaUpdate, sure_writes: Updates
+) -> Objection:
+    """Object to a register that shows `stale_write`, which one of `sure_writes` has replaced."""
+    later_write = next(write for write in sure_writes if stale_write.number in write.surely_seen)
+    return Objection(
+        f"shows {in_words(value)}, although {in_words(later_write.argument)} was written after it",
+        hint="rule 2: a write replaces every write that its replica has seen, whatever the "
+        "clocks say",
+        notes={stale_write: "comes back", later_write: f"overwrites {in_words(value)}"},
+    )
 
 
 class AddWins(Specification):
-    """Set: the elements with an add that no remove has seen."""
+    """A set, whose value consists of the elements with an add that no remove has seen."""
 
     initial = Elements()
 
-    def objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
-        """Object to an element without a living add, and to the lack of one with such an add."""
+    def find_objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
+        """Object to an element that cannot be in the set, or to the lack of one that must be."""
         if not isinstance(value, Elements):
-            return Objection(f"shows {value}, which is not a set", _IS_A_SET, {})
+            return Objection(f"shows {value}, which is not a set", _SET_RULE, notes={})
         for element in value:
-            if not _living(element, surely, perhaps):
-                return _unwanted(element, surely, perhaps)
-        for add in _of("add", surely):
-            removes = _of("remove", perhaps, add.argument)
-            is_removed = any(add.number in remove.perhaps for remove in removes)
-            if add.argument not in value and not is_removed:
-                return _lacking(add, removes)
+            if not _list_surviving_adds(element, surely, perhaps):
+                return _explain_extra_element(element, surely, perhaps)
+
+        sure_adds = [update for update in surely if update.method == "add"]
+        for add in sure_adds:
+            removes = _select_updates(perhaps, "remove", add.argument)
+            may_be_undone = any(add.number in remove.possibly_seen for remove in removes)
+            if add.argument not in value and not may_be_undone:
+                return _explain_missing_element(add, removes)
         return None
 
-    def proven(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
-        """Return each add that alone can explain an element."""
-        candidates = (_living(element, surely, perhaps) for element in value)
-        return [adds[0].number for adds in candidates if len(adds) == 1]
+    def infer_seen_updates(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
+        """Return the number of each add that is the only explanation for an element of `value`."""
+        numbers = []
+        for element in value:
+            adds = _list_surviving_adds(element, surely, perhaps)
+            if len(adds) == 1:
+                numbers.append(adds[0].number)
+        return numbers
 
-    def is_void(self, update: Update, before: Any) -> bool:
-        """Return whether an element is removed that is not there."""
+    def is_void(self, update: ReplicaUpdate, before: Any) -> bool:
+        """Return whether an update removes an element that is not in the value `before`."""
         is_absent = isinstance(before, Elements) and update.argument not in before
         return update.method == "remove" and is_absent
 
 
-def _of(method: str, updates: Updates, element: Any = ...) -> Updates:
-    return [u for u in updates if u.method == method and element in (..., u.argument)]
+def _select_updates(updates: Updates, method: str, element: Any) -> Updates:
+    """Return the updates that call `method` with `element`."""
+    return [update for update in updates if update.method == method and update.argument == element]
 
 
-def _living(element: Any, surely: Updates, perhaps: Updates) -> Updates:
-    """Return the adds of an element that may still count."""
-    undone = {number for remove in _of("remove", surely, element) for number in remove.surely}
-    return [add for add in _of("add", perhaps, element) if add.number not in undone]
+def _list_surviving_adds(element: Any, sure_updates: Updates, possible_updates: Updates) -> Updates:
+    """Return the adds of an element that a replica may have seen, and that may not be undone."""
+    sure_removes = _select_updates(sure_updates, "remove", element)
+    undone_numbers = _collect_predecessors(sure_removes)
+    adds = _select_updates(possible_updates, "add", element)
+    return [add for add in adds if add.number not in undone_numbers]
 
 
-def _unwanted(element: Any, surely: Updates, perhaps: Updates) -> Objection:
-    adds = _of("add", perhaps, element)
+def _explain_extra_element(
+    element: Any, sure_updates: Updates, possible_updates: Updates
+) -> Objection:
+    """Object to an element that was never added, or whose adds have all been undone."""
+    adds = _select_updates(possible_updates, "add", element)
     if not adds:
-        return Objection(f"shows {in_words(element)}, which was never added", _IS_A_SET, {})
+        return Objection(f"shows {in_words(element)}, which was never added", _SET_RULE, notes={})
+    removes = _select_updates(sure_updates, "remove", element)
     return Objection(
         f"shows {in_words(element)}, although it was removed",
-        "rule 3: a remove undoes every add that it has seen, and no merge brings those adds back",
-        dict.fromkeys(adds, "is undone")
-        | dict.fromkeys(_of("remove", surely, element), "has seen the add"),
+        hint="rule 3: a remove undoes every add that it has seen, and no merge brings those adds "
+        "back",
+        notes=dict.fromkeys(adds, "is undone") | dict.fromkeys(removes, "has seen the add"),
     )
 
 
-def _lacking(add: Update, removes: Updates) -> Objection:
-    notes = {add: "is lost"} | dict.fromkeys(removes, "has not seen that add")
+def _explain_missing_element(add: ReplicaUpdate, removes: Updates) -> Objection:
+    """Object to a set that lacks the element of `add`, although none of `removes` has seen it."""
     element = in_words(add.argument)
+    notes = {add: "is lost"} | dict.fromkeys(removes, "has not seen that add")
     if not removes:
-        return Objection(f"lacks {element}, which nobody has removed", _IS_A_SET, notes)
+        return Objection(f"lacks {element}, which nobody has removed", _SET_RULE, notes)
     return Objection(
         f"lacks {element}, although no remove has seen its add at device {add.device}",
-        "rule 3: each add counts separately, on any replica, even if the element is already there",
-        notes,
+        hint="rule 3: each add counts separately, on any replica, even if the element is already "
+        "there",
+        notes=notes,
     )

@@ -1,4 +1,4 @@
-"""Workload of lecture 20: the updates of each data type, and get and put of the cart."""
+"""The requests that a user can make while stepping: updates of a replica, and gets and puts."""
 
 from __future__ import annotations
 
@@ -6,65 +6,97 @@ from collections.abc import Sequence
 from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload
-from lectures.lecture20_eventual_consistency import given
-from lectures.lecture20_eventual_consistency.given import DataType, Replica, Shopper, snapshot
+from lectures.lecture20_eventual_consistency.given import (
+    GROCERIES,
+    BaseCounter,
+    BaseRegister,
+    BaseSet,
+    DataType,
+    GrowingSet,
+    Replica,
+    Shopper,
+    snapshot,
+)
 
-_GROCERIES = (*given.GROCERIES, "milk", "eggs", "rice", "salt", "oil", "figs")
+_ELEMENTS = (*GROCERIES, "milk", "eggs", "rice", "salt", "oil", "figs")
+_DEFAULT_ELEMENT = _ELEMENTS[0]
 _AMOUNTS = (1, 2, 5, 10)
 
 
-def _update(method: str, kinds: tuple[type[DataType], ...], **value: Any) -> ClientRequest:
-    """Return the request for a method of some data types, with the suggestions for its argument."""
-    return ClientRequest(
-        lambda replica, argument: replica.do_update(method, argument),
-        value,
-        to=lambda device: isinstance(device, Replica) and isinstance(device.data, kinds),
-    )
+def _build_update_request(
+    method: str, data_types: tuple[type[DataType], ...], **suggestions: Any
+) -> ClientRequest:
+    """Return the request that calls an update method at replicas with one of these data types.
+
+    A single keyword names the method's argument, and gives the values to suggest for it.
+    """
+
+    def update(replica: Replica, argument: Any) -> None:
+        replica.do_update(method, argument)
+
+    def has_data_type(device: object) -> bool:
+        return isinstance(device, Replica) and isinstance(device.data, data_types)
+
+    return ClientRequest(update, values=suggestions, to=has_data_type)
 
 
-def _no_amount(replica: Replica, amount: int) -> str:
-    return f"an amount must be at least 1, not {amount}" * (amount < 1)
+def _build_counter_request(method: str) -> ClientRequest:
+    """Return the request to increment or to decrement a counter."""
+    request = _build_update_request(method, (BaseCounter,), amount=_AMOUNTS)
+    return request._replace(words=f"{method} by {{amount}}", refuses=_check_amount)
 
 
-def _addable(replica: Replica) -> Sequence[str]:
-    """Return new elements for a set that only grows; in another one, updates are to conflict."""
-    return _GROCERIES if isinstance(replica.data, given.GrowingSet) else _GROCERIES[:1]
+def _check_amount(replica: Replica, amount: int) -> str:
+    """Return why an amount is refused, or an empty string if it is valid."""
+    if amount < 1:
+        return f"an amount must be at least 1, not {amount}"
+    return ""
 
 
-def _removable(replica: Replica) -> Sequence[str]:
-    return [*map(str, snapshot(replica.value()))][:1] or _GROCERIES[:1]
+def _suggest_elements_to_add(replica: Replica) -> Sequence[str]:
+    """Suggest new elements for a growing set, and otherwise always the same, to cause conflicts."""
+    if isinstance(replica.data, GrowingSet):
+        return _ELEMENTS
+    return [_DEFAULT_ELEMENT]
 
 
-def _get(client: Shopper) -> None:
+def _suggest_elements_to_remove(replica: Replica) -> Sequence[str]:
+    """Suggest the first element of a replica's set, if it has any."""
+    elements = list(snapshot(replica.value()))
+    return [str(elements[0])] if elements else [_DEFAULT_ELEMENT]
+
+
+def _resend_data(replica: Replica) -> None:
+    """Make a `SendOnce` replica send its whole state, as it does after an update."""
+    replica.updated(None)
+
+
+def _get_cart(client: Shopper) -> None:
     client.user_gets()
 
 
-def _dismiss_user(device: object) -> None:
+def _put_cart(client: Shopper, value: str) -> None:
+    client.user_puts(value)
+
+
+def _stop_random_updates(device: object) -> None:
     if isinstance(device, Replica):
         device.dismiss_user()
 
 
-_COUNTERS, _SETS = (given.BaseCounter,), (given.BaseSet,)
-
 WORKLOAD = Workload(
     {
-        **{
-            method: _update(method, _COUNTERS, amount=_AMOUNTS)._replace(
-                words=f"{method} by {{amount}}", refuses=_no_amount
-            )
-            for method in ("increment", "decrement")
-        },
-        "write": _update("write", (given.BaseRegister,), value=_GROCERIES),
-        "add": _update("add", (*_SETS, given.GrowingSet), element=_addable),
-        "remove": _update("remove", _SETS, element=_removable),
-        "share": ClientRequest(
-            lambda replica: replica.updated(None), to=("SendOnce",), words="send its data again"
+        "increment": _build_counter_request("increment"),
+        "decrement": _build_counter_request("decrement"),
+        "write": _build_update_request("write", (BaseRegister,), value=_ELEMENTS),
+        "add": _build_update_request(
+            "add", (BaseSet, GrowingSet), element=_suggest_elements_to_add
         ),
-        "get": ClientRequest(_get, to=("Shopper",), words="get the cart"),
-        "put": ClientRequest(
-            lambda client, value: client.user_puts(value), {"value": _GROCERIES}, ("Shopper",)
-        ),
+        "remove": _build_update_request("remove", (BaseSet,), element=_suggest_elements_to_remove),
+        "share": ClientRequest(_resend_data, to=("SendOnce",), words="send its data again"),
+        "get": ClientRequest(_get_cart, to=("Shopper",), words="get the cart"),
+        "put": ClientRequest(_put_cart, values={"value": _ELEMENTS}, to=("Shopper",)),
     },
     clients=("Shopper",),
-    stop=_dismiss_user,
+    stop=_stop_random_updates,
 )

@@ -8,7 +8,12 @@ from emulators.grading.mutants import load_mutants
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.scenarios.network import Network
 from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
-from lectures.lecture20_eventual_consistency.specifications import AddWins, LastWrite, Sum, Update
+from lectures.lecture20_eventual_consistency.specifications import (
+    AddWins,
+    LastWrite,
+    ReplicaUpdate,
+    Sum,
+)
 from tests.running import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
@@ -16,7 +21,7 @@ CUT_OFF = Network.parse({"partition": [{"groups": [[0], [1, 2]], "heal": "3s"}]}
 
 
 def update(number, method, argument, surely=(), perhaps=()):
-    return Update(number, number, method, argument, frozenset(surely), frozenset(perhaps))
+    return ReplicaUpdate(number, number, method, argument, frozenset(surely), frozenset(perhaps))
 
 
 def values(result):
@@ -36,7 +41,7 @@ def test_anti_entropy_mends_a_partition(kind):
 
 def test_a_counter_has_its_own_updates_and_any_of_those_that_may_have_arrived():
     own, up, down = update(0, "increment", 1), update(1, "increment", 4), update(2, "decrement", 2)
-    allowed = [v for v in range(-9, 9) if not Sum().objection(v, [own], [own, up, down])]
+    allowed = [v for v in range(-9, 9) if not Sum().find_objection(v, [own], [own, up, down])]
     assert allowed == [-1, 1, 3, 5]
 
 
@@ -44,8 +49,8 @@ def test_a_write_overwrites_only_what_its_replica_has_surely_seen():
     first = update(0, "write", "a")
     after_any_message = [first, update(1, "write", "b", perhaps=[0])]
     after_reading = [first, update(1, "write", "b", surely=[0], perhaps=[0])]
-    assert not LastWrite().objection("a", after_any_message, after_any_message)
-    assert LastWrite().objection("a", after_reading, after_reading)
+    assert not LastWrite().find_objection("a", after_any_message, after_any_message)
+    assert LastWrite().find_objection("a", after_reading, after_reading)
 
 
 @pytest.mark.parametrize(
@@ -55,7 +60,7 @@ def test_a_write_overwrites_only_what_its_replica_has_surely_seen():
 def test_an_add_stays_unless_a_remove_may_have_seen_it(surely, perhaps, allowed):
     both = [update(0, "add", "tea"), update(1, "remove", "tea", surely, perhaps)]
     sets = [snapshot(()), snapshot({"tea"})]
-    assert [value for value in sets if not AddWins().objection(value, both, both)] == allowed
+    assert [value for value in sets if not AddWins().find_objection(value, both, both)] == allowed
 
 
 def test_a_set_is_shown_in_the_same_way_in_every_run():
@@ -66,8 +71,8 @@ def test_a_set_is_shown_in_the_same_way_in_every_run():
 
 def test_a_value_that_was_overwritten_may_be_written_again():
     writes = [update(n, "write", text, range(n), range(n)) for n, text in enumerate("aba")]
-    assert not LastWrite().objection("a", writes, writes)
-    assert LastWrite().objection("b", writes, writes)
+    assert not LastWrite().find_objection("a", writes, writes)
+    assert LastWrite().find_objection("b", writes, writes)
 
 
 def test_an_empty_text_can_be_seen_in_a_set():

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import format_event_row
-from lectures.lecture20_eventual_consistency.contents import contents
+from lectures.lecture20_eventual_consistency.contents import annotate_contents
 from tests.exercises.workloads.test_lectures_13_to_20 import OTHER_STYLES, SET, play
 from tests.running import SOLUTIONS
 
@@ -52,7 +52,7 @@ def test_a_set_shows_its_tags_and_which_are_removed(exercises):
 )
 def test_the_form_of_an_attribute_says_how_it_is_shown(held, kind, shown, monkeypatch):
     monkeypatch.setattr("emulators.api.lectures.peek.is_of_student", {Holder, Tag}.__contains__)
-    assert contents(Holder(index=0, a=held), "jam")[kind] == shown
+    assert annotate_contents(Holder(index=0, a=held), "jam")[kind] == shown
 
 
 def test_a_data_type_may_say_itself_what_it_shows():

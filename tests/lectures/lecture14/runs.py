@@ -1,0 +1,95 @@
+"""The limits and settings for the suite of lecture 14, and the steps that several cases share."""
+
+from emulators.api.lectures import Limits, about
+from tests.lectures.lecture14.bonus_checks import SAFE_MONITOR_ENTRIES, has_concurrent_readers
+from tests.lectures.lecture14.checks import nobody_lends_the_token, only_requests_move_the_token
+from tests.lectures.lecture14.scenarios import mute_one_device
+from tests.lectures.lecture14.trace_queries import list_first_entries
+
+SYNC = ("sync",)
+ASYNC = ("async",)
+BOTH_TYPES = ("sync", "async")
+
+MAX_MESSAGES = 30_000
+"""This is far below the lecture's own limit, so that a flood does not keep the grader busy."""
+BRIEF = Limits(rounds=60, time=6, messages=10_000)
+LONG = Limits(rounds=5000, time=500, messages=MAX_MESSAGES)
+STRESS_LIMITS = Limits(rounds=2000, time=200, messages=MAX_MESSAGES)
+SAFE_MONITOR_LIMITS = Limits(rounds=3000, time=300, messages=MAX_MESSAGES)
+"""The text of task 6 states these limits."""
+
+BUSY = {"ENTRIES": 8, "THINKING": 0}
+"""Each device asks for the token again as soon as it has finished a task."""
+SAFE_MONITOR_SETTINGS = {"ENTRIES": SAFE_MONITOR_ENTRIES}
+
+
+def build_runs_with_idle_holder(submission, devices):
+    """Return runs in which all requests arrive after device 0 has finished its only task.
+
+    `release` cannot serve such requests, so `handle_request` has to.
+    """
+    return submission.runs(
+        types=ASYNC,
+        devices=devices,
+        seeds=1,
+        latency=(1.5, 1.5),
+        settings={"ENTRIES": 1, "FINISH_ROUNDS": 60},
+        limits=BRIEF,
+    )
+
+
+def require_demand_driven_token(submission, *checks):
+    """Fail a token that circulates by itself, or that a central server lends out.
+
+    Such a token passes all other checks. One device is muted in this run, and `checks` apply to it
+    as well.
+    """
+    runs = submission.runs(
+        types=ASYNC,
+        devices=(5,),
+        seeds=1,
+        network=mute_one_device,
+        settings={"ENTRIES": 8, "THINKING": 10},
+        mix=(),
+        limits=Limits(time=5, messages=1_000),
+    )
+    runs.satisfy(only_requests_move_the_token, nobody_lends_the_token, *checks)
+
+
+def require_concurrent_readers(runs):
+    """Fail unless two devices read at the same time in at least one of the runs."""
+    for run in runs:
+        if has_concurrent_readers(run):
+            return
+    reason = "there is never more than one reader at a time"
+    raise runs.blame(run, violation=run.wrong(reason, about=about.call(1, "execute")))
+
+
+def require_message_driven_turns(submission):
+    """Fail devices that take turns by the clock, and so are just as fast without any messages.
+
+    When nothing arrives, the devices of a real monitor wait for a timeout, or get in each other's
+    way. Both are allowed here.
+    """
+    size = 3
+    submission = submission.with_seeds(1).with_defaults(
+        types=SYNC,
+        devices=(size,),
+        settings=SAFE_MONITOR_SETTINGS,
+        limits=Limits(rounds=600, messages=2_000),
+    )
+    silent_runs = submission.runs(network={"loss": 1})
+    silent_run = silent_runs.observe()
+    silent_entries = list_first_entries(silent_run)
+    if silent_run.failures or len(silent_entries) < size:
+        return
+
+    normal_entries = list_first_entries(submission.runs().observe())
+    if len(normal_entries) == size and silent_entries[-1].seconds <= normal_entries[-1].seconds:
+        violation = silent_run.wrong(
+            "all messages are lost, but the devices take turns as quickly as with messages",
+            *silent_entries,
+            hint="only the token lets a device enter, and the clock does not",
+            about=about.event(silent_entries[-1]),
+        )
+        raise silent_runs.blame(silent_run, "the run without messages", violation)
