@@ -1,12 +1,13 @@
 """Opens the start window: ``python3 exercise_runner_overlay.py [--course DIR]``.
 
-The first start installs what is needed. Everything else is in emulators/window.
+The first start installs the required packages. The window itself is in emulators/window.
 """
 
 import os
 import sys
 
-if sys.flags.isolated or getattr(sys.flags, "safe_path", False):  # this folder is left out
+# With -I or -P, Python does not put the folder of the script on the module search path.
+if sys.flags.isolated or getattr(sys.flags, "safe_path", False):
     sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from emulators.bootstrap.dependencies import ensure, library_first
@@ -23,21 +24,22 @@ from emulators.course.catalog import current_course
 
 
 def main():
-    """Show the start window; return the exit status."""
-    reason = find_display_problem() or find_qt_problem()
-    if reason:
-        print(f"No window: {reason}; {command()} runs in a terminal", file=sys.stderr)
+    """Show the start window. Return the exit status, which is 2 if it cannot be opened."""
+    problem = find_display_problem() or find_qt_problem()
+    if problem:
+        print(f"No window: {problem}; {command()} runs in a terminal", file=sys.stderr)
         return 2
     from emulators.window.app import run_start_window
 
     try:
         with select_course(sys.argv[1:]):
-            len(current_course())  # a mistake in course.toml is told before a window opens
+            # Counting the lectures reads course.toml, so errors in it appear before the window.
+            len(current_course())
             return run_start_window()
     except UsageError as error:
         print(f"exercise_runner_overlay.py: {error}", file=sys.stderr)
         return 2
-    except ModuleNotFoundError as error:  # why it was not installed has been said
+    except ModuleNotFoundError as error:  # ensure() has already said why it is not installed
         print(f"exercise_runner_overlay.py: the window needs {error.name}", file=sys.stderr)
         return 2
 

@@ -648,7 +648,7 @@ MOVED = {
     "cli.handlers.stress": "compat.command_functions",
     "cli.handlers.sweep": "commands.sweep compat.command_functions",
     "cli.handlers.watch": "compat.command_functions",
-    "cli.options.parser": "compat.lecture_commands",
+    "cli.options.parser": "compat.lecture_commands cli.options.flags cli.options.parsed_options",
     "cli.options.suggestions": "commands.example_commands",
     "cli.stepping.step_commands": "cli.stepping.step_navigation runs.stepping.command_syntax",
     "commands.configuration": "compat.lecture_commands",
@@ -1013,6 +1013,9 @@ RENAMED = {
     },
     "cli.handlers.grade_mutants": {
         "table": "print_mutant_table",
+    },
+    "cli.handlers.listing": {
+        "print_if_asked": "print_list_if_asked",
     },
     "cli.handlers.new": {
         "parser": "build_parser",
@@ -4038,6 +4041,8 @@ RENAMED = {
     },
     "website.site_host": {
         "SiteCaller": "SiteHost",
+        "SiteHost.adjust": "adjust_options",
+        "SiteHost.objection": "find_objection",
     },
     "window.actions": {
         "controls_as_html": "format_controls_html",

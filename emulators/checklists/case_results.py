@@ -1,79 +1,102 @@
-"""Results of cases: the verdicts of `grade` in the words and figures of a checklist."""
+"""Converts the grader's verdict on a test case to the result that a checklist displays."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from emulators.base.source_locations import SourceLocation, is_library_file
-from emulators.checklists.results import CaseResult, Place
+from emulators.checklists.results import CaseResult
+from emulators.checklists.verdicts import to_student_place
 from emulators.checklists.wording import to_sentence, to_sentences
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.verdict import Verdict
 
 COURSE_BUG_HINT = "This is a bug in the course, not in your program. Tell your instructor."
-_OF_FRAMEWORK = "This is a bug in the framework, not in your program. Tell your instructor."
-_FAULTS = {Outcome.SUITE_ERROR: COURSE_BUG_HINT, Outcome.FRAMEWORK_ERROR: _OF_FRAMEWORK}
+_FRAMEWORK_BUG_HINT = "This is a bug in the framework, not in your program. Tell your instructor."
 
 
 def build_case_result(verdict: Verdict, judging: Grader) -> CaseResult:
-    """Return the result that a verdict is, as yet without a run. Its notes end the hint."""
-    result = _result_without_notes(verdict, judging)
-    result.hint = " ".join([result.hint, *map(to_sentence, verdict.notes)]).strip()
+    """Convert a verdict to a checklist result, with the verdict's notes appended to the hint.
+
+    `judging` is the grader that gave the verdict. The result has no run attached yet.
+    """
+    result = _build_result_without_notes(verdict, judging)
+    notes = [to_sentence(note) for note in verdict.notes]
+    result.hint = " ".join([result.hint, *notes]).strip()
     return result
 
 
-def _result_without_notes(verdict: Verdict, judging: Grader) -> CaseResult:
-    happened = to_sentence(verdict.gist or verdict.happened)
+def _build_result_without_notes(verdict: Verdict, grader: Grader) -> CaseResult:
+    """Choose the state that the checklist shows for a verdict, and the texts that go with it."""
+    summary = to_sentence(verdict.gist or verdict.happened)
     if verdict.has_full_points:
-        return CaseResult("passed", verdict.points, happened, looked_at=verdict.looked_at)
+        return CaseResult("passed", verdict.points, summary, looked_at=verdict.looked_at)
     if verdict.blocker:
-        cause = judging.cases[verdict.blocker].sentence
-        if verdict.outcome is Outcome.FAILED:
-            happened = f"This fails too. Fix “{cause}” first."
-        else:
-            happened = f"“{cause}” has to pass first."
-        return CaseResult("blocked", verdict.points, happened, blocker=verdict.blocker)
-    place = _place_of(verdict.place)
+        return _build_blocked_result(verdict, grader)
+    if verdict.outcome is Outcome.FAILED:
+        return _build_failed_result(verdict, summary)
+
+    place = to_student_place(verdict.place)
     if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
-        hint = _how_to_go_on(verdict, judging.submission.ungraded_classes)
-        return CaseResult("to do", happened=happened, hint=hint, place=place)
-    hint = _FAULTS.get(verdict.outcome) or to_sentences(verdict.hint)
-    if verdict.outcome is not Outcome.FAILED:
-        return CaseResult("could not run", happened=happened, hint=hint, place=place)
+        hint = _choose_todo_hint(verdict, grader.submission.ungraded_classes)
+        return CaseResult("to do", happened=summary, hint=hint, place=place)
+    if verdict.outcome is Outcome.SUITE_ERROR:
+        hint = COURSE_BUG_HINT
+    elif verdict.outcome is Outcome.FRAMEWORK_ERROR:
+        hint = _FRAMEWORK_BUG_HINT
+    else:
+        hint = to_sentences(verdict.hint)
+    return CaseResult("could not run", happened=summary, hint=hint, place=place)
+
+
+def _build_blocked_result(verdict: Verdict, grader: Grader) -> CaseResult:
+    """Return the result of a case whose prerequisite, `verdict.blocker`, has not passed."""
+    blocker_title = grader.cases[verdict.blocker].sentence
+    if verdict.outcome is Outcome.FAILED:
+        summary = f"This fails too. Fix “{blocker_title}” first."
+    else:
+        summary = f"“{blocker_title}” has to pass first."
+    return CaseResult("blocked", verdict.points, summary, blocker=verdict.blocker)
+
+
+def _build_failed_result(verdict: Verdict, summary: str) -> CaseResult:
+    """Return the result of a failed case. If there is evidence, it says which runs have failed."""
     result = CaseResult(
-        "failed", verdict.points, happened, hint, looked_at=verdict.looked_at, place=place
+        "failed",
+        points=verdict.points,
+        happened=summary,
+        hint=to_sentences(verdict.hint),
+        looked_at=verdict.looked_at,
+        place=to_student_place(verdict.place),
     )
-    if evidence := verdict.evidence:
-        result.runs = _runs_that_fail(*evidence.share) if evidence.share else ""
-        result.looked_at = evidence.run or verdict.looked_at
+    evidence = verdict.evidence
+    if evidence and evidence.share:
+        failed_count, total_count = evidence.share
+        result.runs = _describe_failed_runs(failed_count, total_count)
+    if evidence and evidence.run:
+        result.looked_at = evidence.run
     return result
 
 
-def _place_of(location: SourceLocation | None) -> Place | None:
-    """Return a line as a result names it."""
-    return (
-        Place(location.file, location.line)
-        if location and not is_library_file(location.file)
-        else None
-    )
+def _choose_todo_hint(verdict: Verdict, ungraded_classes: Sequence[str]) -> str:
+    """Return the hint for a case whose code the student has not written yet.
 
-
-def _how_to_go_on(verdict: Verdict, others: Sequence[str]) -> str:
-    """Return the hint for what is to do; that of its case is about a failure.
-
-    `others` are the classes of the student that stand for none that is missing.
+    `ungraded_classes` are the student's classes that no case tests. One of them may be the missing
+    class under another name.
     """
     if verdict.place:
         return "Write this part and remove its todo."
-    if verdict.hint not in ("", verdict.case.hint):
+    # The case's standard hint is about a failure, so it would mislead here.
+    if verdict.hint and verdict.hint != verdict.case.hint:
         return to_sentences(verdict.hint)
-    if others:
-        return f"If {' or '.join(others)} is meant for this, rename it to {verdict.case.algorithm}."
+    if ungraded_classes:
+        candidates = " or ".join(ungraded_classes)
+        return f"If {candidates} is meant for this, rename it to {verdict.case.algorithm}."
     return ""
 
 
-def _runs_that_fail(failed: int, tried: int) -> str:
-    if failed == tried:
-        return f"all {tried} runs fail" if tried > 1 else "1 run fails"
-    return f"{failed} of {tried} runs {'fail' if failed > 1 else 'fails'}"
+def _describe_failed_runs(failed_count: int, total_count: int) -> str:
+    if failed_count == total_count:
+        return f"all {total_count} runs fail" if total_count > 1 else "1 run fails"
+    verb = "fail" if failed_count > 1 else "fails"
+    return f"{failed_count} of {total_count} runs {verb}"

@@ -1,7 +1,9 @@
-"""The process that checks one version of a program for the start window.
+"""The process that checks one version of a student's program for the start window.
 
-It is started before it is needed, and reads lines: the number of a lecture to prepare for, or an
-empty line once the order is in its job. No program runs in a process that has run another.
+The window starts it before it is needed, so that imports and lecture data are ready when the
+student saves. Each line on standard input is the number of a lecture to preload. An empty line
+means that the job now has an order. The process carries out that one order and exits, so that no
+program is affected by what an earlier one has left behind.
 """
 
 from __future__ import annotations
@@ -37,7 +39,7 @@ from emulators.grading.submission import Submission
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT, describe_stuck_code, on_stuck_code
 from emulators.simulation.memory import load_psutil
 
-_LAZY = (
+_PRELOADED_MODULES = (
     "emulators.grading.series.schedules",
     "emulators.explanation.queries",
     "emulators.events.differences",
@@ -47,96 +49,108 @@ _LAZY = (
     "emulators.simulation.faults.attack_injector",
     "emulators.simulation.state_bytes",
 )
-"""Modules that a check imports only when it needs them."""
+"""Modules that a check would otherwise import lazily, while the student is waiting."""
 
 
 def main() -> int:
-    """Prepare for lectures until the order comes; then check what that asks for."""
+    """Preload the lectures named on standard input. At an empty line, run the ordered check."""
     ensure()
-    faulthandler.enable()  # the window looks there for the line at which Python has crashed
-    job = Job.of_this_process()
+    faulthandler.enable()  # if Python crashes, the window finds the line in this output
+    job = Job.from_environment()
     load_psutil()
-    for name in _LAZY:
-        import_module(name)
+    for module_name in _PRELOADED_MODULES:
+        import_module(module_name)
     for line in sys.stdin:
         if not line.strip():
-            check(job, **job.begin(shows_progress=False).options)
+            order = job.start(reports_progress=False)
+            check(job, **order.options)
             break
-        with contextlib.suppress(Exception):  # the check says what is wrong
-            load_cases(int(line))
-            prepare_data(int(line))
-        gc.freeze()
+        with contextlib.suppress(Exception):  # the check will hit the same error and report it
+            lecture_number = int(line)
+            load_cases(lecture_number)
+            prepare_data(lecture_number)
+        gc.freeze()  # what is loaded now stays, so the garbage collector can skip it
     return 0
 
 
 def check(job: Job, lecture: int, program: str, cases: list[str], others: list[str]) -> None:
-    """Tell the results of some `cases` in their order, and if all pass, those of `others`."""
+    """Test a student's program, and send each result to the start window through `job`.
 
-    def give_up(place: SourceLocation) -> None:
-        job.send(
-            Concluded(
-                build_verdict(
-                    CommandSummary(
-                        to_sentence(describe_stuck_code(place)), BAD, ENDLESS_LOOP_HINT, place
-                    )
-                )
-            )
-        )
+    `program` is the path of the program. `cases` names the test cases of the current task. Those
+    named in `others` are only tested if all of `cases` pass.
+    """
+
+    def report_endless_loop(location: SourceLocation) -> None:
+        text = to_sentence(describe_stuck_code(location))
+        summary = CommandSummary(text, BAD, ENDLESS_LOOP_HINT, location)
+        job.send(Concluded(build_verdict(summary)))
 
     try:
-        with on_stuck_code(give_up):
-            _Checklist(job, lecture, Path(program)).work(cases, others)
+        with on_stuck_code(report_endless_loop):
+            checklist = _JobChecklist(job, lecture, Path(program))
+            checklist.check_groups([cases, others])
     except UsageError as error:
-        job.send(Concluded(Verdict(to_sentence(str(error)), OPEN, COURSE_BUG_HINT)))
+        verdict = Verdict(to_sentence(str(error)), OPEN, COURSE_BUG_HINT)
     except KeyboardInterrupt:
-        job.send(Concluded(Verdict("The program raised KeyboardInterrupt.", BAD)))
+        verdict = Verdict("The program raised KeyboardInterrupt.", BAD)
     except Exception as error:
         failure = framework_failure(error)
-        job.send(Concluded(Verdict(failure.headline, BAD, failure.hint)))
+        verdict = Verdict(failure.headline, BAD, failure.hint)
+    else:
+        return
+    job.send(Concluded(verdict))
 
 
 @dataclass(frozen=True, kw_only=True)
-class _Unrecorded(Evidence):
-    """Evidence whose run is repeated only after the verdict: `record` writes it to a file."""
+class _DeferredEvidence(Evidence):
+    """Evidence without a recording yet. `record` repeats the run and writes it to a given file."""
 
     record: Callable[[Path], Evidence] = field(repr=False)
 
 
-def _unrecorded(run: GradedRun, context: str) -> Evidence:
+def _defer_evidence(run: GradedRun, context: str) -> Evidence:
+    """Describe a failed run now, and leave the slow recording until the verdict has been sent."""
+    description = f"{describe_run(run.config)}; {context}"
     record = partial(build_evidence, run, context, page=False)
-    return _Unrecorded(f"{describe_run(run.config)}; {context}", record=record)
+    return _DeferredEvidence(description, record=record)
 
 
-class _Checklist(Checklist):
-    """A checklist that tells a job its results, and after each failure its chain and recording."""
+class _JobChecklist(Checklist):
+    """A checklist that sends its results to a job, and an explanation after each failure."""
 
     def __init__(self, job: Job, lecture: int, program: Path) -> None:
         self._job = job
-        super().__init__(Submission(lecture, program, evidence_builder=_unrecorded))
+        super().__init__(Submission(lecture, program, evidence_builder=_defer_evidence))
 
-    def work(self, cases: list[str], others: list[str]) -> None:
-        """Check some cases, and if all pass, the others; none if the program does not load."""
+    def check_groups(self, groups: list[list[str]]) -> None:
+        """Test groups of case names in order, and stop after a group in which not all pass.
+
+        If the program does not load, only that error is reported.
+        """
         if self.load_error:
             self._job.send(Concluded(self.load_error))
             return
-        for names in (cases, others):
-            asked = [self.cases[name] for name in names if name in self.cases]
-            results = self.check(asked, self._job.send, self._job.folder)
+        for names in groups:
+            cases = [self.cases[name] for name in names if name in self.cases]
+            results = self.check(cases, self._job.send, self._job.folder)
             if any(result.state != "passed" for result in results.values()):
                 break
 
-    def passed_ahead(self, case: Case) -> None:
-        """Tell that a case passes."""
+    def on_early_pass(self, case: Case) -> None:
+        """Let the window know that a case passes, although its prerequisites are still untested."""
         self._job.send(PassedAhead(case.name))
 
     def explain_failure(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
-        """Tell why a case has failed, and where its run is recorded."""
-        why, recorded = evidence.why, evidence
-        with contextlib.suppress(Exception):  # an explanation is not worth the other verdicts
-            if isinstance(evidence, _Unrecorded):
-                recorded = evidence.record(
-                    self._job.folder / f"{[*self.cases].index(case.name)}.jsonl"
-                )
-            why = evidence.trace() if evidence.trace else why
-        self._job.send(Explanation(why, str(recorded.recording or ""), recorded.checks, case.name))
+        """Record the failed run, and send the window its explanation. Return `result` unchanged."""
+        explanation = evidence.why
+        recorded_evidence = evidence
+        # An error in explaining this case must not cost the student the results of the others.
+        with contextlib.suppress(Exception):
+            if isinstance(evidence, _DeferredEvidence):
+                case_index = list(self.cases).index(case.name)
+                recorded_evidence = evidence.record(self._job.folder / f"{case_index}.jsonl")
+            if evidence.trace:
+                explanation = evidence.trace()
+        recording = str(recorded_evidence.recording or "")
+        self._job.send(Explanation(explanation, recording, recorded_evidence.checks, case.name))
         return result

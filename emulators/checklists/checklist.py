@@ -1,4 +1,9 @@
-"""The checklist of a task: its cases are tested as `grade` does, and each is reported at once."""
+"""Tests the cases of a task as `grade` does, but reports each result as soon as it is known.
+
+A case can have prerequisites (`Case.needs`), and earns its points only after they are tested. A
+student wants to hear first about the case that they are working on, so that case is tried ahead of
+its prerequisites, and may be reported twice: once early, and once with its final result.
+"""
 
 from __future__ import annotations
 
@@ -13,11 +18,10 @@ from emulators.checklists.case_results import build_case_result
 from emulators.checklists.results import CaseNews, CaseResult, Located, Place, Verdict
 from emulators.checklists.verdicts import build_error_verdict
 from emulators.course.catalog import current_course
-from emulators.grading import outcome as graded
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader, prepare_data
-from emulators.grading.outcome import Evidence
+from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict as CaseVerdict
 from emulators.kernel.decisions import Seeded
@@ -27,140 +31,179 @@ from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.program import load
 from emulators.stand_ins.output_capture import capture_output
 
-Tell = Callable[[CaseNews], object]
-_NOT_THEIRS = "Not checked: this tests given code that you have left unchanged or removed."
+CaseCallback = Callable[[CaseNews], object]
+"""Is called when a case starts, and again when it has a result."""
 
-
-def _load_error(lecture: int, folder: Path) -> Verdict | None:
-    """Load the program of a lecture, and return the verdict if that fails."""
-    config = RunConfig(lecture, "", exercises=folder)
-    try:
-        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
-            load(config)
-    except UnknownAlgorithm:  # it has loaded, and no class was asked for
-        pass
-    except UsageError as error:
-        return build_error_verdict(error)
-    return None
+_SKIPPED_TEXT = "Not checked: this tests given code that you have left unchanged or removed."
 
 
 class Checklist:
-    """The cases of a lecture, with what is known of them for one version of the program.
+    """The test cases of a lecture, with their results so far for one version of the program.
 
-    `load_error` is the verdict on a program that does not load.
+    `load_error` is the verdict if the program does not load, and None otherwise. Subclasses can
+    override `on_early_pass` and `explain_failure`.
     """
 
     def __init__(self, submission: Submission) -> None:
         self.cases = {case.name: case for case in load_cases(submission.lecture)}
         prepare_data(submission.lecture)
-        self._judging = Grader(self.cases.values(), replace(submission, traces=False), full=False)
-        self.load_error = _load_error(submission.lecture, submission.folder)
-        self._failed: dict[str, CaseResult] = {}
+        # Tracing a failure is slow, so it is left to `explain_failure`.
+        untraced_submission = replace(submission, traces=False)
+        self._grader = Grader(self.cases.values(), untraced_submission, full=False)
+        self.load_error = _find_load_error(submission.lecture, submission.folder)
+        self._explained_failures: dict[str, CaseResult] = {}
 
     @property
     def submission(self) -> Submission:
-        """The submission, with the classes that were found to stand for others."""
-        return self._judging.submission
+        """The submission, including which of the student's classes stand in for missing ones."""
+        return self._grader.submission
 
-    def check(self, asked: Sequence[Case], tell: Tell, out: Path) -> dict[str, CaseResult]:
-        """Report some cases and those that they need, and return their results by their names.
+    def check(
+        self, cases: Sequence[Case], notify: CaseCallback, recordings_folder: Path
+    ) -> dict[str, CaseResult]:
+        """Test some cases and their prerequisites, and return all results by case name.
 
-        Recordings of failed runs go to the folder `out`.
+        `notify` gets each result as soon as it is known. Failed runs are recorded in
+        `recordings_folder`.
         """
         results: dict[str, CaseResult] = {}
-        self._judging.submission = replace(self.submission, out=out)
-        for case in filter(self._judging.is_asked_for, asked):
-            self._try_ahead(case, tell)
-            self._settle(case, results, tell)
-        for case in asked:
-            if case.name not in results:  # `grade` leaves it out
-                results[case.name] = CaseResult("passed", happened=_NOT_THEIRS)
-                tell(CaseNews(case.name, results[case.name]))
+        self._grader.submission = replace(self.submission, out=recordings_folder)
+        for case in cases:
+            if self._grader.is_asked_for(case):
+                self._try_early(case, notify)
+                self._grade_with_prerequisites(case, results, notify)
+        for case in cases:
+            if case.name not in results:  # the grader has skipped it, as the `grade` command does
+                results[case.name] = CaseResult("passed", happened=_SKIPPED_TEXT)
+                notify(CaseNews(case.name, results[case.name]))
         return results
 
-    def locate(self, name: str, shown_lines: Sequence[int]) -> Located:
-        """Search for the line that makes a case fail, first among those of its explanation."""
+    def locate(self, case_name: str, suspect_lines: Sequence[int]) -> Located:
+        """Search for the line of the program that makes a case fail.
+
+        The line numbers in `suspect_lines` are tried first.
+        """
         from emulators.grading.locating.search import locate
 
         if not current_course().allows_locate:
-            return Located(name, "The search for a line is turned off in this course.")
-        if name not in self.cases:
-            return Located(name, "The lecture no longer has this check.")
-        findings = locate(self._judging, {name: shown_lines})
+            return Located(case_name, "The search for a line is turned off in this course.")
+        if case_name not in self.cases:
+            return Located(case_name, "The lecture no longer has this check.")
+        findings = locate(self._grader, {case_name: suspect_lines})
         if not findings.located:
-            return Located(name, findings.no_result_text)
-        found = findings.located[0]
-        text = f"{found.sentence} {found.remark}".strip()
-        return Located(name, text, Place(found.file, found.line), found.listing)
+            return Located(case_name, findings.no_result_text)
+        finding = findings.located[0]
+        text = f"{finding.sentence} {finding.remark}".strip()
+        return Located(case_name, text, Place(finding.file, finding.line), finding.listing)
 
-    def _try_ahead(self, case: Case, tell: Tell) -> None:
-        """Test a case that would have to wait for others, and report a failure at once."""
-        judging = self._judging
-        if judging.is_tested(case) or self.load_error or not self._has_to_wait(case):
-            return
-        tell(CaseNews(case.name))
-        verdict = judging.grade_ahead(case)
-        if verdict.outcome in (graded.Outcome.FAILED, graded.Outcome.NOT_YET_IMPLEMENTED):
-            self._report(verdict, tell)
-        elif verdict.outcome is graded.Outcome.PASSED:
-            self.passed_ahead(case)
+    def summarize_passed_cases(self, cases: Sequence[Case]) -> Verdict:
+        """Return the overall verdict on cases that have all passed.
 
-    def passed_ahead(self, case: Case) -> None:
-        """Take note of a case that passes, and whose result waits for those that it needs."""
+        Its hint says which of the student's classes were tested.
+        """
+        class_by_algorithm = self._find_tested_classes(cases)
+        notes = []
+        if class_by_algorithm:
+            unique_classes = dict.fromkeys(class_by_algorithm.values())
+            notes.append(f"Checked: {listed(unique_classes)}.")
+        for algorithm, class_name in class_by_algorithm.items():
+            if class_name != algorithm:
+                notes.append(f"Your {class_name} stands in for {algorithm}.")
+        if grader_note := self._grader.note:
+            notes.append(f"{grader_note}.")
+        text = f"All {len(cases)} cases pass." if len(cases) > 1 else "The case passes."
+        return Verdict(text, GOOD, " ".join(notes))
+
+    def on_early_pass(self, case: Case) -> None:
+        """Hook for a case that has passed before its prerequisites were tested."""
 
     def explain_failure(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
-        """Return the result of a failed case, which is reported, with what its evidence shows."""
+        """Hook for explaining a failed case, whose plain `result` has already been reported.
+
+        Return the result to report in its place. This is called at most once for each case.
+        """
         return result
 
-    def _has_to_wait(self, case: Case) -> bool:
-        """Return whether cases that it needs are untested, and none is known to block it."""
-        return not self._is_blocked(case) and not self._judging.known_verdicts.keys() >= {
-            *case.needs
-        }
+    def _find_tested_classes(self, cases: Sequence[Case]) -> dict[str, str]:
+        """Map the algorithm of each case that has passed to the student's class for it."""
+        class_by_algorithm = {}
+        for case in cases:
+            verdict = self._grader.known_verdicts.get(case.name)
+            if verdict is not None and verdict.outcome is Outcome.PASSED:
+                algorithm = verdict.case.algorithm
+                class_by_algorithm[algorithm] = self.submission.name_of(algorithm)
+        return class_by_algorithm
+
+    def _try_early(self, case: Case, notify: CaseCallback) -> None:
+        """Test a case before its untested prerequisites, so that the student gets a fast answer."""
+        if self._grader.is_tested(case) or self.load_error:
+            return
+        if self._is_blocked(case) or not self._has_untested_prerequisite(case):
+            return
+        notify(CaseNews(case.name))  # no result yet: the case is starting
+        verdict = self._grader.grade_ahead(case)
+        if verdict.outcome in (Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
+            self._report(verdict, notify)
+        elif verdict.outcome is Outcome.PASSED:
+            self.on_early_pass(case)
+
+    def _has_untested_prerequisite(self, case: Case) -> bool:
+        return any(name not in self._grader.known_verdicts for name in case.needs)
 
     def _is_blocked(self, case: Case) -> bool:
+        """Return whether the verdicts so far already keep a case from being tested.
+
+        An untested prerequisite counts if the case requires it to pass and it is blocked itself.
+        """
         for name in case.needs:
-            if earlier := self._judging.known_verdicts.get(name):
-                if earlier.blocks(case):
+            verdict = self._grader.known_verdicts.get(name)
+            if verdict is not None:
+                if verdict.blocks(case):
                     return True
             elif case.requires(name) and self._is_blocked(self.cases[name]):
                 return True
         return False
 
-    def _settle(self, case: Case, results: dict[str, CaseResult], tell: Tell) -> None:
-        """Add the final result of a case, after those of the cases that it needs; report them."""
+    def _grade_with_prerequisites(
+        self, case: Case, results: dict[str, CaseResult], notify: CaseCallback
+    ) -> None:
+        """Grade the prerequisites of a case, then the case. Add each final result to `results`."""
         if case.name in results:
             return
         for name in case.needs:
-            self._settle(self.cases[name], results, tell)
-            if self._judging.known_verdicts[name].blocks(case):
+            self._grade_with_prerequisites(self.cases[name], results, notify)
+            if self._grader.known_verdicts[name].blocks(case):
                 break
-        if not self._judging.is_tested(case) and not self._is_blocked(case):
-            tell(CaseNews(case.name))
-        results[case.name] = self._report(self._judging.grade(case), tell)
+        if not self._grader.is_tested(case) and not self._is_blocked(case):
+            notify(CaseNews(case.name))  # no result yet: the case is starting
+        verdict = self._grader.grade(case)
+        results[case.name] = self._report(verdict, notify)
 
-    def _report(self, verdict: CaseVerdict, tell: Tell) -> CaseResult:
-        """Report the result of a verdict, and return it. A failure waits for no replay."""
-        name, result = verdict.case.name, build_case_result(verdict, self._judging)
+    def _report(self, verdict: CaseVerdict, notify: CaseCallback) -> CaseResult:
+        """Convert a verdict to a checklist result, pass that to `notify`, and return it."""
+        name = verdict.case.name
+        result = build_case_result(verdict, self._grader)
         if self.load_error and not verdict.has_full_points:
             result = CaseResult("could not run", happened="The program does not load.")
         elif result.state == "failed" and verdict.evidence:
-            if name not in self._failed:
-                tell(CaseNews(name, result))
-                self._failed[name] = self.explain_failure(verdict.case, result, verdict.evidence)
-            result = self._failed[name]
-        tell(CaseNews(name, result))
+            if name not in self._explained_failures:
+                # Explaining repeats the run, which takes time, so report the plain failure first.
+                notify(CaseNews(name, result))
+                explained_result = self.explain_failure(verdict.case, result, verdict.evidence)
+                self._explained_failures[name] = explained_result
+            result = self._explained_failures[name]
+        notify(CaseNews(name, result))
         return result
 
-    def summarize_passed_cases(self, asked: Sequence[Case]) -> Verdict:
-        """Return the verdict on some cases that have all passed."""
-        submission, known = self._judging.submission, self._judging.known_verdicts
-        text = f"All {len(asked)} cases pass." if len(asked) > 1 else "The case passes."
-        verdicts = (known[case.name] for case in asked if case.name in known)
-        tested = [verdict.case for verdict in verdicts if verdict.outcome is graded.Outcome.PASSED]
-        own = {case.algorithm: submission.name_of(case.algorithm) for case in tested}
-        said = [f"Checked: {listed(dict.fromkeys(own.values()))}."] if own else []
-        said += [f"Your {own[name]} stands in for {name}." for name in own if own[name] != name]
-        if note := self._judging.note:
-            said.append(f"{note}.")
-        return Verdict(text, GOOD, " ".join(said))
+
+def _find_load_error(lecture: int, folder: Path) -> Verdict | None:
+    """Load the student's program for a lecture. Return the error as a verdict, or else None."""
+    config = RunConfig(lecture, algorithm="", exercises=folder)
+    try:
+        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
+            load(config)
+    except UnknownAlgorithm:  # expected once the file has loaded, as the config names no algorithm
+        pass
+    except UsageError as error:
+        return build_error_verdict(error)
+    return None

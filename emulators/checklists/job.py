@@ -1,6 +1,8 @@
-"""A job for another process: the start window hands over a request, and reads the news of it.
+"""The channel between the start window and a process that works for it.
 
-Both are files in a folder, so nothing that a program prints can be mistaken for news.
+A job is a folder. The window writes an order into one file, and the worker process appends its news
+to another, one JSON object per line. Files are used rather than the process's output, so that
+nothing that a student's program prints can be mistaken for news.
 """
 
 from __future__ import annotations
@@ -23,30 +25,33 @@ from emulators.checklists.results import CaseNews, Located, ProgressNews, Verdic
 from emulators.explanation.answer import Why
 from emulators.simulation.memory import load_psutil
 
-_LOOK = 0.2
-"""Seconds between two reports of progress."""
+_POLL_SECONDS = 0.2
+"""How often the worker reports its progress and checks that the window is still there."""
 
 
 class Order(Struct):
-    """What the process `owner` asks for.
-
-    `options` are as `Request.to_json` has them. The window of a recording opens at `step`, and
-    says so if its program `is_outdated`.
-    """
+    """What the window asks the worker to do."""
 
     owner: int
+    """The process ID of the window."""
     options: dict[str, Any] = {}
+    """The options of the command or the check, as JSON values."""
     step: int | None = None
+    """The step at which to open a recording."""
     is_outdated: bool = False
+    """Whether the student has edited the program since that recording was made."""
 
 
 class Explanation(Struct, tag_field="kind", tag="explanation"):
-    """Why a `case` or a command has failed, and the `recording` of its run, judged by `checks`."""
+    """News of why a test case or a command has failed."""
 
     why: Why | None = None
     recording: str = ""
+    """The path of the failed run's recording, if there is one."""
     checks: tuple[str, ...] = ()
+    """The names of the properties to check when that recording is replayed."""
     case: str = ""
+    """The name of the test case. It is empty for a command."""
 
 
 class Concluded(Struct, tag_field="kind", tag="concluded"):
@@ -58,90 +63,112 @@ class Concluded(Struct, tag_field="kind", tag="concluded"):
 
 
 class PassedAhead(Struct, tag_field="kind", tag="passed ahead"):
-    """News that a case passes, before those that it needs are tested."""
+    """News that the case `name` passes, although its prerequisites are still untested."""
 
     name: str
 
 
 class Finished(Struct, tag_field="kind", tag="finished"):
-    """News that a command has come to its end: no program has ended Python before that."""
+    """News that the worker is exiting normally, rather than being ended by a student's program."""
 
 
 News = CaseNews | ProgressNews | Explanation | Concluded | PassedAhead | Located | Finished
 
 
 class Job:
-    """A folder with an order, the news of its work, and its recordings."""
+    """A folder with the window's order, the worker's news, and the recordings that it makes."""
 
     def __init__(self, folder: str) -> None:
         self.folder = Path(folder)
-        self._order, self._news = self.folder / "order.json", self.folder / "news"
-        self._lock = threading.Lock()
-        self._read = 0
+        self._order_file = self.folder / "order.json"
+        self._news_file = self.folder / "news"
+        self._write_lock = threading.Lock()
+        self._read_offset = 0
 
-    # -- for the window
+    # -- the window's side
 
     def write_order(
         self, options: dict[str, Any], step: int | None = None, is_outdated: bool = False
     ) -> None:
-        """Write the order."""
-        self._order.write_bytes(msgspec.json.encode(Order(os.getpid(), options, step, is_outdated)))
+        """Store the order for the worker. `Order` explains the parameters."""
+        order = Order(os.getpid(), options, step, is_outdated)
+        self._order_file.write_bytes(msgspec.json.encode(order))
 
     def read_news(self) -> list[News]:
-        """Return what has been told since the last call."""
+        """Return the news that the worker has sent since the last call."""
         try:
-            with self._news.open("rb") as file:
-                file.seek(self._read)
-                *lines, _ = file.read().split(b"\n")
+            with self._news_file.open("rb") as file:
+                file.seek(self._read_offset)
+                content = file.read()
         except OSError:
             return []
-        self._read += sum(len(line) + 1 for line in lines)
-        found = []
+        # The worker may be in the middle of a line, which is then left for the next call.
+        *lines, unfinished_line = content.split(b"\n")
+        self._read_offset += len(content) - len(unfinished_line)
+        news = []
         for line in lines:
-            with contextlib.suppress(msgspec.MsgspecError):  # the disk was full
-                found.append(msgspec.json.decode(line, type=News))
-        return found
+            with contextlib.suppress(msgspec.MsgspecError):  # a full disk can garble a line
+                news.append(msgspec.json.decode(line, type=News))
+        return news
 
-    # -- for the process that works
+    # -- the worker's side
 
     @classmethod
-    def of_this_process(cls) -> Job:
-        """Return the job for which this process was started. Its own processes do not get it."""
+    def from_environment(cls) -> Job:
+        """Return the job for which this process was started.
+
+        The environment variable is removed, so that child processes do not inherit the job.
+        """
         return cls(os.environ.pop(JOB_VARIABLE))
 
-    def begin(self, shows_progress: bool = True) -> Order:
-        """Return the order. From now on, this process ends if the window is gone."""
-        order = msgspec.json.decode(self._order.read_bytes(), type=Order)
-        load_psutil()
-        arguments = order.owner, shows_progress
-        threading.Thread(target=self._report, args=arguments, name="job", daemon=True).start()
+    def start(self, reports_progress: bool = True) -> Order:
+        """Read the order, and start a thread that ends this process when the window is gone.
+
+        With `reports_progress`, that thread also sends the progress of the work to the window.
+        """
+        order = msgspec.json.decode(self._order_file.read_bytes(), type=Order)
+        load_psutil()  # here rather than in the thread, where it would overlap with the work
+        watcher = threading.Thread(
+            target=self._watch_window, args=(order.owner, reports_progress), name="job", daemon=True
+        )
+        watcher.start()
         return order
 
     def send(self, news: News) -> None:
-        """Write some news."""
-        line = msgspec.json.encode(_encodable(msgspec.to_builtins(news)))
-        with self._lock, contextlib.suppress(OSError), self._news.open("ab") as file:
+        """Append news to the file that the window reads. A failure to write is ignored."""
+        serializable_news = _escape_surrogates(msgspec.to_builtins(news))
+        line = msgspec.json.encode(serializable_news)
+        with self._write_lock, contextlib.suppress(OSError), self._news_file.open("ab") as file:
             file.write(line + b"\n")
 
-    def _report(self, owner: int, shows_progress: bool) -> None:
-        psutil, last = load_psutil(), None
-        while psutil is None or psutil.pid_exists(owner):
-            if (
-                shows_progress
-                and (work := current_progress())
-                and (text := work.describe()) != last
-            ):
-                self.send(ProgressNews(last := text, work.fraction_done))
-            time.sleep(_LOOK)
-        if sys.platform != "win32" and os.getpgrp() == os.getpid():
-            os.killpg(0, signal.SIGKILL)
-        os._exit(1)
+    def _watch_window(self, window_pid: int, reports_progress: bool) -> None:
+        """Send progress while the window's process exists, and then end this process."""
+        psutil = load_psutil()
+        previous_text = None
+        while psutil is None or psutil.pid_exists(window_pid):
+            progress = current_progress() if reports_progress else None
+            if progress is not None:
+                text = progress.describe()
+                if text != previous_text:
+                    self.send(ProgressNews(text, progress.fraction_done))
+                    previous_text = text
+            time.sleep(_POLL_SECONDS)
+        _exit_with_children()
 
 
-def _encodable(value: Any) -> Any:
-    """Return plain values without the lone surrogates that a program may have in its texts."""
+def _exit_with_children() -> None:
+    """End this process at once. If it leads a process group, end that whole group."""
+    if sys.platform != "win32" and os.getpgrp() == os.getpid():
+        os.killpg(0, signal.SIGKILL)  # 0 stands for the caller's group
+    os._exit(1)
+
+
+def _escape_surrogates(value: Any) -> Any:
+    """Escape the lone surrogates in all strings of a JSON value, as UTF-8 cannot encode them."""
     if isinstance(value, str):
         return value.encode("utf-8", "backslashreplace").decode()
     if isinstance(value, dict):
-        return {key: _encodable(part) for key, part in value.items()}
-    return [*map(_encodable, value)] if isinstance(value, (list, tuple)) else value
+        return {key: _escape_surrogates(item) for key, item in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_escape_surrogates(item) for item in value]
+    return value

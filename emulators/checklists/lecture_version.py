@@ -9,7 +9,6 @@ from __future__ import annotations
 import hashlib
 import os
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
@@ -27,97 +26,127 @@ from emulators.grading.cases.suite_files import list_helper_files
 from emulators.inspection.imported_files import imports_of
 
 _CHUNK_SIZE = 1 << 20
+_DIGEST_LENGTH = 16
 
 
 def compute_lecture_digest(lecture: Lecture, program: Path) -> str:
-    """Return the hash of a lecture's files as they are on the disk now. None of their code runs.
+    """Return a hash of a lecture's files as they are on the disk now, without running their code.
 
-    The file of the `program` does not count, but the modules of lectures that it imports do.
+    The student's file `program` is not included, but the lecture modules that it imports are.
     """
-    course = Course(*current_course().roots)  # a new one also finds files that have been added
-    files = set(_files_of(lecture, course))
-    roots = [course.suite_path(lecture.number), *_declaration_files(lecture, course)]
-    lectures = tuple(os.path.join(home, LECTURES_FOLDER, "") for home in course.roots)
-    roots += [file for file in _imports(program, course.roots) if str(file).startswith(lectures)]
-    files.update(_with_imports(roots, course.roots))
+    course = Course(*current_course().roots)  # a fresh instance also finds newly added files
+    entry_files = [
+        course.suite_path(lecture.number),
+        *_list_declaration_files(lecture, course),
+        *_list_imported_lecture_files(program, course),
+    ]
+    files = _collect_with_imports(entry_files, course.roots)
+    files.update(_list_supporting_files(lecture, course))
     files.discard(program)
-    digests = [(str(file), _file_digest(file)) for file in sorted(files)]
-    return hashlib.sha256(ascii([__version__, digests]).encode()).hexdigest()[:16]
+    file_digests = [(str(file), _hash_file(file)) for file in sorted(files)]
+    description = ascii([__version__, file_digests])
+    return hashlib.sha256(description.encode()).hexdigest()[:_DIGEST_LENGTH]
 
 
-def _files_of(lecture: Lecture, course: Course) -> Iterator[Path]:
-    """Yield the files that a check may read without importing them."""
+def _list_supporting_files(lecture: Lecture, course: Course) -> Iterator[Path]:
+    """Yield the settings, template, helpers, networks and data that a lecture's checks may read."""
     yield Path(course.folder, COURSE_SETTINGS_FILE)
     yield Path(course.locate(lecture.number, "exercises", f"{lecture.file}.py"))
     yield from list_helper_files()
-    yield from _files_in(Path(course.folder, "networks"))
-    for home in course.roots_of(lecture.number):
-        for name in list_folder(os.path.join(home, LECTURES_FOLDER)):
-            if declaration_lecture_number(name) is None:  # any lecture may use it
-                yield from _files_in(Path(home, LECTURES_FOLDER, name))
+    yield from _list_files(Path(course.folder, "networks"))
+    for root in course.roots_of(lecture.number):
+        for name in list_folder(os.path.join(root, LECTURES_FOLDER)):
+            is_shared_by_lectures = declaration_lecture_number(name) is None
+            if is_shared_by_lectures:
+                yield from _list_files(Path(root, LECTURES_FOLDER, name))
         for pattern in lecture.data:
-            yield from filter(_is_content, Path(home).glob(pattern))
+            yield from filter(_is_content_file, Path(root).glob(pattern))
 
 
-def _declaration_files(lecture: Lecture, course: Course) -> Iterator[Path]:
-    for home in course.roots_of(lecture.number):
-        for name in list_folder(os.path.join(home, LECTURES_FOLDER)):
+def _list_declaration_files(lecture: Lecture, course: Course) -> Iterator[Path]:
+    """Yield the files of the module or package that declares a lecture."""
+    for root in course.roots_of(lecture.number):
+        for name in list_folder(os.path.join(root, LECTURES_FOLDER)):
             if declaration_lecture_number(name) == lecture.number:
-                yield from _files_in(Path(home, LECTURES_FOLDER, name))
+                yield from _list_files(Path(root, LECTURES_FOLDER, name))
 
 
-def _files_in(path: Path) -> Iterator[Path]:
-    """Return the files below a folder, or the file itself."""
-    return filter(_is_content, [path, *path.rglob("*")])
+def _list_imported_lecture_files(program: Path, course: Course) -> list[Path]:
+    """Return the files in the course's lecture folders that a program imports directly."""
+    # Joining with an empty string ends each prefix with a separator.
+    prefixes = tuple(os.path.join(root, LECTURES_FOLDER, "") for root in course.roots)
+    imported_files = _find_imports(program, course.roots)
+    return [file for file in imported_files if str(file).startswith(prefixes)]
 
 
-def _is_content(path: Path) -> bool:
+def _list_files(path: Path) -> list[Path]:
+    """Return all content files below a folder. If `path` is a file, return just that."""
+    candidates = [path, *path.rglob("*")]
+    return [candidate for candidate in candidates if _is_content_file(candidate)]
+
+
+def _is_content_file(path: Path) -> bool:
     """Return whether a path is a file, and not one that Python or an editor leaves behind."""
     is_temporary = path.name.startswith(".") or path.name.endswith("~")
     return not is_temporary and "__pycache__" not in path.parts and os.path.isfile(path)
 
 
-def _with_imports(roots: Iterable[Path], homes: tuple[str, ...]) -> set[Path]:
-    """Return some files, and all files of the course that they import, directly or not."""
+def _collect_with_imports(entry_files: Iterable[Path], course_roots: tuple[str, ...]) -> set[Path]:
+    """Return the entry files and all course files that they import, directly or indirectly."""
     files: set[Path] = set()
-    pending = list(roots)
+    pending = list(entry_files)
     while pending:
         file = pending.pop()
         if file not in files:
             files.add(file)
-            pending += _imports(file, homes)
+            pending.extend(_find_imports(file, course_roots))
     return files
 
 
-def _imports(file: Path, homes: tuple[str, ...]) -> tuple[Path, ...]:
+def _find_imports(file: Path, course_roots: tuple[str, ...]) -> tuple[Path, ...]:
+    """Return the course files that a file imports. It is only parsed again if it has changed."""
     if file.suffix != ".py":
         return ()
-    return _read_imports(file, _file_digest(file), homes)
+    return _parse_imports(file, _hash_file(file), course_roots)
 
 
 @lru_cache(maxsize=1024)
-def _read_imports(file: Path, digest: str, homes: tuple[str, ...]) -> tuple[Path, ...]:
-    """Return the files of the course that a file imports. `digest` is only a key of the cache."""
-    folders = [Path(home) for home in homes]
-    names = (file.relative_to(home).as_posix() for home in folders if file.is_relative_to(home))
-    with suppress(UsageError, OSError, ValueError):  # the check says what is wrong with the file
-        imports = imports_of(next(names, file.name), file.read_bytes(), file, folders)
-        return tuple({each.file for each in imports if not each.name.startswith("emulators/")})
-    return ()
+def _parse_imports(file: Path, digest: str, course_roots: tuple[str, ...]) -> tuple[Path, ...]:
+    """Return the files that a Python file imports, except for those of the framework.
+
+    `digest` is a parameter only so that the file's content is part of the cache key.
+    """
+    root_folders = [Path(root) for root in course_roots]
+    name = _get_relative_name(file, root_folders)
+    try:
+        imports = imports_of(name, file.read_bytes(), file, root_folders)
+        files = {entry.file for entry in imports if not entry.name.startswith("emulators/")}
+    except (UsageError, OSError, ValueError):  # the check will report what is wrong with the file
+        return ()
+    return tuple(files)
 
 
-def _file_digest(file: Path) -> str:
-    """Return the hash of a file, or an empty string if it cannot be read."""
+def _get_relative_name(file: Path, folders: list[Path]) -> str:
+    """Return a file's path within the first folder that contains it, or else its bare name."""
+    for folder in folders:
+        if file.is_relative_to(folder):
+            return file.relative_to(folder).as_posix()
+    return file.name
+
+
+def _hash_file(file: Path) -> str:
+    """Return the hash of a file's content, or an empty string if it cannot be read."""
     try:
         status = file.stat()
-        return _read_digest(file, (status.st_mtime_ns, status.st_ctime_ns, status.st_size))
+        change_stamp = (status.st_mtime_ns, status.st_ctime_ns, status.st_size)
+        return _hash_content(file, change_stamp)
     except OSError:
         return ""
 
 
 @lru_cache(maxsize=4096)
-def _read_digest(file: Path, stamp: tuple[int, ...]) -> str:
-    """Return the hash of a file. `stamp` is only a key of the cache."""
+def _hash_content(file: Path, change_stamp: tuple[int, ...]) -> str:
+    """Read and hash a file. `change_stamp` is a parameter only so that it is in the cache key."""
     digest = hashlib.sha256()
     with file.open("rb") as stream:
         while chunk := stream.read(_CHUNK_SIZE):

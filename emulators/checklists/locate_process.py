@@ -14,15 +14,21 @@ from emulators.grading.submission import Submission
 
 
 def main() -> int:
-    """Do the search that the job of this process asks for, and tell its progress and result."""
+    """Run the search that the window has ordered, and send back its progress and result."""
     ensure()
-    job = Job.of_this_process()
-    job.send(_locate(**job.begin().options))
+    job = Job.from_environment()
+    order = job.start()
+    job.send(_locate_faulty_line(**order.options))
     return 0
 
 
-def _locate(lecture: int, program: str, case: str, lines: list[int]) -> Located:
+def _locate_faulty_line(lecture: int, program: str, case: str, lines: list[int]) -> Located:
+    """Search the program at the path `program` for the line that makes a test case fail.
+
+    The line numbers in `lines` are tried first. An error becomes the text of the result.
+    """
     try:
-        return Checklist(Submission(lecture, Path(program))).locate(case, lines)
+        checklist = Checklist(Submission(lecture, Path(program)))
+        return checklist.locate(case, lines)
     except UsageError as error:
         return Located(case, to_sentence(str(error)))

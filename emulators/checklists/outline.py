@@ -1,4 +1,4 @@
-"""Outline of a lecture: its text, and its tasks with their cases."""
+"""The outline of a lecture as the start window shows it: its text, tasks and test cases."""
 
 from __future__ import annotations
 
@@ -19,74 +19,101 @@ from emulators.grading.cases.suites import load_cases
 from emulators.handout.site_tasks import SiteCase, SiteTask, build_lecture_tasks, get_lecture_text
 from emulators.inspection.source import cached_syntax_tree
 
-_RUN = re.compile(r"(?:exercise_runner\.py|exercise-runner)(?: run)? (--[^\n`<#]*)")
+_RUN_COMMAND = re.compile(r"(?:exercise_runner\.py|exercise-runner)(?: run)? (--[^\n`<#]*)")
+"""Matches an example of the `run` command in Markdown, and captures its options."""
 _OPTION = re.compile(r"--([\w-]+)[ =](\w+)")
 
 
 class Outline(NamedTuple):
-    """The `text` of a lecture in Markdown, and at least one task.
-
-    The `remark` says which cases are hidden, or why there are none.
-    """
+    """A lecture's text and its tasks."""
 
     text: str
+    """The text of the lecture, in Markdown."""
     tasks: list[SiteTask]
+    """There is always at least one."""
     note: str
+    """Says that some cases are hidden, or why the cases could not be loaded. It may be empty."""
 
     @property
     def cases(self) -> dict[str, SiteCase]:
-        """The cases of all tasks, by their names."""
-        return {case.name: case for task in self.tasks for case in task.cases}
+        """The test cases of all tasks, by name."""
+        cases = {}
+        for task in self.tasks:
+            for case in task.cases:
+                cases[case.name] = case
+        return cases
 
-    def find_task(self, name: str) -> SiteTask | None:
-        """Return the task that has a case."""
-        return next((task for task in self.tasks for case in task.cases if case.name == name), None)
+    def find_task(self, case_name: str) -> SiteTask | None:
+        """Return the task to which a test case belongs, or None if there is no such case."""
+        for task in self.tasks:
+            if any(case.name == case_name for case in task.cases):
+                return task
+        return None
 
     def find_network_type(self, lecture: int, task: SiteTask, algorithm: str) -> str:
-        """Return ``sync`` or ``async`` as the texts run an algorithm, or "" if they do not say.
+        """Return the ``--type`` with which the example commands run an algorithm, or else "".
 
-        The commands of the task come first, then those of the lecture. For an algorithm without
-        any, it is the timing that all commands of the lecture agree on.
+        The examples in the task's text take precedence over those in the lecture's text. If none
+        runs this algorithm, the result is the type on which all of the lecture's examples agree.
         """
-        of_lecture = [run for run in _runs(self.text, lecture) if "type" in run]
-        for run in (*_runs(task.text, lecture), *of_lecture):
-            if run.get("algorithm") == algorithm:
-                return run.get("type", "")
-        kinds = {run["type"] for run in of_lecture}
-        return kinds.pop() if len(kinds) == 1 else ""
+        task_examples = _parse_example_runs(task.text, lecture)
+        lecture_examples = [
+            example for example in _parse_example_runs(self.text, lecture) if "type" in example
+        ]
+        for example in task_examples + lecture_examples:
+            if example.get("algorithm") == algorithm:
+                return example.get("type", "")
+        network_types = {example["type"] for example in lecture_examples}
+        return network_types.pop() if len(network_types) == 1 else ""
 
 
-def _runs(text: str, lecture: int) -> list[dict[str, str]]:
-    """Return the options of the commands in a text that simulate a run of a lecture."""
-    runs = (dict(_OPTION.findall(command)) for command in _RUN.findall(text))
-    return [
-        run
-        for run in runs
-        if run.get("lecture") == str(lecture) and run.get("type") in (None, "sync", "async")
-    ]
+def _parse_example_runs(text: str, lecture: int) -> list[dict[str, str]]:
+    """Find the example commands in a text that run a lecture in a simulated network.
+
+    Each is returned as a dictionary of its options, such as ``{"lecture": "4", "type": "sync"}``.
+    """
+    examples = []
+    for arguments in _RUN_COMMAND.findall(text):
+        options = dict(_OPTION.findall(arguments))
+        is_simulated = options.get("type") in (None, "sync", "async")
+        if is_simulated and options.get("lecture") == str(lecture):
+            examples.append(options)
+    return examples
 
 
 def build_outline(lecture: Lecture, program: ProgramVersion) -> Outline:
-    """Return the outline of a lecture, with the cases of `grade`. The program does not run."""
-    text, tree, algorithms = "", ast.Module([], []), []
-    with contextlib.suppress(OSError):
-        text = current_course().text_path(lecture.number).read_text("utf-8-sig", "replace")
+    """Return the outline of a lecture. The student's program is parsed, but not run."""
+    text = _read_lecture_text(lecture.number)
+    tree = ast.Module(body=[], type_ignores=[])
+    algorithms: list[str] = []
+    # The student needs the outline even while their program is broken.
     with contextlib.suppress(OSError, SyntaxError, ValueError, UsageError):
         tree = cached_syntax_tree(program.source)
-        algorithms = algorithms_and_parts(lecture, program.file)[0]
-    cases, remark = _cases(lecture.number)
-    first_and_all = [*filter(None, [default_algorithm(lecture, algorithms)]), *algorithms]
-    tasks = build_lecture_tasks(lecture, text, cases, tree, first_and_all)
-    return Outline(get_lecture_text(lecture, text, tree), tasks, remark)
+        algorithms, _ = algorithms_and_parts(lecture, program.file)
+    cases, note = _load_cases_with_note(lecture.number)
+    if preferred_algorithm := default_algorithm(lecture, algorithms):
+        algorithms = [preferred_algorithm, *algorithms]
+    tasks = build_lecture_tasks(lecture, text, cases, tree, algorithms)
+    return Outline(get_lecture_text(lecture, text, tree), tasks, note)
 
 
-def _cases(number: int) -> tuple[list[Case], str]:
+def _read_lecture_text(number: int) -> str:
+    """Return the Markdown text of a lecture, or an empty string if it cannot be read."""
+    try:
+        return current_course().text_path(number).read_text("utf-8-sig", errors="replace")
+    except OSError:
+        return ""
+
+
+def _load_cases_with_note(number: int) -> tuple[list[Case], str]:
+    """Return a lecture's test cases, and a note if some are hidden or the suite does not load."""
     if not current_course().suite_path(number).is_file():
         return [], ""
     try:
-        cases, hidden = load_cases(number), read_hidden_cases(number)
+        cases = load_cases(number)
+        hidden_summary = read_hidden_cases(number)
     except UsageError as error:
         return [], to_sentence(str(error))
-    return cases, f"In this lecture, {hidden}: only your instructor can check that." * bool(
-        hidden.cases
-    )
+    if not hidden_summary.cases:
+        return cases, ""
+    return cases, f"In this lecture, {hidden_summary}: only your instructor can check that."

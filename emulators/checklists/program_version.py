@@ -1,4 +1,8 @@
-"""A version of a program: the contents of its file and of the files that it imports."""
+"""A snapshot of a student's program: its main file and the helper files that it imports.
+
+The start window compares snapshots to notice edits, and keeps one with each result, so that it can
+still show the code that the result is about.
+"""
 
 from __future__ import annotations
 
@@ -15,79 +19,124 @@ from emulators.course.catalog import current_course
 from emulators.inspection.imported_files import import_statements
 from emulators.inspection.source import decode_source_leniently
 
-_GIVEN = ("emulators", "lectures")
-_PACKAGE = "exercises"
+_PROVIDED_PACKAGES = ("emulators", "lectures")
+_EXERCISES_PACKAGE = "exercises"
+_DIGEST_LENGTH = 16
 
 
 @dataclass(frozen=True)
 class ProgramVersion:
-    """The `contents` of a program's `file` and of its helper files, as far as they can be read."""
+    """The contents of a program's main file and of its helper files at one time."""
 
     file: Path
+    """The main file."""
     contents: dict[Path, bytes] = field(repr=False)
+    """The content of each file that could be read."""
 
     @classmethod
     def read(cls, file: Path) -> ProgramVersion:
-        """Return the version that is on the disk now. None of its code runs."""
+        """Read a program and the helpers that it imports, directly or not, without running them."""
         contents = {}
-        for importer in (files := [file]):
+        files = [file]
+        for importer in files:  # the list grows as helpers are discovered
+            # A file that cannot be read or parsed is normal while the student is editing.
             with contextlib.suppress(UsageError, OSError, SyntaxError, ValueError):
-                contents[importer] = source = read_bytes(importer, "exercise file")
-                imported = dict.fromkeys(_imported(source, importer, file.parent))
-                files += [helper for helper in imported if helper not in files]
+                source = read_bytes(importer, "exercise file")
+                contents[importer] = source
+                for helper in _find_imported_files(source, importer, file.parent):
+                    if helper not in files:
+                        files.append(helper)
         return cls(file, contents)
 
     @property
     def source(self) -> bytes:
-        """The content of the file; empty if there is none."""
+        """The content of the main file. It is empty if the file could not be read."""
         return self.contents.get(self.file, b"")
 
     @property
     def digest(self) -> str:
-        """A hash of all contents."""
-        named = sorted((file.name, content) for file, content in self.contents.items())
-        return hashlib.sha256(repr(named).encode()).hexdigest()[:16]
+        """A hash of the names and contents of all files."""
+        entries = sorted((file.name, content) for file, content in self.contents.items())
+        return hashlib.sha256(repr(entries).encode()).hexdigest()[:_DIGEST_LENGTH]
 
     def get_line(self, file: Path, number: int) -> str:
-        """Return a line of one of the files, or an empty text."""
-        with contextlib.suppress(SyntaxError, ValueError, LookupError):
-            return decode_source_leniently(self.contents[file]).split("\n")[number - 1].rstrip()
-        return ""
+        """Return a line of one of the files, counting from 1, or "" if there is no such line."""
+        try:
+            lines = decode_source_leniently(self.contents[file]).split("\n")
+            return lines[number - 1].rstrip()
+        except (SyntaxError, ValueError, LookupError):
+            return ""
 
     def copy_to(self, folder: Path) -> Path:
-        """Copy the file into a folder, with the helpers beside and below it; return its path."""
+        """Write this version into a folder, and return the path of the main file there.
+
+        Helpers are only written if they are in the main file's folder or below it.
+        """
         for file, content in self.contents.items():
             if file.is_relative_to(self.file.parent):
-                copy = folder / file.relative_to(self.file.parent)
-                copy.parent.mkdir(parents=True, exist_ok=True)
-                copy.write_bytes(content)
+                target = folder / file.relative_to(self.file.parent)
+                target.parent.mkdir(parents=True, exist_ok=True)
+                target.write_bytes(content)
         return folder / self.file.name
 
 
-def _imported(source: bytes, importer: Path, exercises: Path) -> Iterator[Path]:
-    """Return the files that the import statements of a source can mean."""
+def _find_imported_files(source: bytes, importer: Path, program_folder: Path) -> list[Path]:
+    """Return the student's files to which the import statements in `source` can refer.
+
+    `importer` is the file with that source, and `program_folder` contains the program's main file.
+    """
+    files: list[Path] = []
+    for statement in import_statements(source):
+        level = 0  # the number of leading dots
+        module_parts = []
+        if isinstance(statement, ast.ImportFrom):
+            level = statement.level
+            if statement.module:
+                module_parts = statement.module.split(".")
+        for alias in statement.names:
+            name_parts = module_parts + alias.name.split(".")
+            files.extend(_resolve_import(name_parts, level, importer, program_folder))
+    return files
+
+
+def _resolve_import(
+    name_parts: list[str], level: int, importer: Path, program_folder: Path
+) -> Iterator[Path]:
+    """Yield the files that an import loads: for ``a.b.c``, those of `a`, `a.b` and `a.b.c`.
+
+    `name_parts` is the dotted name as a list, and `level` is the number of leading dots of a
+    relative import. The framework's and the lectures' own packages are left out.
+    """
     course = current_course()
-    for node in import_statements(source):
-        level, module = (node.level, node.module) if isinstance(node, ast.ImportFrom) else (0, "")
-        for alias in node.names:
-            parts = [part for part in f"{module or ''}.{alias.name}".split(".") if part]
-            if level:
-                folders = [*importer.parents][level - 1 : level]
-            elif parts[0] == _PACKAGE:
-                parts, folders = parts[1:], [exercises, course.exercises_folder]
-            else:
-                folders = [importer.parent, exercises, Path(course.folder)] * (
-                    parts[0] not in _GIVEN
-                )
-            for length in range(1, len(parts) + 1):
-                name = "/".join(parts[:length])
-                files = (
-                    folder / f"{name}{end}" for folder in folders for end in (".py", "/__init__.py")
-                )
-                yield from [file for file in files if file != importer and _is_file(file)][:1]
+    if level > len(importer.parents):
+        return
+    if level > 0:
+        folders = [importer.parents[level - 1]]
+    elif name_parts[0] in _PROVIDED_PACKAGES:
+        return
+    elif name_parts[0] == _EXERCISES_PACKAGE:
+        name_parts = name_parts[1:]
+        folders = [program_folder, course.exercises_folder]
+    else:
+        folders = [importer.parent, program_folder, Path(course.folder)]
+    for length in range(1, len(name_parts) + 1):
+        module_path = "/".join(name_parts[:length])
+        if file := _find_module_file(module_path, folders, importer):
+            yield file
+
+
+def _find_module_file(module_path: str, folders: list[Path], importer: Path) -> Path | None:
+    """Return the first file in `folders`, other than `importer`, for a module such as ``a/b``."""
+    for folder in folders:
+        for suffix in (".py", "/__init__.py"):
+            file = folder / f"{module_path}{suffix}"
+            if file != importer and _is_file(file):
+                return file
+    return None
 
 
 def _is_file(path: Path) -> bool:
-    with contextlib.suppress(OSError):  # a name that no file can have
+    try:
         return path.is_file()
-    return False
+    except OSError:  # as for a name that is too long for the file system
+        return False

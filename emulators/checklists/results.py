@@ -1,4 +1,7 @@
-"""Results as data. The site's page reads them by site/src/python/messages.ts."""
+"""The results that a checklist reports.
+
+The site receives them as JSON, so the names of the fields must match site/src/python/messages.ts.
+"""
 
 from __future__ import annotations
 
@@ -8,51 +11,57 @@ from msgspec import Struct
 
 
 class Place(Struct):
-    """A line of a program; `file` is a path in the course."""
+    """A line in a student's program."""
 
     file: str
     line: int
 
 
 class Verdict(Struct):
-    """How something has ended: one sentence, what to try, and the line that it is about."""
+    """The outcome of a command or a check: one sentence, a hint, and the line that it is about."""
 
     text: str
     tone: str
+    """How good the outcome is, as one of the constants in `base.outcomes`."""
     hint: str = ""
     place: Place | None = None
 
 
 class Run(Struct):
-    """A run to show: the `page` of its player, which opens at `step`.
-
-    `handle` is all that is needed to act in it or ask about it later, also in another process.
-    """
+    """A run for the student to look at."""
 
     page: str
+    """The page that plays the run."""
     step: int | None = None
+    """The step at which the player opens."""
     handle: str = ""
+    """All that is needed to continue or query the run later, even in another process."""
 
 
 class CaseResult(Struct, rename="camel"):
-    """The verdict on a case of a suite. Without a `run`, it may have why it fails as a `chain`."""
+    """The result of one test case, as a row of the checklist shows it."""
 
     state: Literal["passed", "failed", "to do", "blocked", "could not run"]
     points: float = 0
     happened: str = ""
+    """A sentence that says what happened."""
     hint: str = ""
     runs: str = ""
+    """How many runs have failed, as in ``2 of 5 runs fail``."""
     looked_at: str = ""
+    """What the case has examined, or which run has failed."""
     blocker: str = ""
+    """The name of the case that has to pass first."""
     place: Place | None = None
     run: Run | None = None
     chain: str = ""
+    """The steps that led to the failure, as text, for a result that has no `run`."""
 
 
 class Located(Struct, tag_field="kind", tag="located"):
     """The result of a search for the line that makes a `case` fail.
 
-    Only if a line was found, there is a `place`, and a `listing` that shows the line.
+    If a line was found, `place` is its location and `listing` shows its code.
     """
 
     case: str
@@ -62,14 +71,14 @@ class Located(Struct, tag_field="kind", tag="located"):
 
 
 class CaseNews(Struct, tag_field="kind", tag="case"):
-    """News that a case is begun, or that it has a result."""
+    """News that the case `name` has a result. Without a `result`, the case has just started."""
 
     name: str
     result: CaseResult | None = None
 
 
 class ProgressNews(Struct, tag_field="kind", tag="progress"):
-    """News of how far a job is; `share` is from 0 to 1, if that is known."""
+    """News of a job's progress. `share` is the fraction that is done, or None if unknown."""
 
     text: str
     share: float | None

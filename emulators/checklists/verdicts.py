@@ -1,4 +1,4 @@
-"""Verdicts for a student, from the results of commands."""
+"""Converts the results and errors of commands to the verdicts that a student sees."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.load_errors import UnloadableFile
 
-_LONGEST = 1200
-"""Characters of a verdict; an exception or an input that it quotes may have any number."""
-_NEAR = 0.8
-"""How similar a misspelt name is: the classes of one lecture often have a word in common."""
+_MAX_TEXT_LENGTH = 1200
+"""A verdict is cut off here, because an exception or an input that it quotes can be very long."""
+_MISSPELLING_CUTOFF = 0.8
+"""This is higher than usual, because the classes of one lecture often have a word in common."""
 
 
 class CommandSummary(NamedTuple):
-    """How a command has ended: one sentence, its tone, what to try, and the line it is about."""
+    """The outcome of a command: one sentence, its tone, a hint, and the line that it is about."""
 
     text: str
     tone: str
@@ -30,32 +30,47 @@ class CommandSummary(NamedTuple):
 
 
 def summarize_command(result: CommandResult) -> CommandSummary:
-    """Return what a result says."""
+    """Extract the parts of a command's result that go into its verdict."""
     return CommandSummary(result.summary, result.tone, result.hint, result.place)
 
 
 def build_verdict(ending: CommandSummary, score: Score | None = None) -> Verdict:
-    """Return the verdict of a command, after the score of its run if it has one."""
-    text, tone, hint, place = ending
+    """Convert `ending`, the outcome of a command, to a verdict for the student.
+
+    If the run has a `score`, the text starts with it, and the worse of the two tones is used.
+    """
+    text, tone, hint, location = ending
     if score is not None:
         text = f"{score}. {text}"
         tone = worst(tone, score.tone)
-    text = text if len(text) <= _LONGEST else f"{text[:_LONGEST]} …"
-    if place is None or is_library_file(place.file):
-        return Verdict(text, tone, hint)
-    return Verdict(text, tone, hint, Place(place.file, place.line))
+    if len(text) > _MAX_TEXT_LENGTH:
+        text = f"{text[:_MAX_TEXT_LENGTH]} …"
+    return Verdict(text, tone, hint, to_student_place(location))
+
+
+def to_student_place(location: SourceLocation | None) -> Place | None:
+    """Convert a source location to a `Place`. Return None for a location in a library."""
+    if location is None or is_library_file(location.file):
+        return None
+    return Place(location.file, location.line)
 
 
 def build_error_verdict(error: UsageError) -> Verdict:
-    """Return the verdict on what could not begin."""
-    place = error.location if isinstance(error, UnloadableFile) else None
-    return build_verdict(CommandSummary(" ".join(str(error).split()), BAD, "", place))
+    """Return the verdict for an error that kept a command or a check from starting."""
+    single_line = " ".join(str(error).split())
+    location = error.location if isinstance(error, UnloadableFile) else None
+    return build_verdict(CommandSummary(single_line, BAD, place=location))
 
 
 def build_missing_class_verdict(config: RunConfig) -> Verdict:
-    """Return the verdict on a run of a class that the program does not have."""
-    near = closest_match(config.algorithm, find_algorithms(exercise_file(config)), _NEAR)
-    are_two = {near, config.algorithm} <= config.declared_lecture.algorithms.keys()
-    question = f"Did you mean {near}? " if near and not are_two else ""
-    hint = f"{question}Write {config.algorithm}, or choose another class under Options."
+    """Return the verdict for running an algorithm whose class is not in the student's program."""
+    existing_classes = find_algorithms(exercise_file(config))
+    similar_class = closest_match(config.algorithm, existing_classes, _MISSPELLING_CUTOFF)
+    # If the lecture declares both names, they are different algorithms and neither is a typo.
+    declared_names = config.declared_lecture.algorithms
+    are_both_declared = similar_class in declared_names and config.algorithm in declared_names
+
+    hint = f"Write {config.algorithm}, or choose another class under Options."
+    if similar_class and not are_both_declared:
+        hint = f"Did you mean {similar_class}? {hint}"
     return Verdict(f"Your program has no class {config.algorithm} yet.", OPEN, hint)

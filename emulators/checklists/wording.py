@@ -1,21 +1,35 @@
-"""Wording of feedback: whole sentences, where the command line has parts of a line."""
+"""Turns the terse messages of the command line into the full sentences of a checklist."""
 
 from __future__ import annotations
 
 import re
 
-_BETWEEN = re.compile(r"(?<=[.?!]); ")
+_SEMICOLON_AFTER_SENTENCE = re.compile(r"(?<=[.?!]); ")
 
 
 def to_sentence(text: str) -> str:
-    """Return the first line of a text with a full stop, and a capital if it begins with a word."""
-    line = text.strip().partition("\n")[0].rstrip(" :")
-    if line.partition(" ")[0].rstrip(",:").isalpha():
-        line = line[0].upper() + line[1:]
-    return f"{line}." if line and not line.endswith((".", "?", "!", "…")) else line
+    """Return the first line of a text, capitalized and with a final period.
+
+    If the first word is not purely alphabetic, it is probably code, and keeps its case.
+    """
+    first_line, _, _ = text.strip().partition("\n")
+    sentence = first_line.rstrip(" :")
+    first_word, _, _ = sentence.partition(" ")
+    if first_word.rstrip(",:").isalpha():
+        sentence = sentence[0].upper() + sentence[1:]
+    if sentence and not sentence.endswith((".", "?", "!", "…")):
+        sentence += "."
+    return sentence
 
 
 def to_sentences(*hints: str) -> str:
-    """Return some hints as sentences. No semicolon is left behind one that has ended."""
-    parts = (part for hint in hints for part in _BETWEEN.split(hint))
-    return " ".join(filter(None, map(to_sentence, parts)))
+    """Join hints into a paragraph of full sentences. Empty hints are left out.
+
+    A hint may itself be several hints joined by semicolons. Where such a semicolon follows the end
+    of a sentence, it is dropped.
+    """
+    parts = []
+    for hint in hints:
+        parts.extend(_SEMICOLON_AFTER_SENTENCE.split(hint))
+    sentences = [to_sentence(part) for part in parts]
+    return " ".join(sentence for sentence in sentences if sentence)

@@ -1,4 +1,4 @@
-"""The start window as the host of a command, which works in a process of its own."""
+"""The host for a command that the start window runs in a separate process."""
 
 from __future__ import annotations
 
@@ -13,29 +13,34 @@ from emulators.commands.run_result import RunResult
 
 
 class JobHost(Host):
-    """Host that takes its `options` from the job of this process, and tells it the results."""
+    """A host that takes its `options` from the window's order, and sends the results back."""
 
     def __init__(self) -> None:
-        self._job = Job.of_this_process()
-        order = self._job.begin()
-        self.options, self.step, self.is_outdated = order.options, order.step, order.is_outdated
+        self._job = Job.from_environment()
+        order = self._job.start()
+        self.options = order.options
+        self.step = order.step
+        self.is_outdated = order.is_outdated
         self.scratch = self._job.folder / "run.jsonl"
         atexit.register(self._job.send, Finished())
 
     def on_verdict(self, result: CommandResult) -> None:
-        """Tell the verdict, which waits for no tracing."""
+        """Send the verdict to the window. For a run, add a line about each property."""
         verdict = build_verdict(summarize_command(result), result.score)
-        properties = result.properties if isinstance(result, RunResult) else ()
-        details = "\n".join(str(judgement) for judgement in properties)
+        details = ""
+        if isinstance(result, RunResult):
+            details = "\n".join(str(judgement) for judgement in result.properties)
         self._job.send(Concluded(verdict, details))
 
     def on_result(self, result: CommandResult) -> None:
-        """Tell the verdict, its chain, and the run that shows it."""
+        """Send the final verdict, followed by its explanation and the recording of the run."""
         self.on_verdict(result)
-        run = result.recorded
-        recording, checks = (str(run.recording.absolute()), (*run.checks,)) if run else ("", ())
-        self._job.send(Explanation(result.why, recording, checks))
+        explanation = Explanation(result.why)
+        if recorded_run := result.recorded:
+            explanation.recording = str(recorded_run.recording.absolute())
+            explanation.checks = tuple(recorded_run.checks)
+        self._job.send(explanation)
 
     def on_error(self, error: UsageError) -> None:
-        """Tell why the command could not be done."""
+        """Send the error to the window, as the verdict of the command."""
         self._job.send(Concluded(build_error_verdict(error)))

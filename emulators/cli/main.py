@@ -1,4 +1,8 @@
-"""Entry point: runs the command that was typed, and returns its exit status."""
+"""Entry point of the command line: finds the command that was typed, runs it, and reports errors.
+
+Nearly all imports are inside functions. A command should only load what it needs, and ``--help``
+and ``--list`` have to work before any package is installed.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +16,13 @@ from typing import TYPE_CHECKING, Any
 from emulators.base import input_limits
 from emulators.base.usage_error import UnknownArgument, UsageError
 from emulators.bootstrap.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
-from emulators.cli.handlers.command_table import COMMANDS, collect_commands
+from emulators.cli.handlers.command_table import (
+    COMMANDS,
+    EXIT_FAILURE,
+    EXIT_INTERRUPTED,
+    EXIT_INVALID_INPUT,
+    collect_commands,
+)
 from emulators.cli.host import Host
 from emulators.cli.options.course_option import select_course
 from emulators.course.catalog import current_course
@@ -23,199 +33,185 @@ if TYPE_CHECKING:
     from emulators.cli.options.parser import CommandParser
     from emulators.commands.result import CommandResult
 
+_MAX_ERROR_LENGTH = 1200
+_WRITE_ERRNOS = (errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO)
+"""The errors for a full or read-only disk, and for a terminal that has been closed."""
+
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the command that was typed, print errors in one line, and return the exit status."""
-    given = list(sys.argv[1:] if arguments is None else arguments)
+    """Run a command line, report any error briefly, and return the exit status.
+
+    Without `arguments`, the command line comes from `sys.argv`. The command then owns the process,
+    and also sets up its signals and streams.
+    """
+    owns_process = arguments is None
+    words = list(sys.argv[1:] if arguments is None else arguments)
     host = Host()
-    options: Mapping[str, Any] = {}
+    preset_options: Mapping[str, Any] = {}
     try:
-        if arguments is None:
-            _answer_interrupts()
+        if owns_process:
             _prepare_process()
-            if JOB_VARIABLE in os.environ:
+            if JOB_VARIABLE in os.environ:  # the start window has launched this process
                 from emulators.cli.job_host import JobHost
 
                 host = JobHost()
-                options = host.options
-        status = get_exit_status(
-            dispatch_command(given, host, options, is_own_process=arguments is None)
-        )
+                preset_options = host.options
+        result = dispatch_command(words, host, preset_options, owns_process=owns_process)
+        status = get_exit_status(result)
         if sys.stdout is not None:
             sys.stdout.flush()
         return status
     except UsageError as error:
         host.on_error(error)
-        print(f"{PROGRAM_NAME}: {_one_line(str(error))}", file=sys.stderr)
-        return 2
+        _print_error(_shorten_error(str(error)))
+        return EXIT_INVALID_INPUT
     except MemoryError:
-        print(
-            f"{PROGRAM_NAME}: there is not enough memory for this; try a smaller run",
-            file=sys.stderr,
-        )
-        return 2
+        _print_error("there is not enough memory for this; try a smaller run")
+        return EXIT_INVALID_INPUT
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
-        return 130
+        return EXIT_INTERRUPTED
     except BrokenPipeError:
         _silence_stdout()
-        return 1
+        return EXIT_FAILURE
     except Exception as error:
-        return _explain(error)
-
-
-def get_exit_status(result: CommandResult | int) -> int:
-    """Return the exit status of a command."""
-    return result if isinstance(result, int) else result.status
-
-
-def _explain(error: Exception) -> int:
-    """Say what an unexpected exception means, and return the exit status."""
-    from emulators.bootstrap.install_problems import explain_unloadable_package
-
-    if isinstance(error, OSError) and error.errno in _OF_THE_MACHINE:
-        where = f" {error.filename}" if error.filename else " the output"
-        print(f"{PROGRAM_NAME}: cannot write{where}: {error.strerror}", file=sys.stderr)
-        _silence_stdout()
-        return 1
-    if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
-        advice = "use fewer devices or jobs, or raise the limit with `ulimit -n`"
-        print(f"{PROGRAM_NAME}: too many open files; {advice}", file=sys.stderr)
-        return 2
-    if reason := explain_unloadable_package(error):
-        print(reason, file=sys.stderr)
-        return 2
-    if sys.flags.dev_mode:  # python -X dev: whoever mends it wants the traceback
-        raise error
-    from emulators.base.blame import framework_failure
-
-    print(framework_failure(error), file=sys.stderr)
-    return 1
-
-
-def _one_line(text: str, most: int = 1200) -> str:
-    """Return an error without the middle of a very long input that it quotes."""
-    return text if len(text) <= most else f"{text[: most // 4]} … {text[-most // 4 :]}"
-
-
-_OF_THE_MACHINE = (errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO)
-"""Errors of a disk that is full or may not be written, and of a terminal that is gone."""
-
-
-def _answer_interrupts() -> None:
-    """Let Ctrl-C raise KeyboardInterrupt again, after the start of the program."""
-    import signal
-
-    if signal.getsignal(signal.SIGINT) == signal.SIG_DFL:
-        signal.signal(signal.SIGINT, signal.default_int_handler)
-    if hasattr(signal, "pthread_sigmask"):
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
-
-
-def _print_even_without_a_console() -> None:
-    """Replace missing output streams, as under `pythonw`, by ones that discard everything."""
-    for name in ("stdout", "stderr"):
-        if getattr(sys, name) is None:
-            setattr(sys, name, open(os.devnull, "w", encoding="utf-8"))  # noqa: SIM115
-
-
-def _print_whatever_the_encoding() -> None:
-    """Print characters that the terminal cannot show as escape codes."""
-    reconfigure = getattr(sys.stdout, "reconfigure", None)
-    if reconfigure is not None:
-        reconfigure(errors="backslashreplace")
-
-
-def _show_colors() -> None:
-    """Switch on colors in an old Windows console."""
-    if sys.platform == "win32":
-        import ctypes
-
-        kernel = ctypes.windll.kernel32
-        for stream in (-11, -12):  # standard output and error; 7 turns the codes on
-            kernel.SetConsoleMode(kernel.GetStdHandle(stream), 7)
-
-
-def _silence_stdout() -> None:
-    """Redirect standard output to nothing, because its reader has closed the pipe."""
-    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        return _report_unexpected_error(error)
 
 
 def dispatch_command(
-    given: list[str], host: Host, options: Mapping[str, Any], is_own_process: bool = False
+    arguments: list[str], host: Host, options: Mapping[str, Any], owns_process: bool = False
 ) -> CommandResult | int:
-    """Do and print the command that was typed, with further `options` by their names.
+    """Run a command line and print its output. Raises `UsageError`.
 
-    Returns its result, or only the exit status of one that has none. Raises `UsageError`.
+    `options` are further options by name, which are treated as if they had been typed. The result
+    is that of the command, or just the exit status for a command that has no result object.
     """
-    for argument in given:
-        most = input_limits.MAX_ARGUMENT_LENGTH
-        input_limits.check_limit(len(argument), most, "characters in one argument")
+    for argument in arguments:
+        max_length = input_limits.MAX_ARGUMENT_LENGTH
+        input_limits.check_limit(len(argument), max_length, "characters in one argument")
         input_limits.check_digits(argument, "the command line")
-    with select_course(given) as others:
+    with select_course(arguments) as remaining_arguments:
         try:
-            return _command(others, host, options, is_own_process)
-        except UnknownArgument as unknown:
-            host.check_allowed(unknown.suggestion)
-            owners = " and to ".join(_commands_with(unknown.option))
-            belongs = f": it belongs to {owners}" if owners else ""
-            raise UsageError(unknown.problem + belongs + unknown.advice) from None
+            return _Dispatcher(host, options, owns_process).dispatch(remaining_arguments)
+        except UnknownArgument as error:
+            host.check_allowed(error.suggestion)  # never suggest what the host would refuse
+            raise UsageError(_describe_unknown_argument(error)) from None
         except (UsageError, OSError, MemoryError):
             raise
         except Exception as error:
             from emulators.course.course_errors import describe_course_error
 
-            if mistake := describe_course_error(error):
-                raise UsageError(mistake) from None
+            if description := describe_course_error(error):
+                raise UsageError(description) from None
             raise
 
 
-def _command(
-    given: list[str], host: Host, more: Mapping[str, Any], is_own_process: bool
-) -> CommandResult | int:
-    if given in ([], ["-h"], ["--help"], ["help"]):
-        return _show_the_way(host)
-    if given == ["--help", "all"]:
-        given = ["--help"]
-    name, *words = ["run", *given] if given[0].startswith("-") else given
-    host.check_allowed(name)
-    if name == "run":
-        return _run(words, host, more, is_own_process)
-    described = COMMANDS.get(name) or collect_commands().get(name)
-    if described is None:
-        raise _unknown(name, host)
-    home, _, inner = described.home.partition(":")
-    found = _module_of(
-        f"emulators.cli.handlers.{home}" if name in COMMANDS else home, is_own_process
-    )
-    if name not in COMMANDS:
-        found = getattr(found, inner or "main")
-        if not isinstance(found, type):  # a function, which may use the terminal in any way
-            return int(found(words) or 0)
-        from emulators.cli.handlers.lecture_command import OfLecture
+def get_exit_status(result: CommandResult | int) -> int:
+    """Return the exit status for what a command has returned, which may already be a status."""
+    return result if isinstance(result, int) else result.status
 
-        found = OfLecture(found, name)
-    with _working():
-        if not hasattr(found, "show"):  # it only writes files
-            return int(found.main(words))
-        result: CommandResult | int = found.show(
-            _read(name, found.build_parser(), words, host, more)
-        )
+
+class _Dispatcher:
+    """Finds the handler of a command, and calls it with the parsed options."""
+
+    def __init__(self, host: Host, preset_options: Mapping[str, Any], owns_process: bool) -> None:
+        self._host = host
+        self._preset_options = preset_options
+        self._owns_process = owns_process
+
+    def dispatch(self, arguments: list[str]) -> CommandResult | int:
+        """Run the command that the first argument names. The default command is `run`."""
+        if arguments in ([], ["-h"], ["--help"], ["help"]):
+            _print_overview(self._host)
+            return 0
+        if arguments == ["--help", "all"]:  # shows the help of `run` instead of the overview
+            arguments = ["--help"]
+        if arguments[0].startswith("-"):
+            arguments = ["run", *arguments]
+
+        name, *command_arguments = arguments
+        self._host.check_allowed(name)
+        if name == "run":
+            return self._list_or_run(command_arguments)
+        if name in COMMANDS:
+            handler = self._import_module(f"emulators.cli.handlers.{COMMANDS[name].home}")
+            return self._call_handler(handler, name, command_arguments)
+        return self._run_lecture_command(name, command_arguments)
+
+    def _list_or_run(self, arguments: list[str]) -> CommandResult | int:
+        """Handle the `run` command. Its lists are printed without importing the simulator."""
+        from emulators.cli.handlers import listing
+
+        # Building the parser would take longer than printing the common lists.
+        match arguments:
+            case ["--list"]:
+                listing.print_lectures()
+                return 0
+            case ["--list", "--lecture", number] if number.isdecimal():
+                listing.print_lectures(number=int(number))
+                return 0
+        from emulators.cli.options.run_options import build_parser
+
+        options = self._parse_options("run", build_parser(), arguments)
+        if listing.print_list_if_asked(options):
+            return 0
+        with _monitor_command():
+            handler = self._import_module("emulators.cli.handlers.run")
+            result: CommandResult | int = handler.execute(options)
         return result
 
+    def _run_lecture_command(self, name: str, arguments: list[str]) -> CommandResult | int:
+        """Run a command that a lecture declares, either as a request class or as a function."""
+        declaration = collect_commands().get(name)
+        if declaration is None:
+            raise _build_unknown_command_error(name, self._host)
+        module_name, _, attribute = declaration.home.partition(":")
+        implementation = getattr(self._import_module(module_name), attribute or "main")
+        if not isinstance(implementation, type):
+            # A function may use the terminal in any way, so it gets no status line.
+            status = implementation(arguments)
+            return int(status or 0)
+        from emulators.cli.handlers.lecture_command import LectureCommandHandler
 
-def _read(
-    name: str, parser: CommandParser, words: list[str], host: Host, more: Mapping[str, Any]
-) -> Namespace:
-    options = parser.read(words, more)
-    options.host = host
-    host.adjust_options(name, options)
-    return options
+        return self._call_handler(LectureCommandHandler(implementation, name), name, arguments)
+
+    def _call_handler(self, handler: Any, name: str, arguments: list[str]) -> CommandResult | int:
+        """Run the command `name` through its handler, a module or an object.
+
+        A handler either has `build_parser` and `execute`, or a `main` that does its own parsing.
+        """
+        with _monitor_command():
+            if not hasattr(handler, "execute"):
+                return int(handler.main(arguments))
+            options = self._parse_options(name, handler.build_parser(), arguments)
+            result: CommandResult | int = handler.execute(options)
+            return result
+
+    def _parse_options(self, name: str, parser: CommandParser, arguments: list[str]) -> Namespace:
+        """Parse the arguments of the command `name`, and let the host adjust the result."""
+        options = parser.read(arguments, self._preset_options)
+        options.host = self._host
+        self._host.adjust_options(name, options)
+        return options
+
+    def _import_module(self, name: str) -> Any:
+        """Import the module of a command, as fast as possible if we own the process."""
+        import gc
+        from importlib import import_module
+
+        if not self._owns_process:
+            return import_module(name)
+        # What is imported now lives until the process ends, so the collector need not scan it.
+        gc.disable()
+        module = import_module(name)
+        gc.freeze()
+        gc.enable()
+        return module
 
 
 @contextlib.contextmanager
-def _working() -> Iterator[None]:
-    """Context manager: show that a command is alive, and end it if student code is stuck."""
+def _monitor_command() -> Iterator[None]:
+    """Show a status line while a command works, and end it if the student's code is stuck."""
     from emulators.bootstrap.progress import Progress
     from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 
@@ -223,113 +219,128 @@ def _working() -> Iterator[None]:
         yield
 
 
-def _unknown(name: str, host: Host) -> UsageError:
+def _prepare_process() -> None:
+    """Let Ctrl-C raise KeyboardInterrupt, and set up the streams and the environment."""
+    import signal
+
+    # During start-up, Ctrl-C was blocked or ended the process without a traceback.
+    if signal.getsignal(signal.SIGINT) == signal.SIG_DFL:
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+    if hasattr(signal, "pthread_sigmask"):
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
+
+    from emulators.cli.terminal.process_setup import drop_missing_plot_backend, prepare_streams
+
+    prepare_streams()
+    drop_missing_plot_backend()
+
+
+def _print_overview(host: Host) -> None:
+    """Print a few example command lines, and then the commands that the host supports."""
+    from emulators.commands.example_commands import find_example_runs
+
+    # Both have the form ["--lecture", N, "--algorithm", NAME].
+    first_run, graded_run = find_example_runs()
+    lecture_option = graded_run[:2]
+    examples = {
+        "Run an algorithm": command(*first_run),
+        "Watch it step by step": command(*graded_run, "--type", "stepping"),
+        "Test your solution": command("grade", *lecture_option),
+        "Explore all message orders": command("explore", *graded_run),
+        "List the algorithms": command("--list"),
+    }
+    title = current_course().title or "distributed algorithms in a simulated network"
+    print(f"Exercise Runner: {title}")
+    for purpose, command_line in examples.items():
+        print(f"  {purpose:<28}{command_line}")
+    print(f"\nCommands (each has its own help, as in {command('run', '--help')}):")
+    for name, declaration in collect_commands().items():
+        if host.find_objection(name) is None:
+            print(f"  {name:<9}{declaration.purpose}")
+
+
+# -- errors
+
+
+def _build_unknown_command_error(name: str, host: Host) -> UsageError:
+    """Return the error for an unknown command, with the command or option that is probably meant.
+
+    If the host does not support that suggestion, its objection is raised instead.
+    """
     from emulators.cli.options.run_options import build_parser
     from emulators.cli.options.suggestions import suggest_correction
 
-    meant = suggest_correction(name, [*collect_commands(), *build_parser()._option_string_actions])
-    host.check_allowed(meant)
-    hint = f"Did you mean {meant}?" if meant else f"{command('--help')} lists the commands"
+    known_words = [*collect_commands(), *build_parser().actions_by_flag]
+    suggestion = suggest_correction(name, known_words)
+    host.check_allowed(suggestion)
+    if suggestion:
+        hint = f"Did you mean {suggestion}?"
+    else:
+        hint = f"{command('--help')} lists the commands"
     return UsageError(f"no command {name!r}. {hint}")
 
 
-def _commands_with(option: str) -> list[str]:
-    """Return which of the commands that make runs have an option; only `run` if that has it."""
+def _describe_unknown_argument(error: UnknownArgument) -> str:
+    """Return the message for an unknown option, naming the other commands that do accept it."""
+    problem = error.problem
+    if other_commands := _find_commands_with_flag(error.option):
+        problem += f": it belongs to {' and to '.join(other_commands)}"
+    return problem + error.advice
+
+
+def _find_commands_with_flag(flag: str) -> list[str]:
+    """Return the commands that run algorithms and accept a flag. If `run` does, name only that."""
     from emulators.cli.options import run_options
 
-    if option in run_options.build_parser()._option_string_actions:
+    if flag in run_options.build_parser().actions_by_flag:
         return ["run"]
     try:
         from emulators.cli.handlers import explore, grade, stress, sweep
-    except ImportError:  # their packages are not installed yet
+    except ImportError:  # the packages that they need are not installed yet
         return []
-    homes = {"grade": grade, "explore": explore, "stress": stress, "sweep": sweep}
+    handlers = {"grade": grade, "explore": explore, "stress": stress, "sweep": sweep}
     return [
-        name for name, home in homes.items() if option in home.build_parser()._option_string_actions
+        name for name, handler in handlers.items() if flag in handler.build_parser().actions_by_flag
     ]
 
 
-def _run(
-    given: list[str], host: Host, more: Mapping[str, Any], is_own_process: bool
-) -> CommandResult | int:
-    """Print a list, for which no package has to be installed, or run an algorithm."""
-    from emulators.cli.handlers import listing
+def _report_unexpected_error(error: Exception) -> int:
+    """Explain an exception that no command has handled, and return the exit status."""
+    from emulators.bootstrap.install_problems import explain_unloadable_package
 
-    match given:  # the usual lists need no parser, which takes longer than they do
-        case ["--list"]:
-            listing.print_lectures()
-            return 0
-        case ["--list", "--lecture", number] if number.isdecimal():
-            listing.print_lectures(number=int(number))
-            return 0
-    from emulators.cli.options.run_options import build_parser
+    if isinstance(error, OSError) and error.errno in _WRITE_ERRNOS:
+        target = error.filename or "the output"
+        _print_error(f"cannot write {target}: {error.strerror}")
+        _silence_stdout()
+        return EXIT_FAILURE
+    if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
+        advice = "use fewer devices or jobs, or raise the limit with `ulimit -n`"
+        _print_error(f"too many open files; {advice}")
+        return EXIT_INVALID_INPUT
+    if explanation := explain_unloadable_package(error):
+        print(explanation, file=sys.stderr)
+        return EXIT_INVALID_INPUT
+    if sys.flags.dev_mode:  # a developer who runs `python -X dev` wants the traceback
+        raise error
+    from emulators.base.blame import framework_failure
 
-    options = _read("run", build_parser(), given, host, more)
-    if listing.print_if_asked(options):
-        return 0
-    with _working():
-        module = _module_of("emulators.cli.handlers.run", is_own_process)
-        result: CommandResult | int = module.show(options)
-    return result
-
-
-def _show_the_way(host: Host) -> int:
-    """Print examples to begin with, and a line for each command; return exit status 0."""
-    from emulators.commands.example_commands import find_example_runs
-
-    first, task = find_example_runs()
-    ways = {
-        "Run an algorithm": command(*first),
-        "Watch it step by step": command(*task, "--type", "stepping"),
-        "Test your solution": command("grade", *task[:2]),
-        "Explore all message orders": command("explore", *task),
-        "List the algorithms": command("--list"),
-    }
-    print(
-        "Exercise Runner: "
-        f"{current_course().title or 'distributed algorithms in a simulated network'}"
-    )
-    for what, typed in ways.items():
-        print(f"  {what:<28}{typed}")
-    print(f"\nCommands (each has its own help, as in {command('run', '--help')}):")
-    for name, described in collect_commands().items():
-        if host.find_objection(name) is None:
-            print(f"  {name:<9}{described.purpose}")
-    return 0
+    print(framework_failure(error), file=sys.stderr)
+    return EXIT_FAILURE
 
 
-def _module_of(name: str, is_own_process: bool) -> Any:
-    """Import the module of a command.
-
-    In a process of its own nothing that is imported is ever garbage, so it is not searched for it.
-    """
-    import gc
-    from importlib import import_module
-
-    if not is_own_process:
-        return import_module(name)
-    gc.disable()
-    module = import_module(name)
-    gc.freeze()
-    gc.enable()
-    return module
+def _print_error(message: str) -> None:
+    print(f"{PROGRAM_NAME}: {message}", file=sys.stderr)
 
 
-def _prepare_process() -> None:
-    from emulators.cli.terminal.closed_pipe import end_with_reader
-
-    _print_even_without_a_console()
-    end_with_reader()
-    _print_whatever_the_encoding()
-    _show_colors()
-    _forget_missing_backend()
+def _shorten_error(message: str) -> str:
+    """Cut the middle out of an error message that quotes a very long input."""
+    if len(message) <= _MAX_ERROR_LENGTH:
+        return message
+    part_length = _MAX_ERROR_LENGTH // 4
+    return f"{message[:part_length]} … {message[-part_length:]}"
 
 
-def _forget_missing_backend() -> None:
-    """Drop a notebook's backend for matplotlib if this Python lacks it: no import would work."""
-    kind, _, module = os.environ.get("MPLBACKEND", "").partition("://")
-    if kind == "module":
-        from importlib.machinery import PathFinder
-
-        if PathFinder.find_spec(module.partition(".")[0]) is None:
-            del os.environ["MPLBACKEND"]
+def _silence_stdout() -> None:
+    """Redirect standard output to the null device, so that the flush at exit cannot fail again."""
+    null_descriptor = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(null_descriptor, sys.stdout.fileno())

@@ -12,12 +12,12 @@ from emulators.visualization.story import Story
 def prepare_painting() -> None:
     """Install Qt if it is missing, and let it paint without a display."""
     ensure("window")
-    if os.name != "nt":  # where Qt would have no fonts
+    if os.name != "nt":  # on Windows, the offscreen platform has no fonts
         os.environ["QT_QPA_PLATFORM"] = "offscreen"
 
 
 def export_slides(story: Story, path: Path) -> str:
-    """Write the slides of a story; return a warning, or an empty text. Raises `UsageError`."""
+    """Write a story as slides or as a GIF. Return a warning, or else "". Raises `UsageError`."""
     prepare_painting()
     if path.suffix.lower() == ".gif":
         ensure("animations")

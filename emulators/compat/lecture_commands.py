@@ -11,7 +11,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.cli.options.parser import add_option_with_aliases, build_request
+from emulators.cli.options.flags import add_option_with_aliases
+from emulators.cli.options.parsed_options import build_request
 from emulators.commands.configuration import build_run_config
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RECORD_FLAGS
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from emulators.base.source_locations import SourceLocation
-    from emulators.cli.options.parser import Options
+    from emulators.cli.options.flags import OptionGroup
     from emulators.events.recording_reader import Recorded
     from emulators.runs.config import RunConfig
 
@@ -42,20 +43,20 @@ def config_from(
 
 def run(options: argparse.Namespace) -> int:
     """Run an algorithm with the parsed options, and return the exit status."""
-    from emulators.cli.handlers.run import show
+    from emulators.cli.handlers.run import execute
     from emulators.cli.main import get_exit_status
 
-    return get_exit_status(show(options))
+    return get_exit_status(execute(options))
 
 
-def add_record(group: Options, what: str, metavar: str = "FILE", **more: Any) -> None:
+def add_record(group: OptionGroup, what: str, metavar: str = "FILE", **more: Any) -> None:
     """Add ``--record`` with the help text `what`. Other keywords go to `add_argument`."""
     add_option_with_aliases(
         group, *RECORD_FLAGS.split(), type=output_path, metavar=metavar, help=what, **more
     )
 
 
-def add_budget(group: Options, what: str, **more: Any) -> None:
+def add_budget(group: OptionGroup, what: str, **more: Any) -> None:
     """Add the time limit ``--budget`` with the help text `what`, as `add_record` does."""
     add_option_with_aliases(group, "--budget", "--time", metavar="SECONDS", help=what, **more)
 

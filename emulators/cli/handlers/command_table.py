@@ -1,9 +1,14 @@
-"""Table of the commands: where each is implemented, what it is for, and examples."""
+"""The table of commands, and the exit statuses that all of them share."""
 
 from __future__ import annotations
 
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Command
+
+EXIT_FAILURE = 1
+EXIT_INVALID_INPUT = 2
+EXIT_INTERRUPTED = 130
+"""The status that shells use for a process that was ended by Ctrl-C."""
 
 COMMANDS = {
     "run": Command(
@@ -78,14 +83,19 @@ COMMANDS = {
         "setup", "install all packages now, so that you can work offline", ("", "--quiet")
     ),
 }
-"""The commands of the framework; their `home` is a module beside this one.
+"""The framework's commands. The `home` of each is the name of a module in this package.
 
 In an example, ``{run}`` and ``{lecture}`` stand for the options of the course's first task."""
 
 
 def collect_commands() -> dict[str, Command]:
-    """Return the commands of the framework, then those of the lectures with their whole `home`."""
-    course, commands = current_course(), dict(COMMANDS)
+    """Return the framework's commands, followed by those that the lectures declare.
+
+    The `home` of a lecture's command is expanded to a full import path. If a name is declared
+    twice, the first declaration wins.
+    """
+    course = current_course()
+    commands = dict(COMMANDS)
     for lecture in course.valid_lectures():
         for name, command in lecture.commands.items():
             package = course.package_name(lecture.number)

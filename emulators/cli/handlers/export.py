@@ -1,19 +1,17 @@
-"""Command `export`: writes a recorded run as a page, slides, a picture, a diagram or a table."""
+"""The `export` command: converts a recording to a web page, slides, a diagram or a table."""
 
 from __future__ import annotations
 
 import argparse
 import sys
 from pathlib import Path
+from typing import NamedTuple
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.progress import Progress
-from emulators.cli.options.parser import (
-    CommandParser,
-    add_program_options,
-    build_simple_parser,
-    print_unless_quiet,
-)
+from emulators.cli.options.flags import add_program_options
+from emulators.cli.options.parsed_options import print_unless_quiet
+from emulators.cli.options.parser import CommandParser, build_simple_parser
 from emulators.cli.slide_export import export_slides, prepare_painting
 from emulators.export.formats import (
     FORMATS,
@@ -31,51 +29,76 @@ from emulators.options.values import path
 from emulators.runs.stepping.bookmark_file import read_bookmarks
 
 
+class _ExportProblems(NamedTuple):
+    """What the user should know about a file that has been written."""
+
+    warnings: list[str]
+    """Empty strings among them are ignored."""
+    divergence: str = ""
+    """How the program has diverged from the recording, if it has."""
+
+
 def main(arguments: list[str]) -> int:
-    """Export a run; return 1 if the program does something else than the recording."""
-    options = _parser().read(arguments)
+    """Run the `export` command. Return 1 if the program diverges from the recording, else 0."""
+    options = _build_parser().read(arguments)
     check_path(options.to, *FORMATS, ".png", *SLIDE_FORMATS)
     try:
-        warnings, divergence = _write(options, options.to)
+        problems = _export_recording(options, options.to)
     except OSError as error:
         raise UsageError(f"cannot write {options.to}: {error.strerror}") from None
     print_unless_quiet(options, f"Written: {options.to}")
-    for warning in filter(None, warnings):
-        warn(warning)
-    if divergence:
-        print(f"The export ends early: {divergence}", file=sys.stderr)
-    return 1 if divergence else 0
+    for warning in problems.warnings:
+        if warning:
+            warn(warning)
+    if problems.divergence:
+        print(f"The export ends early: {problems.divergence}", file=sys.stderr)
+        return 1
+    return 0
 
 
-def _write(options: argparse.Namespace, to: Path) -> tuple[list[str], str]:
-    """Write the file; return warnings, and where the program diverges from the recording."""
-    ending, run = to.suffix.lower(), (options.recording, options.exercises, tuple(options.checks))
+def _export_recording(options: argparse.Namespace, target: Path) -> _ExportProblems:
+    """Write the recording that `options` names to `target`, in the format of its suffix."""
+    suffix = target.suffix.lower()
+    recording = options.recording
+    checks = tuple(options.checks)
     with Progress("Repeating the run to export it"):
-        if ending in SLIDE_FORMATS:
-            return [export_slides(load_story(*run), to)], ""
-        if ending == ".html" and read_bookmarks(options.recording).bookmarks:
-            return [write_export(story_to_data(load_story(*run)), to)], ""
-        data, divergence = load_recorded_data(
-            *run, for_page=ending == ".html", for_text=ending in TEXT_FORMATS
+        if suffix in SLIDE_FORMATS:
+            story = load_story(recording, options.exercises, checks)
+            warning = export_slides(story, target)
+            return _ExportProblems([warning])
+        if suffix == ".html" and read_bookmarks(recording).bookmarks:
+            story = load_story(recording, options.exercises, checks)  # bookmarks become captions
+            warning = write_export(story_to_data(story), target)
+            return _ExportProblems([warning])
+        run_data, divergence = load_recorded_data(
+            recording,
+            options.exercises,
+            checks,
+            for_page=suffix == ".html",
+            for_text=suffix in TEXT_FORMATS,
         )
-    if ending != ".png":
-        return [write_export(data, to)], divergence
-    prepare_painting()
+    if suffix != ".png":
+        warning = write_export(run_data, target)
+        return _ExportProblems([warning], divergence)
+
+    prepare_painting()  # this may install Qt, so it has to come before the import
     from emulators.window.app import write_png
 
-    return [write_png(render_svg(data), to), describe_omitted_events(data, to)], divergence
+    image_warning = write_png(render_svg(run_data), target)
+    return _ExportProblems([image_warning, describe_omitted_events(run_data, target)], divergence)
 
 
-def _parser() -> CommandParser:
-    kinds = {ending: kind.description for ending, kind in FORMATS.items()} | SLIDE_FORMATS
-    formats = ", ".join(f"{ending} ({text})" for ending, text in kinds.items())
+def _build_parser() -> CommandParser:
+    descriptions = {suffix: file_format.description for suffix, file_format in FORMATS.items()}
+    descriptions.update(SLIDE_FORMATS)
+    format_list = ", ".join(f"{suffix} ({text})" for suffix, text in descriptions.items())
     parser = build_simple_parser(
         "export",
         "Converts a recording to an HTML replay, a diagram, slides or a table. The result can be "
         "opened without Exercise Runner.",
         "0 success; 1 the program diverged from the recording",
-        f"The extension of the output file selects the format: {formats} or .png (the space-time "
-        "diagram as an image).",
+        f"The extension of the output file selects the format: {format_list} or .png (the "
+        "space-time diagram as an image).",
     )
     parser.add_argument(
         "recording", type=path, metavar="RECORDING", help="a recording made with `--record FILE`"

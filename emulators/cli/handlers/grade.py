@@ -1,21 +1,24 @@
-"""Command `grade` in a terminal: for one submission, for a class, or for the mutants of a suite."""
+"""The `grade` command in a terminal: grades one submission, a class, or a suite's mutants."""
 
 from __future__ import annotations
 
 import argparse
 import contextlib
 import sys
-from collections.abc import Sequence
+from collections import deque
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.options.parser import (
-    CommandParser,
-    add_json_option,
-    add_quiet_option,
+from emulators.cli.handlers.command_table import EXIT_INTERRUPTED
+from emulators.cli.options.flags import add_json_option, add_quiet_option
+from emulators.cli.options.parsed_options import (
     build_request,
+    get_typed_flag,
     warn_of_ignored,
+    warn_of_unused,
 )
+from emulators.cli.options.parser import CommandParser
 from emulators.cli.terminal.closed_pipe import outlive_reader
 from emulators.cli.terminal.presenter import TerminalListener
 from emulators.commands.grade import GradeListener, GradeResult, NotGraded, grade
@@ -34,10 +37,10 @@ from emulators.grading.grader import Grader
 from emulators.grading.reports import terminal_layout, text_report
 from emulators.grading.reports.course_platforms import PLATFORM_FORMATS, REPORT_FORMATS
 from emulators.grading.verdicts.verdict import Verdict
-from emulators.options.declaration import options_of
+from emulators.options.declaration import Option, options_of
 from emulators.options.values import path
 
-_FORMS_IN_WORDS = {
+_HELP_BY_REPORT_FORMAT = {
     "junit": "write the results as JUnit XML, for a build server",
     "gradescope": "write the results as the results.json that Gradescope expects",
     "classroom": "write the results for a GitHub Classroom autograder",
@@ -48,7 +51,7 @@ _FORMS_IN_WORDS = {
 
 def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `grade`."""
-    made = CommandParser(
+    parser = CommandParser(
         "grade",
         "Runs the test suite of a lecture on your exercise files and awards points. With "
         "--submissions, it grades a whole class.",
@@ -56,25 +59,40 @@ def build_parser() -> CommandParser:
         "failed or was not tested, or --require-all is not met (for a class: a student has no "
         "grade or is missing from the sheet)",
     )
-    made.allow_abbrev = False
-    own, files, *_ = map(
-        made.group, (SOLUTION_GROUP, "reports", CLASS_GROUP, UPLOAD_GROUP, LIMITS_GROUP)
+    parser.allow_abbrev = False  # otherwise --seed would be taken for --seeds
+    # The help shows the groups in the order in which they are created.
+    solution_group = parser.ensure_group(SOLUTION_GROUP)
+    reports_group = parser.ensure_group("reports")
+    for title in (CLASS_GROUP, UPLOAD_GROUP, LIMITS_GROUP):
+        parser.ensure_group(title)
+
+    parser.add_declared_options(_list_declared_options(), default_group=solution_group)
+    add_quiet_option(
+        solution_group, "print only the failures and the points, without a line for each case"
     )
-    declared = options_of(GradeRequest) | options_of(ClassRequest)
-    first = {name: declared[name] for name in ("lecture", "algorithm", "exercises")}
-    made.declare((first | declared).values(), own)
-    add_quiet_option(own, "print only the failures and the points, without a line for each case")
-    own.add_argument(
+    solution_group.add_argument(
         "--show-all",
         action="store_true",
         help="show what each passing case checked, and report every failed case in full",
     )
-    made.add_help_option(own)
-    add_json_option(files, "the results")
-    for form, what in _FORMS_IN_WORDS.items():
-        files.add_argument(f"--{form}", type=path, metavar="FILE", help=what)
-    authors = made.group("for authors of test suites")
-    authors.add_argument(
+    parser.add_help_option(solution_group)
+    add_json_option(reports_group, "the results")
+    for report_format, help_text in _HELP_BY_REPORT_FORMAT.items():
+        reports_group.add_argument(f"--{report_format}", type=path, metavar="FILE", help=help_text)
+    _add_mutant_options(parser)
+    return parser
+
+
+def _list_declared_options() -> list[Option]:
+    """Return the options for a submission and for a class, with the most important ones first."""
+    option_by_name = options_of(GradeRequest) | options_of(ClassRequest)
+    leading_options = [option_by_name.pop(name) for name in ("lecture", "algorithm", "exercises")]
+    return [*leading_options, *option_by_name.values()]
+
+
+def _add_mutant_options(parser: CommandParser) -> None:
+    group = parser.ensure_group("for authors of test suites")
+    group.add_argument(
         "--mutants",
         action="store_true",
         help=(
@@ -82,156 +100,187 @@ def build_parser() -> CommandParser:
             "catch each one"
         ),
     )
-    authors.add_argument(
+    group.add_argument(
         "--mutant-seeds",
         action="store_true",
         help="for each mutant, find a seed that catches it and store it in the mutant's file",
     )
-    return made
 
 
-def show(options: argparse.Namespace) -> CommandResult | int:
-    """Grade, print the verdicts, and write the files."""
-    outlive_reader()
-    one, many = build_request(options, GradeRequest), build_request(options, ClassRequest)
+def execute(options: argparse.Namespace) -> CommandResult | int:
+    """Grade a submission, a class or the mutants. Print the results, and write the reports."""
+    outlive_reader()  # a closed pipe must not keep the reports from being written
+    submission_request = build_request(options, GradeRequest)
+    class_request = build_request(options, ClassRequest)
     if options.mutants or options.mutant_seeds:
-        return _with_mutants(options, one)
-    _check_together(options, many)
-    return _one(options, one) if many.submissions is None else _many(options, many)
+        return _grade_mutants(options, submission_request)
+    if class_request.submissions is None:
+        _refuse_class_options(options, class_request)
+        return _grade_submission(options, submission_request)
+    _refuse_submission_options(options)
+    return _grade_class(options, class_request)
 
 
-def _with_mutants(options: argparse.Namespace, request: GradeRequest) -> int:
+def _grade_mutants(options: argparse.Namespace, request: GradeRequest) -> int:
+    """Handle ``--mutants`` or ``--mutant-seeds``, and return the exit status."""
     from emulators.cli.handlers.grade_mutants import print_mutant_table, write_seeds
 
-    used = {"lecture", "mutants", "seeds"} if options.mutants else {"lecture", "mutant_seeds"}
-    warn_of_ignored(options, [name for name in options.typed if name not in used], "for mutants")
-    return (
-        print_mutant_table(request.lecture, request.seeds)
-        if options.mutants
-        else write_seeds(request.lecture)
-    )
+    if options.mutants:
+        warn_of_unused(options, {"lecture", "mutants", "seeds"}, "for mutants")
+        return print_mutant_table(request.lecture, request.seeds)
+    warn_of_unused(options, {"lecture", "mutant_seeds"}, "for mutants")
+    return write_seeds(request.lecture)
 
 
-def _check_together(options: argparse.Namespace, many: ClassRequest) -> None:
-    """Raise `UsageError` for an option of one submission beside those of a class."""
-    if many.submissions is None:
-        for name in (name for name in many.given_options() if name not in options_of(GradeRequest)):
+def _refuse_class_options(options: argparse.Namespace, class_request: ClassRequest) -> None:
+    """Raise `UsageError` if the user has passed an option that only applies to a whole class."""
+    for name in class_request.given_options():
+        if name not in options_of(GradeRequest):
             raise UsageError(
                 f"{options.typed[name]} is for grading a class: --submissions DIR is missing"
             )
-        return
+
+
+def _refuse_submission_options(options: argparse.Namespace) -> None:
+    """Refuse the options that only apply to a single submission, or warn if they are harmless."""
     if options.locate:
         raise UsageError(
             "--locate is for your own program: it runs outside the sandbox that --submissions uses"
         )
-    typed = {**options.typed, "json": "--json"}
     for name in ("algorithm", "full", "require_all", *REPORT_FORMATS, "json_file"):
         if getattr(options, name):
             raise UsageError(
-                f"{typed[name]} is for a single submission; for a class, use --gradebook and "
-                "--results"
+                f"{get_typed_flag(options, name)} is for a single submission; for a class, use "
+                "--gradebook and --results"
             )
     warn_of_ignored(options, ("exercises", "record", "show_all"), "with --submissions")
 
 
-def _many(options: argparse.Namespace, request: ClassRequest) -> CommandResult | int:
+def _grade_class(options: argparse.Namespace, request: ClassRequest) -> CommandResult | int:
+    """Grade all submissions of a class. After Ctrl-C, say how to resume and return its status."""
     from emulators.commands.grade_class import Interrupted, grade_class
 
     try:
         return grade_class(request, TerminalListener(options))
-    except Interrupted as how_to_go_on:
-        print(f"Interrupted; {how_to_go_on}", file=sys.stderr)
-        return 130
+    except Interrupted as resume_hint:
+        print(f"Interrupted; {resume_hint}", file=sys.stderr)
+        return EXIT_INTERRUPTED
 
 
-def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
-    is_for_platform = any(getattr(options, form) for form in PLATFORM_FORMATS)
+def _grade_submission(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
+    """Grade one submission, print its results, and write the reports that `options` asks for."""
+    # A report for a course platform counts as a grade, so the program has to run in isolation.
+    is_for_platform = any(getattr(options, name) for name in PLATFORM_FORMATS)
     request = replace(request, isolated=is_for_platform, pages=options.html is not None)
-    printer = _Printer(options)
-    with contextlib.redirect_stdout(sys.stderr if options.json else sys.stdout):
+    printer = _GradePrinter(options)
+    text_stream = sys.stderr if options.json else sys.stdout  # keep stdout free for the JSON
+    with contextlib.redirect_stdout(text_stream):
         try:
             result = grade(request, printer)
-        except NotGraded as trouble:  # a file would be taken for a grade
-            sys.exit(f"{trouble}; no file was written: run the command again")
+        except NotGraded as error:  # a report would be mistaken for a real grade
+            sys.exit(f"{error}; no file was written: run the command again")
         except KeyboardInterrupt:
             printer.on_abort()
             raise
-        printer.finish(result)
-    if options.json:
-        print(REPORT_FORMATS["json"](result.grading_report).rstrip())
-    for form in REPORT_FORMATS:
-        if file := getattr(options, "json_file" if form == "json" else form):
-            result.save(file, form)
+        printer.print_summary(result)
+    _write_reports(result, options)
     return result
 
 
-class _Printer(TerminalListener, GradeListener):
-    """Prints a line for each case: at once to a terminal, in the order of the suite to a file.
+def _write_reports(result: GradeResult, options: argparse.Namespace) -> None:
+    """Print the JSON for ``--json``, and write a file for each report format that names one."""
+    if options.json:
+        format_json = REPORT_FORMATS["json"]
+        print(format_json(result.grading_report).rstrip())
+    for report_format in REPORT_FORMATS:
+        option_name = "json_file" if report_format == "json" else report_format
+        if file := getattr(options, option_name):
+            result.save(file, report_format)
 
-    With ``--algorithm``, the list waits until it is known how much room the failures leave for it.
+
+class _GradePrinter(TerminalListener, GradeListener):
+    """Prints a line for each test case, and then the failures and the points.
+
+    A terminal gets each line as soon as the case is graded, and a file gets them in the order of
+    the suite. With ``--algorithm``, the whole output should fit on one screen, so the lines are
+    held back until it is known how much space the failures need.
     """
 
     def __init__(self, options: argparse.Namespace) -> None:
         super().__init__(options)
-        self._judging: Grader | None = None
-        self._is_one_screen = bool(options.algorithm) and not (options.show_all or options.json)
-        self._held_back: list[Verdict] = []
-        self._printed_lines = 0
+        self._grader: Grader | None = None
+        self._unprinted_names: deque[str] = deque()
+        self._fits_one_screen = bool(options.algorithm) and not (options.show_all or options.json)
+        self._held_back_verdicts: deque[Verdict] = deque()
+        self._printed_line_count = 0
 
     def announce(self, line: str) -> None:
-        """Print a line, unless ``--quiet`` is given."""
+        """Print a line, unless the user has passed ``--quiet``."""
         if not self.options.quiet:
-            self._write(line)
+            self._print_and_count(line)
+
+    def on_begin(self, grader: Grader, cases: Sequence[Case]) -> None:
+        """Remember the order of the cases, and print how the student's file is interpreted."""
+        self._grader = grader
+        self._unprinted_names = deque(case.name for case in cases)
+        self._print_template(grader.template)
+        if note := grader.submission.stand_in_note:
+            self._print_and_count(note)
+
+    def on_verdict(self, verdict: Verdict) -> None:
+        """Print this verdict to a terminal. To a file, print those that are next in the suite."""
+        if self._grader is None or sys.stdout.isatty():
+            self._print_or_hold_back(verdict)
+            return
+        known_verdicts = self._grader.known_verdicts
+        while self._unprinted_names and self._unprinted_names[0] in known_verdicts:
+            name = self._unprinted_names.popleft()
+            self._print_or_hold_back(known_verdicts[name])
 
     def on_abort(self) -> None:
-        """Print the verdicts that were held back."""
-        while self._held_back:
-            self.announce(text_report.format_case_line(self._held_back.pop(0), sys.stdout))
+        """Print the verdicts that were held back, because no summary is going to follow."""
+        while self._held_back_verdicts:
+            verdict = self._held_back_verdicts.popleft()
+            self.announce(text_report.format_case_line(verdict, sys.stdout))
 
-    def finish(self, result: GradeResult) -> None:
-        """Print the failures and the points."""
-        options = self.options
+    def print_summary(self, result: GradeResult) -> None:
+        """Print the result's note, and then the failures and the points unless JSON is wanted."""
         if result.note:
-            self._write(f"\n{result.note}")
-        if options.json:
+            self._print_and_count(f"\n{result.note}")
+        if self.options.json:
             return
-        if self._is_one_screen:
+        report = result.grading_report
+        lines: Iterable[str]
+        if self._fits_one_screen:
             lines = terminal_layout.fit_to_screen(
-                result.grading_report, sys.stdout, self._printed_lines, with_list=not options.quiet
+                report, sys.stdout, self._printed_line_count, with_list=not self.options.quiet
             )
         else:
-            lines = list(
-                terminal_layout.format_failures_and_total(
-                    result.grading_report, sys.stdout, options.show_all
-                )
+            lines = terminal_layout.format_failures_and_total(
+                report, sys.stdout, self.options.show_all
             )
         print(*lines, sep="\n")
 
-    def _write(self, text: str) -> None:
-        self._printed_lines += len(text.splitlines())
-        print(text, flush=True)
+    def _print_template(self, template: str) -> None:
+        """Say against which template the file is graded, unless `template` is empty.
 
-    def on_begin(self, judging: Grader, cases: Sequence[Case]) -> None:
-        """Print by which template the file is judged; with --quiet only if that is not ours."""
-        self._judging, self._unprinted = judging, [case.name for case in cases]
-        template = judging.template
-        if template == ORIGINAL or (template and not self.options.quiet):
-            other = CURRENT_TEMPLATE if template == ORIGINAL else ORIGINAL
-            advice = "" if self.options.template else f" (if not: --template {other})"
-            self._write(f"{text_report.describe_template(template)}{advice}")
-        if remark := judging.submission.stand_in_note:
-            self._write(remark)
-
-    def on_verdict(self, verdict: Verdict) -> None:
-        """Print the lines that are due."""
-        if self._judging is None or sys.stdout.isatty():
-            self._print(verdict)
+        With ``--quiet``, only the original course's template is mentioned.
+        """
+        is_original = template == ORIGINAL
+        if not template or (self.options.quiet and not is_original):
             return
-        while self._unprinted and self._unprinted[0] in self._judging.known_verdicts:
-            self._print(self._judging.known_verdicts[self._unprinted.pop(0)])
+        line = text_report.describe_template(template)
+        if not self.options.template:  # it was detected rather than chosen, so it may be wrong
+            alternative = CURRENT_TEMPLATE if is_original else ORIGINAL
+            line += f" (if not: --template {alternative})"
+        self._print_and_count(line)
 
-    def _print(self, verdict: Verdict) -> None:
-        if self._is_one_screen:
-            self._held_back.append(verdict)
+    def _print_or_hold_back(self, verdict: Verdict) -> None:
+        if self._fits_one_screen:
+            self._held_back_verdicts.append(verdict)
         else:
             self.announce(text_report.format_case_line(verdict, sys.stdout, self.options.show_all))
+
+    def _print_and_count(self, text: str) -> None:
+        self._printed_line_count += len(text.splitlines())
+        print(text, flush=True)

@@ -1,8 +1,11 @@
-"""Command `grade --mutants`: shows the author of a suite which case catches which mutant."""
+"""`grade --mutants` and `grade --mutant-seeds`, for the author of a test suite.
+
+A mutant is a deliberately wrong solution. It names the cases that are meant to catch it, and it
+survives if one of them does not fail.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Any, NoReturn
 
 from emulators.base.errors import UsageError
@@ -14,7 +17,7 @@ from emulators.grading.mutants import Mutant, load_mutants, write_seed
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
 
-_MARKS = {
+_SYMBOL_BY_OUTCOME = {
     Outcome.PASSED: ".",
     Outcome.NOT_ASKED: "n",
     Outcome.FAILED: "X",
@@ -23,86 +26,109 @@ _MARKS = {
     Outcome.FRAMEWORK_ERROR: "!",
     Outcome.SUITE_ERROR: "!",
 }
-_SEEDS = range(1, 201)
+_CANDIDATE_SEEDS = range(1, 201)
 
 
 def print_mutant_table(lecture: int, seeds: int | None) -> int:
-    """Print for each mutant which cases catch it; return 1 if a mutant passes them all."""
+    """Print which cases catch each mutant of a lecture. Return 1 if a mutant survives, else 0.
+
+    `seeds` is how many seeds each case tries, or None for its default.
+    """
     cases = load_cases(lecture)
-    chosen = _of(lecture)
+    mutants = _require_mutants(lecture)
     for number, case in enumerate(cases, start=1):
         print(f"{number:>4}  {case.name}")
     print("\n  X failed, - not tested, t not implemented yet, . passed; [X] is meant to catch it\n")
     survivors = []
-    with Progress("Grading", len(chosen), "mutants") as progress:
-        for mutant in chosen:
-            if not _line(mutant, seeds, progress):
+    with Progress("Grading", len(mutants), "mutants") as progress:
+        for mutant in mutants:
+            outcomes = _grade_mutant(mutant, seeds, progress)
+            print(_format_row(mutant, outcomes), flush=True)
+            is_caught = all(outcomes.get(name) is Outcome.FAILED for name in mutant.caught_by)
+            if not is_caught:
                 survivors.append(mutant)
             progress.update()
-    print(f"\n{len(chosen)} mutants, {len(survivors)} survive{_named(survivors)}")
+    print(f"\n{len(mutants)} mutants, {len(survivors)} survive{_format_names(survivors)}")
     return 1 if survivors else 0
 
 
 def write_seeds(lecture: int) -> int:
-    """Write the first seed that catches each mutant into its file; return 1 if one has none.
-
-    A seed that still does stays.
-    """
-    chosen = _of(lecture)
-    seeds = {
-        mutant: _seed(mutant) for mutant in with_progress("Looking for seeds", chosen, "mutants")
+    """Store in each mutant's file a seed that catches it. Return 1 if one has none, else 0."""
+    mutants = _require_mutants(lecture)
+    seed_by_mutant = {
+        mutant: _find_catching_seed(mutant)
+        for mutant in with_progress("Looking for seeds", mutants, "mutants")
     }
-    for mutant, seed in seeds.items():
-        if seed is not None:
+    survivors = []
+    for mutant, seed in seed_by_mutant.items():
+        if seed is None:
+            survivors.append(mutant)
+        else:
             write_seed(mutant, seed)
-    survivors = [mutant for mutant, seed in seeds.items() if seed is None]
-    print(f"{len(chosen)} mutants, {len(survivors)} survive every seed{_named(survivors)}")
+    print(f"{len(mutants)} mutants, {len(survivors)} survive every seed{_format_names(survivors)}")
     return 1 if survivors else 0
 
 
-def _seed(mutant: Mutant) -> int | None:
+def _find_catching_seed(mutant: Mutant) -> int | None:
+    """Return a seed with which a mutant is caught, or None. Its current seed is preferred."""
     cases = load_cases(mutant.lecture)
-    with temporary_folder() as name:
-        folder = mutant.write(name)
-        tried = [*((seed, _RunsOnly) for seed in (mutant.seed, *_SEEDS)), (1, Submission)]
-        caught = (seed for seed, kind in tried if not mutant.find_misses(cases, folder, seed, kind))
-        return next(caught, None)
+    with temporary_folder() as scratch_folder:
+        folder = mutant.write(scratch_folder)
+        seeds: list[int] = [mutant.seed, *_CANDIDATE_SEEDS]
+        for seed in seeds:
+            misses = mutant.find_misses(cases, folder, seed, _RunsOnlySubmission)
+            if not misses:
+                return seed
+        # No single run catches it, so allow the slower search of all schedules, with any seed.
+        fallback_seed = _CANDIDATE_SEEDS[0]
+        misses = mutant.find_misses(cases, folder, fallback_seed, Submission)
+        return None if misses else fallback_seed
 
 
-class _RunsOnly(Submission):
-    """Submission that is tested by runs only, without searching all schedules."""
+class _RunsOnlySubmission(Submission):
+    """A submission that is only tested with ordinary runs, without a search of all schedules."""
 
-    def schedules(self, *_: Any, **__: Any) -> NoReturn:
-        """Raise `CouldNotRun`: no schedules are searched."""
+    def schedules(self, *_args: Any, **_kwargs: Any) -> NoReturn:
+        """Raise `CouldNotRun` instead of searching the schedules."""
         raise CouldNotRun("no run shows it")
 
 
-def _of(lecture: int) -> list[Mutant]:
-    chosen = list(load_mutants(lecture))
-    if not chosen:
+def _require_mutants(lecture: int) -> list[Mutant]:
+    """Return the mutants of a lecture. Raises `UsageError` if it has none."""
+    mutants = list(load_mutants(lecture))
+    if not mutants:
         raise UsageError(f"lecture {lecture} has no mutants")
-    return chosen
+    return mutants
 
 
-def _line(mutant: Mutant, seeds: int | None, progress: Progress) -> bool:
-    """Print the result of each case for a mutant; return whether the intended cases catch it."""
+def _grade_mutant(
+    mutant: Mutant, seeds: int | None, progress: Progress
+) -> dict[str, Outcome | None]:
+    """Return the outcome of each case for a mutant, by name and in the order of the suite.
+
+    The outcome is None for a case that the grader has skipped. `seeds` is how many to try.
+    """
+    outcomes: dict[str, Outcome] = {}
     with temporary_folder() as folder:
         submission = Submission(mutant.lecture, mutant.write(folder), seeds=seeds, evidence=False)
-        judging = Grader(load_cases(mutant.lecture), submission)
-        outcomes: dict[str, Outcome] = {}
-        progress.details = lambda: f"{len(outcomes)} of {len(judging.cases)} cases"
-        for verdict in judging.grade_all():
+        grader = Grader(load_cases(mutant.lecture), submission)
+        progress.details = lambda: f"{len(outcomes)} of {len(grader.cases)} cases"
+        for verdict in grader.grade_all():
             outcomes[verdict.case.name] = verdict.outcome
-    meant = {name: ("[", "]") if name in mutant.caught_by else (" ", " ") for name in judging.cases}
-    marks = (f"{a}{_mark(outcomes.get(name))}{z}" for name, (a, z) in meant.items())
-    print(f"  {''.join(marks)}  {mutant.name}", flush=True)
-    return all(outcomes.get(name) is Outcome.FAILED for name in mutant.caught_by)
+    return {name: outcomes.get(name) for name in grader.cases}
 
 
-def _mark(outcome: Outcome | None) -> str:
-    return " " if outcome is None else _MARKS[outcome]
+def _format_row(mutant: Mutant, outcomes: dict[str, Outcome | None]) -> str:
+    """Format a mutant's row: a symbol for each case, in brackets if it should catch the mutant."""
+    cells = []
+    for case_name, outcome in outcomes.items():
+        symbol = " " if outcome is None else _SYMBOL_BY_OUTCOME[outcome]
+        cell = f"[{symbol}]" if case_name in mutant.caught_by else f" {symbol} "
+        cells.append(cell)
+    return f"  {''.join(cells)}  {mutant.name}"
 
 
-def _named(survivors: Iterable[Mutant]) -> str:
-    names = ", ".join(mutant.name for mutant in survivors)
+def _format_names(mutants: list[Mutant]) -> str:
+    """Return a colon and the names of some mutants, to end a sentence, or "" if there are none."""
+    names = ", ".join(mutant.name for mutant in mutants)
     return f": {names}" if names else ""

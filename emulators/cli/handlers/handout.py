@@ -1,4 +1,4 @@
-"""Command `handout`: writes the students' copy of the course into a folder."""
+"""The `handout` command: writes the students' copy of the course into a folder."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from emulators.cli.options.chosen_lectures import (
     format_lectures,
     select_lectures,
 )
-from emulators.cli.options.parser import CommandParser, build_simple_parser, print_unless_quiet
+from emulators.cli.options.parsed_options import print_unless_quiet
+from emulators.cli.options.parser import CommandParser, build_simple_parser
 from emulators.handout.folder import plan_changes, write_handout
 from emulators.handout.front_pages import is_for_a_grader
 from emulators.handout.missing_files import find_missing_files
@@ -22,8 +23,8 @@ from emulators.options.values import path
 
 
 def main(arguments: list[str]) -> int:
-    """Run the command `handout`."""
-    options = _parser().read(arguments)
+    """Write or update a handout, and report what has changed. Return the exit status."""
+    options = _build_parser().read(arguments)
     folder: Path | None = options.folder
     if folder is None:
         raise UsageError(f"handout needs a folder, as in: {command('handout', '../students')}")
@@ -34,16 +35,18 @@ def main(arguments: list[str]) -> int:
         changes = plan_changes(folder, files)
         if options.with_hidden_cases:
             _check_not_for_students(folder)
-        warnings += [*find_solved_templates(numbers), *find_missing_files(numbers, files)]
+        warnings.extend(find_solved_templates(numbers))
+        warnings.extend(find_missing_files(numbers, files))
         write_handout(folder, files, changes)
     except OSError as error:
         raise UsageError(f"cannot write {error.filename or folder}: {error.strerror}") from None
-    whom = "A grader's copy, with hidden cases," if options.with_hidden_cases else "The handout"
-    withdrawn = f", {len(changes.files_to_remove)} removed" if changes.files_to_remove else ""
+
+    subject = "A grader's copy, with hidden cases," if options.with_hidden_cases else "The handout"
+    file_counts = f"{len(changes.files_to_write)} of {len(files)} files written"
+    if changes.files_to_remove:
+        file_counts += f", {len(changes.files_to_remove)} removed"
     print_unless_quiet(
-        options,
-        f"{whom} is in {folder.resolve()}: {format_lectures(numbers)}",
-        f"{len(changes.files_to_write)} of {len(files)} files written{withdrawn}",
+        options, f"{subject} is in {folder.resolve()}: {format_lectures(numbers)}", file_counts
     )
     for name in changes.edited_files:
         warn(f"{folder / name} was edited there and has been left as it is")
@@ -53,6 +56,7 @@ def main(arguments: list[str]) -> int:
 
 
 def _check_not_for_students(folder: Path) -> None:
+    """Raise `UsageError` if a folder holds a handout that is meant for students."""
     readme = folder / "README.md"
     if readme.is_file() and not is_for_a_grader(readme.read_bytes()):
         raise UsageError(
@@ -60,14 +64,19 @@ def _check_not_for_students(folder: Path) -> None:
         )
 
 
-def _parser() -> CommandParser:
+def _build_parser() -> CommandParser:
     parser = build_simple_parser(
         "handout",
         "Creates the students' copy of the course: a project in which they can run and grade "
         "their work. It contains no solutions, mutants, answers or hidden cases.",
     )
-    where = "a new folder, or an earlier handout to update"
-    parser.add_argument("folder", type=path, nargs="?", metavar="DIR", help=where)
+    parser.add_argument(
+        "folder",
+        type=path,
+        nargs="?",
+        metavar="DIR",
+        help="a new folder, or an earlier handout to update",
+    )
     add_lectures_option(parser)
     parser.add_argument(
         "--with-hidden-cases",

@@ -1,14 +1,16 @@
-"""The command of a lecture in a terminal: its flags and its output follow from its request."""
+"""Runs a command that a lecture declares. Its flags and output follow from its request class."""
 
 from __future__ import annotations
 
 import argparse
 import inspect
+from collections.abc import Sequence
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.handlers import run
-from emulators.cli.handlers.listing import print_if_asked
-from emulators.cli.options.parser import CommandParser, build_request
+from emulators.cli.handlers.listing import print_list_if_asked
+from emulators.cli.options.parsed_options import build_request
+from emulators.cli.options.parser import CommandParser
 from emulators.cli.options.run_options import (
     IGNORED_IN_MANY_RUNS,
     RUN_STATUSES,
@@ -18,76 +20,106 @@ from emulators.cli.options.run_options import (
 )
 from emulators.cli.terminal.presenter import TerminalListener, conclude
 from emulators.commands.lecture_command import LectureCommand
-from emulators.commands.result import CommandResult, Table
+from emulators.commands.result import CommandResult
 from emulators.commands.run_request import RunRequest
 from emulators.commands.script_arguments import with_default_algorithm
 from emulators.course.catalog import current_course
 from emulators.experiments.report import align_columns
 from emulators.options.declaration import options_of
 
-_REFUSED, _IGNORED = (*SINGLE_RUN_OPTIONS, "record"), (*IGNORED_IN_MANY_RUNS, "html")
+_REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record")
+_IGNORED_OPTIONS = (*IGNORED_IN_MANY_RUNS, "html")
 
 
-class OfLecture:
-    """A command that is a `LectureCommand`, or a `RunRequest` with other defaults."""
+class LectureCommandHandler:
+    """The handler for a lecture's command, with the same interface as the modules beside this one.
 
-    def __init__(self, kind: type[LectureCommand | RunRequest], name: str) -> None:
-        self._kind = kind
-        self._lecture = next(
-            own.number for own in current_course().valid_lectures() if name in own.commands
-        )
+    The command is either a `LectureCommand`, which does its own work, or a `RunRequest`, which is
+    an ordinary run with other defaults.
+    """
+
+    def __init__(self, request_class: type[LectureCommand | RunRequest], name: str) -> None:
+        """Handle the command `name`, which a lecture of the current course must declare."""
+        self._request_class = request_class
+        lectures = current_course().valid_lectures()
+        declaring_lecture = next(lecture for lecture in lectures if name in lecture.commands)
+        self._default_lecture = declaring_lecture.number
 
     def build_parser(self) -> CommandParser:
-        """Return the parser for its command-line options."""
-        kind, about = self._kind, inspect.cleandoc(self._kind.__doc__ or "")
-        if issubclass(kind, RunRequest):
-            made = CommandParser(kind.command, about, RUN_STATUSES)
-            add_request_options(made, kind, f"options for {kind.command}")
-            made.set_defaults(quiet=kind.is_quiet)
+        """Return the parser for the command. Its description is the request class's docstring."""
+        request_class = self._request_class
+        name = request_class.command
+        description = inspect.cleandoc(request_class.__doc__ or "")
+        title = f"options for {name}"
+        if issubclass(request_class, RunRequest):
+            parser = CommandParser(name, description, RUN_STATUSES)
+            add_request_options(parser, request_class, title)
+            parser.set_defaults(quiet=request_class.is_quiet)
         else:
-            made = CommandParser(kind.command, about, kind.statuses)
-            quiet = "do not print the heading above the report"
+            parser = CommandParser(name, description, request_class.statuses)
             add_request_options(
-                made, kind, f"options for {kind.command}", (*_REFUSED, *_IGNORED), quiet=quiet
+                parser,
+                request_class,
+                title,
+                hidden=(*_REFUSED_OPTIONS, *_IGNORED_OPTIONS),
+                quiet="do not print the heading above the report",
             )
-        return made
+        return parser
 
-    def show(self, options: argparse.Namespace) -> CommandResult | int:
-        """Do the command, and print its result."""
-        self._spare_arguments(options)
-        if options.lecture is None and not options.replay:
-            options.lecture = self._lecture
-        if not (options.algorithm or options.replay or options.list):
-            program = {"lecture": options.lecture, "exercises": options.exercises}
-            options.algorithm = with_default_algorithm(program)["algorithm"]
-        request = build_request(options, self._kind)
+    def execute(self, options: argparse.Namespace) -> CommandResult | int:
+        """Run the command and print its result. Return 0 if only a list was asked for."""
+        self._check_json_file(options)
+        self._fill_in_defaults(options)
+        request = build_request(options, self._request_class)
         if isinstance(request, RunRequest):
-            return 0 if print_if_asked(options) else run.present(request, options)
-        if not options.list and print_if_asked(options):
+            if print_list_if_asked(options):
+                return 0
+            return run.execute_request(request, options)
+
+        # `--check list` and `--network list` work here, but `--list` is refused below.
+        if not options.list and print_list_if_asked(options):
             return 0
-        check_single_run_options(options, request.what or request.command, _REFUSED, _IGNORED)
+        command_label = request.what or request.command
+        check_single_run_options(options, command_label, _REFUSED_OPTIONS, _IGNORED_OPTIONS)
         result = request.do(TerminalListener(options))
-        for line in () if options.json else result.report or _lines_of(result.table):
-            print(line)
+        if not options.json:
+            for line in _format_report(result):
+                print(line)
         conclude(result, options)
         return result
 
-    def _spare_arguments(self, options: argparse.Namespace) -> None:
-        """Raise `UsageError` if ``--json`` has taken the file that was meant as an argument."""
+    def _fill_in_defaults(self, options: argparse.Namespace) -> None:
+        """Default to the command's lecture and its usual algorithm, unless a run is replayed."""
+        if options.replay:
+            return
+        if options.lecture is None:
+            options.lecture = self._default_lecture
+        if not options.algorithm and not options.list:
+            program_options = {"lecture": options.lecture, "exercises": options.exercises}
+            options.algorithm = with_default_algorithm(program_options)["algorithm"]
+
+    def _check_json_file(self, options: argparse.Namespace) -> None:
+        """Raise `UsageError` if ``--json`` seems to have swallowed a positional argument.
+
+        In ``--json story.toml``, the user means an input file, which would be overwritten.
+        """
         if options.json_file is None or options.json_file.suffix == ".json":
             return
-        for name, known in options_of(self._kind).items():
-            if known.metavar and not known.flags and getattr(options, name) is None:
-                what = known.metavar.lower()
+        for name, option in options_of(self._request_class).items():
+            is_positional = option.is_on_command_line and not option.flags
+            if is_positional and getattr(options, name) is None:
+                noun = option.metavar.lower()
                 raise UsageError(
-                    f"--json would overwrite {options.json_file}; a {what} comes before it"
+                    f"--json would overwrite {options.json_file}; a {noun} comes before it"
                 )
 
 
-def _lines_of(table: Table | None) -> list[str]:
-    """Return a table as text, for a command that has no report of its own."""
-    return (
-        []
-        if table is None
-        else [*align_columns([[*table.columns], *([*row.cells] for row in table.rows)])]
-    )
+def _format_report(result: CommandResult) -> Sequence[str]:
+    """Return the lines of a result's own report, or else those of its table."""
+    if result.report:
+        return result.report
+    if result.table is None:
+        return []
+    header = list(result.table.columns)
+    rows = [list(row.cells) for row in result.table.rows]
+    return list(align_columns([header, *rows]))

@@ -1,4 +1,7 @@
-"""Lists that a user can ask for: lectures with their algorithms, properties, and scenarios."""
+"""The lists that a user can ask for: lectures with their algorithms, properties, and scenarios.
+
+``--list`` has to be fast and to work before any package is installed, so most imports are lazy.
+"""
 
 from __future__ import annotations
 
@@ -19,36 +22,37 @@ if TYPE_CHECKING:
     from emulators.runs.config import RunConfig
 
 
-def print_if_asked(options: argparse.Namespace) -> bool:
-    """Print the list that the options of a run ask for; return whether there is one."""
-    from emulators.cli.options.parser import warn_of_ignored
+def print_list_if_asked(options: argparse.Namespace) -> bool:
+    """Handle ``--list``, ``--check list`` and ``--network list``. Return whether one was passed."""
+    from emulators.cli.options.parsed_options import warn_of_unused
 
     if options.list and options.algorithm and options.lecture is not None:
-        used = {"list", "exercises", "lecture", "algorithm"}
-        _print_declared(_config(options))
+        used_names = {"list", "exercises", "lecture", "algorithm"}
+        _print_algorithm_details(_build_config(options))
     elif options.list:
-        used = {"list", "exercises", "lecture"}
+        used_names = {"list", "exercises", "lecture"}
         print_lectures(options.exercises, options.lecture)
     elif options.checks == ["list"]:
         from emulators.course.property_registry import print_properties
         from emulators.runs.config import exercise_file
 
-        used = {"checks", "lecture", "algorithm", "exercises"}
+        used_names = {"checks", "lecture", "algorithm", "exercises"}
         print_properties(
-            options.lecture, options.algorithm, lambda: exercise_file(_config(options))
+            options.lecture, options.algorithm, lambda: exercise_file(_build_config(options))
         )
     elif options.network == "list":
         from emulators.scenarios.network import print_scenarios
 
-        used = {"network"}
+        used_names = {"network"}
         print_scenarios()
     else:
         return False
-    warn_of_ignored(options, [name for name in options.typed if name not in used], "in a list")
+    warn_of_unused(options, used_names, "in a list")
     return True
 
 
-def _config(options: argparse.Namespace) -> RunConfig:
+def _build_config(options: argparse.Namespace) -> RunConfig:
+    """Return a minimal run configuration that only identifies the chosen algorithm."""
     from emulators.runs.config import RunConfig
 
     folder = options.exercises or current_course().exercises_folder
@@ -56,79 +60,116 @@ def _config(options: argparse.Namespace) -> RunConfig:
 
 
 def print_lectures(exercises: Path | None = None, number: int | None = None) -> None:
-    """Print the algorithms of all lectures in a folder, or of one file.
+    """Print each lecture with the algorithms in its exercise file, or only lecture `number`.
 
-    Raises `UsageError`, after the other lectures, for a mistake in a declaration.
+    `exercises` is the folder of the exercise files, or a single file to list. If a lecture's
+    declaration is invalid, `UsageError` is raised after the other lectures have been printed.
     """
     course = current_course()
-    folder = str(exercises or os.path.join(course.folder, "exercises"))
-    if os.path.isfile(folder):
-        _print_classes(Lecture() if number is None else course.lecture(number), folder)
+    path = str(exercises or os.path.join(course.folder, "exercises"))
+    if os.path.isfile(path):
+        lecture = Lecture() if number is None else course.lecture(number)
+        _print_classes(lecture, path)
         return
-    has_own = exercises is None and defines_lectures(course.folder)
-    if not has_own and not os.path.isdir(folder):
-        raise missing_folder_error(folder)
-    for lecture in (
-        course.valid_lectures() if number is None else [course.lecture(number, exercises)]
-    ):
-        print(f"Lecture {lecture.number}: {lecture.title}")
-        file = os.path.join(folder, f"{lecture.file}.py")
-        if not lecture.file:
-            print("    no exercise in this framework: see its text")
-        elif has_own and not os.path.isfile(file):
-            _print_classes(lecture, str(course.template_path(lecture.number)))
-        else:
-            _print_classes(lecture, file)
-    for known in course if number is None else ():
-        course.lecture(known)
+
+    # A course with lectures of its own need not have copies of the built-in exercises.
+    may_use_templates = exercises is None and defines_lectures(course.folder)
+    if not may_use_templates and not os.path.isdir(path):
+        raise missing_folder_error(path)
+    if number is not None:
+        _print_lecture(course.lecture(number, exercises), path, may_use_templates)
+        return
+    for lecture in course.valid_lectures():
+        _print_lecture(lecture, path, may_use_templates)
+    for lecture_number in course:
+        course.lecture(lecture_number)  # raises if its declaration is invalid
+
+
+def _print_lecture(lecture: Lecture, folder: str, may_use_template: bool) -> None:
+    """Print a lecture's title and the classes of its exercise file in `folder`.
+
+    With `may_use_template`, the lecture's template is listed if that file does not exist.
+    """
+    print(f"Lecture {lecture.number}: {lecture.title}")
+    if not lecture.file:
+        print("    no exercise in this framework: see its text")
+        return
+    file = os.path.join(folder, f"{lecture.file}.py")
+    if may_use_template and not os.path.isfile(file):
+        file = str(current_course().template_path(lecture.number))
+    _print_classes(lecture, file)
 
 
 def _print_classes(lecture: Lecture, path: str) -> None:
-    name = os.path.basename(path)
+    """Print the algorithms in an exercise file, followed by its roles and base classes."""
+    file_name = os.path.basename(path)
     try:
-        classes, roles = find_algorithms(path), roles_in(lecture, path)
+        class_names = find_algorithms(path)
+        algorithm_by_role = roles_in(lecture, path)
     except OSError:
-        print(f"    no file {name}")
+        print(f"    no file {file_name}")
+        return
     except SyntaxError as error:
-        print(f"    {name}, line {error.lineno}: {error.msg}")
+        print(f"    {file_name}, line {error.lineno}: {error.msg}")
+        return
+
+    algorithms = []
+    helpers_by_label: dict[str, list[str]] = {}
+    for name in class_names:
+        declaration = lecture.algorithms.get(name)
+        if declaration is not None and declaration.only_extended:
+            helpers_by_label.setdefault("base classes only", []).append(name)
+        elif name in algorithm_by_role:
+            helpers_by_label.setdefault(f"roles in {algorithm_by_role[name]}", []).append(name)
+        else:
+            algorithms.append(name)
+
+    if algorithms:
+        print(f"    {file_name}: {', '.join(algorithms)}")
+    elif helpers_by_label:
+        print(f"    {file_name}: no algorithm")
     else:
-        parts = _parts(lecture, classes, roles)
-        algorithms = [one for one in classes if one not in parts]
-        nothing = "no algorithm" if parts else "no device class"
-        print(f"    {name}: {', '.join(algorithms) or nothing}")
-        for what in dict.fromkeys(parts.values()):
-            print(f"        {what}: {', '.join(one for one in classes if parts.get(one) == what)}")
+        print(f"    {file_name}: no device class")
+    for label, names in helpers_by_label.items():
+        print(f"        {label}: {', '.join(names)}")
 
 
-def _parts(lecture: Lecture, classes: list[str], roles: dict[str, str]) -> dict[str, str]:
-    """Return the classes that are no algorithms by themselves, each with what it is instead."""
-    declared = lecture.algorithms.items()
-    parts = {role: f"roles in {whole}" for role, whole in roles.items()}
-    parts |= {name: "base classes only" for name, known in declared if known.only_extended}
-    return {name: parts[name] for name in classes if name in parts}
-
-
-def _print_declared(config: RunConfig) -> None:
-    """Print what a lecture says about one algorithm."""
+def _print_algorithm_details(config: RunConfig) -> None:
+    """Print what a lecture declares about one algorithm, such as its properties and limits."""
     from emulators.runs.unsuitable_runs import describe_role_only
     from emulators.runs.validation import validate_config
 
     validate_config(config)
-    lecture, known = config.declared_lecture, config.declared_algorithm
-    if role := describe_role_only(config):
-        print(f"{config.heading}\n    {role}")
+    if role_description := describe_role_only(config):
+        print(f"{config.heading}\n    {role_description}")
         return
+    details = _describe_algorithm(config)
+    print(config.heading)
+    for label, text in details.items():
+        if text:
+            print(f"    {label:<18}{text}")
+
+
+def _describe_algorithm(config: RunConfig) -> dict[str, str]:
+    """Return the rows that describe an algorithm, by label. A row that does not apply is empty."""
+    lecture = config.declared_lecture
+    algorithm = config.declared_algorithm
     rounds, seconds, messages = lecture.limits
-    rows = {
-        "promises": ", ".join(known.promises or ["nothing"]),
-        "must survive": ", ".join(known.survives or ["no fault"]),
-        "is meant for": "{} to {} devices".format(*known.devices) if known.devices else "",
-        "needs": "rounds: --type sync" if known.in_rounds else "clocks" * known.needs_clocks,
-        "roles": ", ".join(known.roles),
+    device_range = ""
+    if algorithm.devices:
+        min_devices, max_devices = algorithm.devices
+        device_range = f"{min_devices} to {max_devices} devices"
+    requirement = ""
+    if algorithm.in_rounds:
+        requirement = "rounds: --type sync"
+    elif algorithm.needs_clocks:
+        requirement = "clocks"
+    return {
+        "promises": ", ".join(algorithm.promises) if algorithm.promises else "nothing",
+        "must survive": ", ".join(algorithm.survives) if algorithm.survives else "no fault",
+        "is meant for": device_range,
+        "needs": requirement,
+        "roles": ", ".join(algorithm.roles),
         "the grader reads": ", ".join(lecture.reads),
         "stops after": f"{rounds:,} rounds, {seconds:g} virtual seconds or {messages:,} messages",
     }
-    print(config.heading)
-    for name, words in rows.items():
-        if words:
-            print(f"    {name:<18}{words}")

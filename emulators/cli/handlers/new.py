@@ -1,4 +1,7 @@
-"""Command `new`: its options, and the copy of the exercise files of an installed framework."""
+"""The `new` command: gives a student the exercise files of an installed framework.
+
+Its variants are in `update_exercises` (``--update``) and `new_lecture` (``--lecture``).
+"""
 
 from __future__ import annotations
 
@@ -9,12 +12,8 @@ from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import IS_INSTALLED, PROVIDED_COURSE_DIR, command
 from emulators.cli.handlers import update_exercises
-from emulators.cli.options.parser import (
-    CommandParser,
-    build_simple_parser,
-    print_unless_quiet,
-    warn_of_ignored,
-)
+from emulators.cli.options.parsed_options import print_unless_quiet, warn_of_ignored
+from emulators.cli.options.parser import CommandParser, build_simple_parser
 from emulators.commands.example_commands import find_example_runs
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.editor_settings import RUFF_FILE, editor_settings_files
@@ -25,7 +24,7 @@ from emulators.course.update.sources import UpdateSource, read_installed_package
 from emulators.course.update.student_folder import StudentFolder
 from emulators.options.values import natural_number, path
 
-_PURPOSES = {
+_PURPOSE_BY_FOLDER = {
     "docs": f"the lecture texts, and copies of the provided code (in {COPIES_FOLDER})",
     "exercises": "the exercise files that you work in",
     "networks": "example network scenarios, for --network",
@@ -33,107 +32,140 @@ _PURPOSES = {
 
 
 def main(arguments: list[str]) -> int:
-    """Run the command `new`. Without ``--update``, no file of the student is changed."""
+    """Run the `new` command, and return the exit status. Only ``--update`` changes a file."""
     options = build_parser().read(arguments)
     if options.lecture is not None:
         from emulators.cli.handlers.new_lecture import write_lecture
 
         warn_of_ignored(options, ("update", "source", "allow_older"), "with --lecture")
-        return write_lecture(options, options.folder or "")
+        title = options.folder or ""  # with --lecture, the positional argument is the title
+        return write_lecture(options, title)
     if options.update:
         return update_exercises.update(options)
     warn_of_ignored(options, ("allow_older",), "without --update")
-    if update_exercises.preview(options):
+    has_shown_preview = update_exercises.preview(options)
+    if has_shown_preview:
         return 0
     if not IS_INSTALLED:
-        raise UsageError(
-            f"new: the exercises are already in {PROVIDED_COURSE_DIR}"
-            f"{update_exercises.format_update_hint()}"
-        )
-    _copy(options, StudentFolder(path(options.folder or ".")))
+        hint = update_exercises.format_update_hint()
+        raise UsageError(f"new: the exercises are already in {PROVIDED_COURSE_DIR}{hint}")
+    folder = StudentFolder(path(options.folder or "."))
+    _copy_exercises(options, folder)
     return 0
 
 
-def _copy(options: argparse.Namespace, folder: StudentFolder) -> None:
-    """Copy the files that are missing, and say of which others the package has newer versions."""
-    source = read_installed_package()
-    given = _given_by_package(folder, source)
-    if given is None or folder.has_own_ruff_settings(given):
-        source = source.without(RUFF_FILE)
-    missing = [name for name in source.contents if not folder.exists(name)]
+def _copy_exercises(options: argparse.Namespace, folder: StudentFolder) -> None:
+    """Copy the installed package's files that a folder lacks, and list those that are outdated."""
+    package = read_installed_package()
+    manifest = _read_folder_manifest(folder, package)
+    if manifest is None or folder.has_own_ruff_settings(manifest):
+        package = package.without(RUFF_FILE)
+    missing_names = [name for name in package.contents if not folder.exists(name)]
+    _write_missing_files(folder, package, missing_names)
+    if manifest is not None:
+        manifest = _extend_manifest(manifest, folder, package, missing_names)
+        _save_manifest(manifest, folder)
+    _print_copy_report(options, folder, package, len(missing_names))
+    if manifest is not None and not package.manifest.is_older_than(manifest):
+        plan = UpdatePlan(folder, manifest, package)
+        update_exercises.print_available_updates(options, plan, package.manifest)
+
+
+def _read_folder_manifest(folder: StudentFolder, package: UpdateSource) -> Manifest | None:
+    """Return the manifest of the files that a folder has received from the installed package.
+
+    Return None if the folder gets its updates from a handout instead, or if its manifest is
+    damaged, which also prints a warning.
+    """
+    if folder.has_framework:
+        return None
     try:
-        for name in missing:
-            (folder.path / name).parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(folder.path / name, source.contents[name])
+        manifest = folder.read_manifest(package.manifest)
+    except UsageError as error:
+        warn(str(error))
+        return None
+    return None if manifest.handed_out else manifest
+
+
+def _write_missing_files(folder: StudentFolder, package: UpdateSource, names: list[str]) -> None:
+    """Copy the named files from the package to a folder, and add settings for editors."""
+    try:
+        for name in names:
+            target = folder.path / name
+            target.parent.mkdir(parents=True, exist_ok=True)
+            write_atomically(target, package.contents[name])
         for name, content in editor_settings_files(folder.path).items():
             if not (folder.exists(name) or folder.has_framework):
                 write_atomically(folder.path / name, content)
     except OSError as error:
-        where = error.filename or folder.path
-        raise UsageError(f"new: cannot write {where}: {error.strerror}") from None
-    if given is not None:
-        given = _remember(folder, given, source, missing)
-    place, kept = folder.path.resolve(), len(source.contents) - len(missing)
+        failed_path = error.filename or folder.path
+        raise UsageError(f"new: cannot write {failed_path}: {error.strerror}") from None
+
+
+def _extend_manifest(
+    manifest: Manifest, folder: StudentFolder, package: UpdateSource, copied_names: list[str]
+) -> Manifest:
+    """Return a folder's manifest with the files that were just copied from the package.
+
+    It also gains unlisted files that equal the package's, which an interrupted `new` has copied.
+    """
+    package_files = package.manifest.files
+    files = {
+        name: entry for name, entry in package_files.items() if folder.digest(name) == entry.digest
+    }
+    files.update(manifest.files)
+    for name in copied_names:
+        files[name] = package_files[name]
+    newest_manifest = package.manifest if manifest.is_older_than(package.manifest) else manifest
+    return newest_manifest._replace(files=files)
+
+
+def _save_manifest(manifest: Manifest, folder: StudentFolder) -> None:
+    """Write a folder's manifest if it has changed. A failure is only worth a warning."""
+    content = encode_manifest(manifest)
+    if content_digest(content) == folder.digest(MANIFEST_NAME):
+        return
+    file = folder.path / MANIFEST_NAME
+    try:
+        write_atomically(file, content)
+    except OSError as error:
+        warn(f"cannot write {file}, which --update needs: {error.strerror}")
+
+
+def _print_copy_report(
+    options: argparse.Namespace, folder: StudentFolder, package: UpdateSource, copied_count: int
+) -> None:
+    """Print how many files were copied, what each subfolder is for, and a first command to try."""
+    absolute_path = folder.path.resolve()
+    existing_count = len(package.contents) - copied_count
     print_unless_quiet(
         options,
-        f"{len(missing)} new files in {place}; {kept} already existed and were left unchanged",
+        f"{copied_count} new files in {absolute_path}; {existing_count} already existed and were "
+        "left unchanged",
     )
-    print_unless_quiet(options, *(f"  {name:<12}{purpose}" for name, purpose in _purposes(source)))
-    there = "" if place == Path.cwd() else f"cd {folder.path}, then "
-    print_unless_quiet(
-        options, f"Start with: {there}{command(*find_example_runs()[0], '--type', 'async')}"
-    )
-    if given is not None and not source.manifest.is_older_than(given):
-        update_exercises.print_available_updates(
-            options, UpdatePlan(folder, given, source), source.manifest
-        )
+    for name, purpose in _describe_subfolders(package).items():
+        print_unless_quiet(options, f"  {name:<12}{purpose}")
+    first_run, _ = find_example_runs()
+    first_steps = command(*first_run, "--type", "async")
+    if absolute_path != Path.cwd():
+        first_steps = f"cd {folder.path}, then {first_steps}"
+    print_unless_quiet(options, f"Start with: {first_steps}")
 
 
-def _given_by_package(folder: StudentFolder, source: UpdateSource) -> Manifest | None:
-    """Return what a folder was given; None unless the package is what brings it up to date."""
-    try:
-        given = None if folder.has_framework else folder.read_manifest(source.manifest)
-    except UsageError as error:
-        warn(str(error))
-        return None
-    return None if given is None or given.handed_out else given
-
-
-def _remember(
-    folder: StudentFolder, given: Manifest, source: UpdateSource, copied: list[str]
-) -> Manifest:
-    """Record the files that were copied, now or by a start that was cut off; return the record."""
-    offered = source.manifest.files
-    files = {name: file for name, file in offered.items() if folder.digest(name) == file.digest}
-    files |= {**given.files, **{name: offered[name] for name in copied}}
-    given = (source.manifest if given.is_older_than(source.manifest) else given)._replace(
-        files=files
-    )
-    if content_digest(encode_manifest(given)) != folder.digest(MANIFEST_NAME):
-        try:
-            write_atomically(folder.path / MANIFEST_NAME, encode_manifest(given))
-        except OSError as error:
-            warn(
-                f"cannot write {folder.path / MANIFEST_NAME}, which --update needs: "
-                f"{error.strerror}"
-            )
-    return given
-
-
-def _purposes(source: UpdateSource) -> list[tuple[str, str]]:
-    """Return the folders that a student gets, each with what it is for."""
-    data = {
-        name.partition("/")[0]: f"the data of lecture {number}"
-        for number in BUILTIN_COURSE
-        for name in BUILTIN_COURSE.data_files(number)
-        if name in source.contents
-    }
-    return [*_PURPOSES.items(), *(item for item in data.items() if item[0] not in _PURPOSES)]
+def _describe_subfolders(package: UpdateSource) -> dict[str, str]:
+    """Return the purpose of each top-level folder that a student gets, by the folder's name."""
+    purposes = dict(_PURPOSE_BY_FOLDER)
+    for number in BUILTIN_COURSE:
+        for file_name in BUILTIN_COURSE.data_files(number):
+            folder_name, _, _ = file_name.partition("/")
+            if file_name in package.contents and folder_name not in _PURPOSE_BY_FOLDER:
+                purposes[folder_name] = f"the data of lecture {number}"
+    return purposes
 
 
 def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `new`."""
-    made = build_simple_parser(
+    parser = build_simple_parser(
         "new",
         "Copies the lecture texts, the exercises with their data, and example networks into a "
         "folder, and lists the files in that folder for which a newer version is available. "
@@ -145,28 +177,43 @@ def build_parser() -> CommandParser:
         "you need from that file, then delete it. Work on the template of an earlier release "
         "never has to be merged.",
     )
-    add = made.add_argument
-    folder = (
-        "the folder to copy to (default: the current folder); with --lecture, the title of the "
-        "new lecture"
+    parser.add_argument(
+        "folder",
+        nargs="?",
+        metavar="DIR",
+        help=(
+            "the folder to copy to (default: the current folder); with --lecture, the title of the "
+            "new lecture"
+        ),
     )
-    add("folder", nargs="?", metavar="DIR", help=folder)
-    add(
+    parser.add_argument(
         "--update",
         action="store_true",
         help="update the files to their newer versions, keeping your work",
     )
-    source = (
-        "a newer handout, as a folder or zip archive (default: the folder passed to --course, or "
-        "else the package or handout that you are running); without --update, the newer files are "
-        "only listed"
+    parser.add_argument(
+        "--from",
+        dest="source",
+        type=path,
+        metavar="NEWER",
+        help=(
+            "a newer handout, as a folder or zip archive (default: the folder passed to --course, "
+            "or else the package or handout that you are running); without --update, the newer "
+            "files are only listed"
+        ),
     )
-    add("--from", dest="source", type=path, metavar="NEWER", help=source)
-    older = "with --update, accept the files even if they are older than yours"
-    add("--allow-older", action="store_true", help=older)
-    lecture = (
-        "for instructors: create a small example lecture with number N, as a starting point for "
-        "your own"
+    parser.add_argument(
+        "--allow-older",
+        action="store_true",
+        help="with --update, accept the files even if they are older than yours",
     )
-    add("--lecture", type=natural_number, metavar="N", help=lecture)
-    return made
+    parser.add_argument(
+        "--lecture",
+        type=natural_number,
+        metavar="N",
+        help=(
+            "for instructors: create a small example lecture with number N, as a starting point "
+            "for your own"
+        ),
+    )
+    return parser

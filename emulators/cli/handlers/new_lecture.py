@@ -1,4 +1,4 @@
-"""Command `new --lecture`: writes a small lecture that works, for an instructor to change."""
+"""`new --lecture`: writes a small working lecture, as a starting point for an instructor."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import argparse
 import os
 from pathlib import Path
 from string import Template
+from typing import NamedTuple
 
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import MAX_LECTURE_NUMBER, MAX_TITLE_LENGTH, check_limit
@@ -18,45 +19,64 @@ from emulators.bootstrap.file_locations import (
     PROVIDED_COURSE_DIR,
     command,
 )
-from emulators.cli.options.parser import print_unless_quiet
+from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 
 EXAMPLE_FOLDER = Path(PACKAGE_DIR, "course", "example")
-"""The files of that lecture. They have its solution, so students get none of them."""
-_SHARED = "conftest.py"
+"""The templates for the new lecture's files. They include its solution, so handouts omit them."""
+_CONFTEST = "conftest.py"
+"""All lectures share this file, so it may already exist."""
+
+
+class _LectureFile(NamedTuple):
+    """A file of the new lecture, with a few words on its purpose for the instructor."""
+
+    purpose: str
+    text: str
 
 
 def write_lecture(options: argparse.Namespace, title: str) -> int:
-    """Write the files of a new lecture; none that exists is changed. Return the exit status."""
-    number, folder = options.lecture, _folder()
-    _check(number, title)
-    files = _files(number, title.strip())
-    declared = [file for known, file in declarations_in(str(folder)) if known == number]
-    taken = [name for name in files if name != _SHARED and os.path.lexists(folder / name)]
-    if there := taken or [os.path.relpath(file, folder) for file in declared]:
-        raise UsageError(f"new: {folder / there[0]} already exists; choose another number")
-    new = {name: file for name, file in files.items() if not os.path.lexists(folder / name)}
-    replaced = BUILTIN_COURSE.get(number)  # in a checkout, the new one is among them afterwards
-    _write(folder, {name: text for name, (_, text) in new.items()})
-    print_unless_quiet(options, f"Lecture {number}, {title.strip()}, is in {folder}:")
-    print_unless_quiet(options, *(f"  {name:<36}{purpose}" for name, (purpose, _) in new.items()))
-    if replaced is not None:
-        print_unless_quiet(options, f"It replaces {replaced}, {replaced.title}.")
+    """Create the lecture with the number in ``--lecture``, and return the exit status.
+
+    No existing file is changed.
+    """
+    number = options.lecture
+    folder = _choose_course_folder()
+    _check_arguments(number, title)
+    title = title.strip()
+    files = _render_files(number, title)
+    _check_number_is_free(number, folder, files)
+    new_files = {name: file for name, file in files.items() if not os.path.lexists(folder / name)}
+    # Look this up before writing: in a checkout, the new lecture becomes a built-in one.
+    replaced_lecture = BUILTIN_COURSE.get(number)
+    _write_all_or_none(folder, new_files)
+
+    print_unless_quiet(options, f"Lecture {number}, {title}, is in {folder}:")
+    for name, file in new_files.items():
+        print_unless_quiet(options, f"  {name:<36}{file.purpose}")
+    if replaced_lecture is not None:
+        print_unless_quiet(options, f"It replaces {replaced_lecture}, {replaced_lecture.title}.")
     if number not in Course(str(folder), PROVIDED_COURSE_DIR):
         warn(
             f"add {number} to the lectures in {folder / COURSE_SETTINGS_FILE}: "
             "until then it is left out"
         )
+    _print_next_steps(options, number, folder)
+    return 0
+
+
+def _print_next_steps(options: argparse.Namespace, number: int, folder: Path) -> None:
+    """Print the commands that run and grade the new lecture `number` in the course `folder`."""
     solutions = display_path(str(folder / "tests" / "solutions"))
     print_unless_quiet(
         options,
         f"Run it:             {command('--lecture', number, '--algorithm', 'Largest')}",
         f"Grade its solution: {command('grade', '--lecture', number, '--exercises', solutions)}",
     )
-    return 0
 
 
-def _check(number: int, title: str) -> None:
+def _check_arguments(number: int, title: str) -> None:
+    """Raise `UsageError` for an invalid lecture number or title, or in a student's handout."""
     if not title.strip() or not title.isprintable():
         example = command("new", "--lecture", number, "The largest number")
         raise UsageError(f"new: a lecture needs a one-line title, as in: {example}")
@@ -67,54 +87,85 @@ def _check(number: int, title: str) -> None:
         raise UsageError("new --lecture is for instructors: this is a copy for students")
 
 
-def _folder() -> Path:
-    """Return the folder of ``--course``, or the current one; in a part of a course, that course."""
-    course, here = Path(current_course().folder), Path.cwd()
-    parts = ("docs", "exercises", "lectures", "tests")
-    is_inside = any(here.is_relative_to(course / part) for part in parts)
-    return course if is_inside or COURSE_VARIABLE in os.environ else here
+def _check_number_is_free(number: int, folder: Path, files: dict[str, _LectureFile]) -> None:
+    """Raise `UsageError` if a course folder has one of `files`, or declares lecture `number`."""
+    conflicts = [name for name in files if name != _CONFTEST and os.path.lexists(folder / name)]
+    for declared_number, declaration in declarations_in(str(folder)):
+        if declared_number == number:
+            conflicts.append(os.path.relpath(declaration, folder))
+    if conflicts:
+        raise UsageError(f"new: {folder / conflicts[0]} already exists; choose another number")
 
 
-def _files(number: int, title: str) -> dict[str, tuple[str, str]]:
-    """Return the files of a lecture by their paths, each with its purpose and its text."""
-    common = {"number": number, "page": f"{number:02}"}
+def _choose_course_folder() -> Path:
+    """Return the folder that gets the new lecture.
 
-    def filled(name: str, **values: str) -> str:
-        return Template((EXAMPLE_FOLDER / f"{name}.in").read_text("utf-8")).substitute(
-            common, **values
-        )
+    That is the current course if the user has named it or is in one of its subfolders. Otherwise
+    it is the working directory, which becomes a new course.
+    """
+    course_folder = Path(current_course().folder)
+    working_directory = Path.cwd()
+    subfolders = [course_folder / name for name in ("docs", "exercises", "lectures", "tests")]
+    is_in_subfolder = any(working_directory.is_relative_to(folder) for folder in subfolders)
+    if is_in_subfolder or COURSE_VARIABLE in os.environ:
+        return course_folder
+    return working_directory
 
-    def exercise(kind: str, purpose: str, options: str, imports: str = "") -> str:
-        escaped = title.replace("\\", "\\\\").replace('"""', r"\"\"\"")
-        run = filled(f"run_of_{kind}.py")
-        return filled(
-            "exercise.py", title=escaped, purpose=purpose, options=options, imports=imports, run=run
-        )
 
-    task = "Write `Largest.run` (tasks 1 and 2). Search for TODO."
-    template = exercise("template", task, imports=", todo", options=" --type async")
-    secret = "This is the reference solution, which students do not get."
-    solution = exercise("solution", secret, options=" --exercises tests/solutions")
+def _render_files(number: int, title: str) -> dict[str, _LectureFile]:
+    """Return the files of a new lecture, by their paths within the course."""
+    docstring_title = title.replace("\\", "\\\\").replace('"""', r"\"\"\"")
+    student_exercise = _render_template(
+        "exercise.py",
+        number,
+        title=docstring_title,
+        purpose="Write `Largest.run` (tasks 1 and 2). Search for TODO.",
+        options=" --type async",
+        imports=", todo",
+        run=_render_template("run_of_template.py", number),
+    )
+    solution = _render_template(
+        "exercise.py",
+        number,
+        title=docstring_title,
+        purpose="This is the reference solution, which students do not get.",
+        options=" --exercises tests/solutions",
+        imports="",
+        run=_render_template("run_of_solution.py", number),
+    )
+    text = _render_template("text.md", number, title=title)
+    declaration = _render_template("declaration.py", number)
+    suite = _render_template("suite.py", number)
+    conftest = _render_template("conftest.py", number)
     return {
-        f"exercises/exercise{number}.py": ("the template that students complete", template),
-        f"docs/lectures/{number:02}.md": ("the text", filled("text.md", title=title)),
-        f"lectures/lecture{number}.py": ("what it promises", filled("declaration.py")),
-        f"tests/solutions/exercise{number}.py": ("the solution", solution),
-        f"tests/lectures/test_lecture{number}.py": ("the suite", filled("suite.py")),
-        _SHARED: ("lets pytest grade", filled("conftest.py")),
+        f"exercises/exercise{number}.py": _LectureFile(
+            "the template that students complete", student_exercise
+        ),
+        f"docs/lectures/{number:02}.md": _LectureFile("the text", text),
+        f"lectures/lecture{number}.py": _LectureFile("what it promises", declaration),
+        f"tests/solutions/exercise{number}.py": _LectureFile("the solution", solution),
+        f"tests/lectures/test_lecture{number}.py": _LectureFile("the suite", suite),
+        _CONFTEST: _LectureFile("lets pytest grade", conftest),
     }
 
 
-def _write(folder: Path, files: dict[str, str]) -> None:
-    """Write all files or none. Raises `UsageError`."""
-    written: list[Path] = []
+def _render_template(name: str, number: int, **values: str) -> str:
+    """Fill in a template of the example lecture with a lecture number and further values."""
+    template = Template((EXAMPLE_FOLDER / f"{name}.in").read_text("utf-8"))
+    return template.substitute(number=number, page=f"{number:02}", **values)
+
+
+def _write_all_or_none(folder: Path, files: dict[str, _LectureFile]) -> None:
+    """Write files into a folder. If one fails, delete the earlier ones and raise `UsageError`."""
+    written_paths: list[Path] = []
     try:
-        for name, text in files.items():
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(folder / name, text.encode())
-            written.append(folder / name)
+        for name, file in files.items():
+            target = folder / name
+            target.parent.mkdir(parents=True, exist_ok=True)
+            write_atomically(target, file.text.encode())
+            written_paths.append(target)
     except OSError as error:
-        for file in written:
-            file.unlink()
-        where = error.filename or folder
-        raise UsageError(f"new: cannot write {where}: {error.strerror}") from None
+        for path in written_paths:
+            path.unlink()
+        failed_path = error.filename or folder
+        raise UsageError(f"new: cannot write {failed_path}: {error.strerror}") from None

@@ -1,4 +1,4 @@
-"""Command `run` in a terminal: prints the messages of a run, its results and its verdict."""
+"""The `run` command in a terminal: prints the messages of a run, its results and its verdict."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.handlers.run_summary import print_heading, print_report
-from emulators.cli.options.parser import build_request, warn_of_ignored
+from emulators.cli.options.parsed_options import build_request, get_typed_flag, warn_of_ignored
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
-from emulators.commands import run as running
+from emulators.commands import run as run_command
 from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener
 from emulators.commands.run_request import RunRequest
@@ -33,191 +33,250 @@ if TYPE_CHECKING:
     from emulators.events.recording_reader import Recorded
 
 
-def show(options: argparse.Namespace) -> CommandResult | int:
-    """Run an algorithm with the options that were typed."""
-    return present(build_request(options, RunRequest), options)
-
-
-def present(request: RunRequest, options: argparse.Namespace) -> CommandResult | int:
-    """Do a run in steps, twice or at once, and print it as the `options` of its output say."""
-    if options.live:
-        if options.host.takes_live_run(request):
-            return 0
-        request = _in_steps(request, options)
-    _check_together(options)
-    _warn_of_unused(options)
-    if options.check_determinism:
-        return _twice(request, options)
-    if options.gui or options.type == "stepping":
-        from emulators.cli.stepping.step import run_stepped
-
-        return run_stepped(request, options)
-    with temporary_recording(options) as scratch:
-        printer = _Printer(options, scratch)
-        try:
-            with printer.output(is_real=request.type in REAL_PROCESS_TYPES and not request.replay):
-                result = running.run(request, printer)
-        except ReplayDiverged as departed:  # while the devices were built
-            print(colorize(f"Replay: {departed}", "red", sys.stderr), file=sys.stderr)
-            return 1
-        conclude(result, options, has_page=scratch is not None)
-    return result
-
-
-def _twice(request: RunRequest, options: argparse.Namespace) -> CommandResult:
-    from emulators.commands.determinism import check_determinism
-
-    result = check_determinism(request, _Printer(options, None))
-    print(*result.report, ": ".join(filter(None, (result.summary, result.hint))), sep="\n")
-    return result
-
-
-class _Printer(TerminalListener, RunListener):
-    """Prints a run while it happens, and its report. With ``--json`` it prints nothing."""
-
-    def __init__(self, options: argparse.Namespace, scratch: Path | None) -> None:
-        super().__init__(options, scratch)
-        self.is_quiet = options.quiet or options.json
-        console = ConsolePrinter(not options.quiet, reports=False, logs=not options.quiet)
-        self._stdout, self._leaders = sys.stdout, _Leaders(console)
-        self._folded: FoldedOutput | None = None
-        self.observers = [_Pace(options.pace)] if options.pace else []
-        if not self.is_quiet:
-            self.observers = [*self.observers, self._leaders]
-        if not options.json:
-            self.console = console
-
-    @contextlib.contextmanager
-    def output(self, is_real: bool) -> Iterator[None]:
-        """Context manager: fold the lines of a long run, unless somebody wants to see them all."""
-        options = self.options
-        if not (options.json or options.show_all or options.pace or is_real):
-            self._folded = FoldedOutput(sys.stdout)
-        with contextlib.redirect_stdout(sys.stderr if options.json else self._folded or sys.stdout):
-            try:
-                yield
-            finally:
-                self._unfold()
-
-    def _unfold(self) -> None:
-        if self._folded is not None:
-            self._folded.end()
-
-    def print_heading(self, line: str) -> None:
-        """Print a line below the heading."""
-        if not self.options.json:
-            print(line, flush=True)
-
-    def on_begin(self, config: RunConfig, recorded: Recorded | None) -> None:
-        """Print the heading."""
-        if not self.options.json:
-            print_heading(config, recorded)
-
-    def on_start(self, run: Run) -> None:
-        """Look at the devices from now on."""
-        self._leaders.devices = {device._id: device for device in run.emulator.devices}
-
-    def on_end(self, result: RunResult) -> None:
-        """Print all but the verdict."""
-        self.options.host.on_verdict(result)
-        self._unfold()
-        if not self.options.json:
-            print_report(result, self.options.show_all)
-
-    def give_up(self, result: CommandResult) -> None:
-        """Print the verdict, or the JSON."""
-        with redirect_output(self._stdout if self.options.json else sys.stdout):
-            super().give_up(result)
-
-
-_WITHOUT = {
+_CONFLICTING_OPTIONS = {
     "check_determinism": (
-        *("record", "replay", "html", "json", "json_file", "gui", "pace", "log", "checks"),
+        "record",
+        "replay",
+        "html",
+        "json",
+        "json_file",
+        "gui",
+        "pace",
+        "log",
+        "checks",
     ),
     "json": ("gui", "pace"),
     "json_file": ("gui",),
 }
-"""Options that mean nothing beside another one."""
-_VIRTUAL = {
+"""For an option, the others with which it cannot be combined."""
+_SIMULATION_ONLY_OPTIONS = {
     "pace": "which cannot be slowed down",
     "gui": "which cannot be paused for inspection",
     "remote": "which cannot be paused for inspection",
     "check_determinism": "whose runs are never the same twice",
 }
-"""Options that need virtual time."""
+"""The options that do not work with real processes, each with the reason for the error message."""
 
 
-def _in_steps(request: RunRequest, options: argparse.Namespace) -> RunRequest:
-    """Return the request of a live run, which is always one in steps."""
+def execute(options: argparse.Namespace) -> CommandResult | int:
+    """Run an algorithm with the options from the command line."""
+    request = build_request(options, RunRequest)
+    return execute_request(request, options)
+
+
+def execute_request(request: RunRequest, options: argparse.Namespace) -> CommandResult | int:
+    """Perform a run in the mode that `options` selects: normally, step by step, or twice.
+
+    Return the result of the run, or just an exit status if there is none.
+    """
+    if options.live:
+        if options.host.takes_live_run(request):
+            return 0
+        request = _switch_to_stepping(request, options)
+    _check_option_combinations(options)
+    _check_real_process_options(options)
+    _warn_of_ignored_options(options)
+    if options.check_determinism:
+        return _run_twice_and_compare(request, options)
+    if _is_stepping(options):
+        from emulators.cli.stepping.step import run_stepped
+
+        return run_stepped(request, options)
+    return _run_and_print(request, options)
+
+
+def _run_and_print(request: RunRequest, options: argparse.Namespace) -> CommandResult | int:
+    """Perform a run without pausing. Return its result, or 1 if a replay cannot even start."""
+    uses_real_processes = request.type in REAL_PROCESS_TYPES and not request.replay
+    with temporary_recording(options) as recording:
+        printer = _RunPrinter(options, recording)
+        try:
+            with printer.redirect_stdout(uses_real_processes):
+                result = run_command.run(request, printer)
+        except ReplayDiverged as divergence:  # only raised while the devices are being created
+            print(colorize(f"Replay: {divergence}", "red", sys.stderr), file=sys.stderr)
+            return 1
+        conclude(result, options, writes_html=recording is not None)
+    return result
+
+
+def _run_twice_and_compare(request: RunRequest, options: argparse.Namespace) -> CommandResult:
+    """Handle ``--check-determinism``, and print whether both runs had the same events."""
+    from emulators.commands.determinism import check_determinism
+
+    result = check_determinism(request, _RunPrinter(options, scratch=None))
+    conclusion = ": ".join(text for text in (result.summary, result.hint) if text)
+    print(*result.report, conclusion, sep="\n")
+    return result
+
+
+def _is_stepping(options: argparse.Namespace) -> bool:
+    return bool(options.gui) or options.type == "stepping"
+
+
+def _switch_to_stepping(request: RunRequest, options: argparse.Namespace) -> RunRequest:
+    """Set `options.type` to stepping, as ``--live`` requires, and return the matching request.
+
+    A request that names a network type keeps it. Raises `UsageError` if the run cannot be live.
+    """
     if options.replay or options.check_determinism or options.type in REAL_PROCESS_TYPES:
         raise UsageError("--live steps through a new simulated run")
     options.type = "stepping"
     return request if request.type else replace(request, type="stepping")
 
 
-def _check_together(options: argparse.Namespace) -> None:
-    """Raise `UsageError` for options that exclude each other."""
-    typed = {**options.typed, "json": "--json"}
-    for name, others in _WITHOUT.items():
-        for other in others:
-            if getattr(options, name) and getattr(options, other):
-                raise UsageError(f"{typed[other]} cannot be combined with {typed[name]}")
-    if options.html and (options.gui or options.type == "stepping" or options.hosts):
+def _check_option_combinations(options: argparse.Namespace) -> None:
+    """Raise `UsageError` for options that exclude each other, or that need another one."""
+    for name, conflicting_names in _CONFLICTING_OPTIONS.items():
+        for other_name in conflicting_names:
+            if getattr(options, name) and getattr(options, other_name):
+                flag = get_typed_flag(options, name)
+                other_flag = get_typed_flag(options, other_name)
+                raise UsageError(f"{other_flag} cannot be combined with {flag}")
+    if options.html and (_is_stepping(options) or options.hosts):
         raise UsageError("--html is for a whole run: use Export in the window, or `export`")
-    if options.remote and not options.gui and options.type != "stepping":
+    if options.remote and not _is_stepping(options):
         raise UsageError("--remote is for stepping: add --type stepping")
-    for name, why in (
-        _VIRTUAL.items() if options.type in REAL_PROCESS_TYPES and not options.replay else ()
-    ):
+
+
+def _check_real_process_options(options: argparse.Namespace) -> None:
+    """Raise `UsageError` if a run in real processes has an option that needs the simulator."""
+    if options.type not in REAL_PROCESS_TYPES or options.replay:  # a replay is always simulated
+        return
+    for name, reason in _SIMULATION_ONLY_OPTIONS.items():
         if getattr(options, name):
+            flag = get_typed_flag(options, name)
             raise UsageError(
-                f"{typed[name]} does not work with real processes, {why}. Record the "
-                f"run (--record FILE), then replay it (--replay FILE {typed[name]} …)"
+                f"{flag} does not work with real processes, {reason}. Record the "
+                f"run (--record FILE), then replay it (--replay FILE {flag} …)"
             )
 
 
-def _warn_of_unused(options: argparse.Namespace) -> None:
+def _warn_of_ignored_options(options: argparse.Namespace) -> None:
     """Warn of options that have no effect in this kind of run."""
     if options.replay:
         warn_of_ignored(options, ("hosts", "index"), "in a replay")
     if options.check_determinism:
         warn_of_ignored(options, ("show_all", "remote"), "with --check-determinism")
-    elif options.gui or options.type == "stepping":
+    elif _is_stepping(options):
         warn_of_ignored(options, ("log",), "while stepping")
     elif options.json:
         warn_of_ignored(options, ("show_all",), "with --json")
 
 
-class _Pace(Observer):
-    """Observer that waits a moment at every message, so that a user can follow."""
+class _RunPrinter(TerminalListener, RunListener):
+    """Prints a run while it happens, and then its report. With ``--json``, it prints neither."""
+
+    def __init__(self, options: argparse.Namespace, scratch: Path | None) -> None:
+        super().__init__(options, scratch)
+        self.is_quiet = options.quiet or options.json
+        self._original_stdout = sys.stdout
+        self._folded_output: FoldedOutput | None = None
+
+        is_verbose = not options.quiet
+        console = ConsolePrinter(messages=is_verbose, reports=False, logs=is_verbose)
+        if not options.json:
+            self.console = console
+        self._leader_announcer = _LeaderAnnouncer(console)
+
+        observers: list[Observer] = []
+        if options.pace:
+            observers.append(_Pacer(options.pace))
+        if not self.is_quiet:
+            observers.append(self._leader_announcer)
+        self.observers = observers
+
+    @contextlib.contextmanager
+    def redirect_stdout(self, uses_real_processes: bool) -> Iterator[None]:
+        """Shorten the output of a long run, or with ``--json`` send all of it to stderr.
+
+        Nothing is shortened with ``--show-all``, or if the user is watching the run in real time.
+        """
+        stream: TextIO | FoldedOutput
+        if self.options.json:
+            stream = sys.stderr
+        elif self.options.show_all or self.options.pace or uses_real_processes:
+            stream = sys.stdout
+        else:
+            self._folded_output = FoldedOutput(sys.stdout)
+            stream = self._folded_output
+        with contextlib.redirect_stdout(stream):
+            try:
+                yield
+            finally:
+                self._stop_folding()
+
+    def _stop_folding(self) -> None:
+        """Print the lines that were held back, and let all further output through."""
+        if self._folded_output is not None:
+            self._folded_output.end()
+
+    def announce(self, line: str) -> None:
+        """Print a line below the heading, even with ``--quiet``."""
+        if not self.options.json:
+            print(line, flush=True)
+
+    def on_begin(self, config: RunConfig, recorded: Recorded | None) -> None:
+        """Print the heading of the run. `recorded` is its recording if it is a replay."""
+        if not self.options.json:
+            print_heading(config, recorded)
+
+    def on_start(self, run: Run) -> None:
+        """Start watching the devices of the run, to announce when one becomes the leader."""
+        self._leader_announcer.devices = {device._id: device for device in run.emulator.devices}
+
+    def on_end(self, result: RunResult) -> None:
+        """Pass the verdict to the host, and print the report that precedes the verdict."""
+        self.options.host.on_verdict(result)
+        self._stop_folding()
+        if not self.options.json:
+            print_report(result, self.options.show_all)
+
+    def give_up(self, result: CommandResult) -> None:
+        """Print the verdict or the JSON, just before the process ends because code is stuck."""
+        # With --json, stdout is still redirected to stderr, but the JSON belongs on the real one.
+        stream = self._original_stdout if self.options.json else sys.stdout
+        with redirect_output(stream):
+            super().give_up(result)
+
+
+class _Pacer(Observer):
+    """An observer that pauses at every message, so that the user can follow the run."""
 
     def __init__(self, seconds: float) -> None:
         self._seconds = seconds
 
     def on_send(self, event: RawEvent) -> None:
-        """Wait a moment after a message was sent."""
+        """Pause after a message has been sent or received."""
         time.sleep(self._seconds)
 
     on_receive = on_send
 
 
-class _Leaders(Observer):
-    """Observer that prints which device becomes the leader: its attribute `leader` names itself."""
+class _LeaderAnnouncer(Observer):
+    """An observer that prints a line whenever a device starts to consider itself the leader."""
 
     def __init__(self, console: ConsolePrinter) -> None:
-        self._console = console
         self.devices: dict[int, Any] = {}
-        self._leading: set[int] = set()
-        self._last: int | None = None
+        self._console = console
+        self._current_leaders: set[int] = set()
+        self._previous_index: int | None = None
 
     def on_event(self, event: RawEvent) -> None:
-        """Print a line if the device of this event or the previous one has become leader."""
-        acting, self._last = {self._last, event[2]}, event[2]
-        for index in acting - {None}:
-            leads = leader_of(self.devices.get(index))
-            if leads is True or (leads == index and type(leads) is int):
-                if index not in self._leading:
-                    self._leading.add(index)
-                    self._console.print_action(index, "becomes leader")
-            else:
-                self._leading.discard(index)
+        """Announce the device of this event or of the previous one, if it has become the leader.
+
+        The previous device is checked too, because it may have changed after its last event.
+        """
+        _kind, _time, event_index, _subject = event  # hot path: this runs for every event
+        active_indices = {self._previous_index, event_index} - {None}
+        self._previous_index = event_index
+        for index in active_indices:
+            # A device stores either True or the index of the leader. The type is checked because
+            # False would otherwise equal the index 0.
+            leader = leader_of(self.devices.get(index))
+            is_leader = leader is True or (leader == index and type(leader) is int)
+            if not is_leader:
+                self._current_leaders.discard(index)
+            elif index not in self._current_leaders:
+                self._current_leaders.add(index)
+                self._console.print_action(index, "becomes leader")

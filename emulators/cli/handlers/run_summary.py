@@ -1,10 +1,10 @@
-"""A run in a terminal: its heading, and at its end results, statistics, failures and verdict."""
+"""Prints the heading of a run, and its final report: results, statistics and failures."""
 
 from __future__ import annotations
 
 import sys
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TextIO
 
 from emulators.base.blame import OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT
 from emulators.base.errors import format_grouped_failures
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from emulators.base.errors import Failure
     from emulators.events.recording_reader import Recorded
 
-_KINDS = {
+_LABEL_BY_NETWORK_TYPE = {
     "stepping": "step by step",
     "process": "each in its own process",
     "zeromq": "each in its own process, with ZeroMQ",
@@ -28,86 +28,111 @@ _KINDS = {
 
 
 def print_heading(config: RunConfig, recorded: Recorded | None) -> None:
-    """Print which algorithm is going to run, and how."""
-    kind = _KINDS.get(config.type, f"{config.type} network")
-    kind = OWN_CLOCKS_LABEL if config.has_own_clocks else kind
-    print(f"{config.heading}: {config.devices} devices, {kind}")
-    if recorded is not None:
-        print(f"Seed {config.seed}, replayed from {recorded.path}", flush=True)
+    """Print which algorithm is going to run, how, and which of its parts are not written yet.
+
+    `recorded` is the recording if the run is a replay.
+    """
+    if config.has_own_clocks:
+        network_label = OWN_CLOCKS_LABEL
     else:
-        again = (
-            ""
-            if config.type in REAL_PROCESS_TYPES
-            else f" (repeat this run with --seed {config.seed})"
-        )
-        print(f"Seed {config.seed}{again}", flush=True)
-    for text in untouched_parts(config):
-        print(colorize(format_not_implemented(text), "yellow", sys.stdout), flush=True)
+        network_label = _LABEL_BY_NETWORK_TYPE.get(config.type, f"{config.type} network")
+    print(f"{config.heading}: {config.devices} devices, {network_label}")
+
+    seed_line = f"Seed {config.seed}"
+    if recorded is not None:
+        seed_line += f", replayed from {recorded.path}"
+    elif config.type not in REAL_PROCESS_TYPES:  # a seed cannot repeat real processes
+        seed_line += f" (repeat this run with --seed {config.seed})"
+    print(seed_line, flush=True)
+
+    for part in untouched_parts(config):
+        print(colorize(format_not_implemented(part), "yellow", sys.stdout), flush=True)
 
 
 def print_report(result: RunResult, show_all: bool = False, *, with_code: bool = True) -> None:
-    """Print all that comes before the verdict of a run; failures go to standard error.
+    """Print everything that comes before the verdict of a run. Failures go to standard error.
 
-    `show_all` lists every property with what it examined, even if nothing is wrong with it, and
-    tells every failure in full. Only a report `with_code` quotes lines of the program.
+    `show_all` lists even the properties that hold, and reports every failure in full. If
+    `with_code` is false, the report quotes no lines of the program.
     """
-    print(colorize("Results", "bold", sys.stdout), *result.format_results(), sep="\n")
-    print(colorize("Statistics", "bold", sys.stdout))
-    if result.run.config.type in REAL_PROCESS_TYPES:
-        result.run.emulator.print_statistics()  # with the notes on the processes
-    else:
-        print(*result.format_statistics(), sep="\n")
-    if lines := result.format_properties(show_all):
-        print(colorize("Properties", "bold", sys.stdout), *lines, sep="\n")
+    _print_sections(result, show_all)
     sys.stdout.flush()
-    for departure in result.format_divergence():
-        print(colorize(departure, "red", sys.stderr), file=sys.stderr)
+    for line in result.format_divergence():
+        print(colorize(line, "red", sys.stderr), file=sys.stderr)
     warnings = result.run.emulator.warnings
-    for warning in format_grouped_failures(warnings) if with_code else _headlines(warnings):
-        print(f"\n{warning}", file=sys.stderr)
-    for line in [*result.explain_endless_run(), *result.format_limit_hint()]:
-        print(line, flush=True)
+    warning_texts = format_grouped_failures(warnings) if with_code else _list_headlines(warnings)
+    for text in warning_texts:
+        print(f"\n{text}", file=sys.stderr)
+    _print_lines(result.explain_endless_run(), sys.stdout)
+    _print_lines(result.format_limit_hint(), sys.stdout)
     if with_code:
         _print_failures(result, show_all)
     else:
         _print_failures_without_code(result)
 
 
-def _headlines(failures: Iterable[Failure]) -> list[str]:
+def _print_sections(result: RunResult, show_all: bool) -> None:
+    """Print the sections "Results", "Statistics" and, if there is anything in it, "Properties"."""
+    print(colorize("Results", "bold", sys.stdout), *result.format_results(), sep="\n")
+    print(colorize("Statistics", "bold", sys.stdout))
+    if result.run.config.type in REAL_PROCESS_TYPES:
+        result.run.emulator.print_statistics()  # this includes notes on the processes
+    else:
+        print(*result.format_statistics(), sep="\n")
+    if property_lines := result.format_properties(show_all):
+        print(colorize("Properties", "bold", sys.stdout), *property_lines, sep="\n")
+
+
+def _print_lines(lines: Iterable[str], stream: TextIO) -> None:
+    """Print and flush each line, so that stdout and stderr stay in order in a terminal."""
+    for line in lines:
+        print(line, file=stream, flush=True)
+
+
+def _list_headlines(failures: Iterable[Failure]) -> list[str]:
+    """Return the headlines of some failures in order, without duplicates."""
     return list(dict.fromkeys(failure.headline for failure in failures))
 
 
 def _print_failures_without_code(result: RunResult) -> None:
-    """Print the violations and the failures, with the steps that lead to them."""
-    chain_of_failure: list[str] = []
+    """Print the violations and failures, and the steps that led to them, but no program code."""
+    failure_explanation: list[str] = []
     for cause in result.causes:
-        why = cause.why.without_code()
-        if cause.failure is None:
-            print("", *replace(cause, why=why).format_report(result.run), sep="\n", flush=True)
+        explanation = cause.why.without_code()
+        if cause.failure is None:  # a violated property, rather than a failed device
+            report_lines = replace(cause, why=explanation).format_report(result.run)
+            print("", *report_lines, sep="\n", flush=True)
         else:
-            chain_of_failure = [f"  {line}".rstrip() for line in why.text()]
-    # Below its headline, the report of a failure quotes the program.
-    headlines = [result.run.name_devices_in(line) for line in _headlines(result.failures)]
-    lines = [*headlines[:1], *chain_of_failure, *headlines[1:]]
+            failure_explanation = [f"  {line}".rstrip() for line in explanation.text()]
+
+    # Only the headlines are used, because the rest of a failure's report quotes the program.
+    lines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]
+    # The explanation is about the first failure, so it goes right below that headline.
+    lines[1:1] = failure_explanation
     # Hints about the program may quote its expressions, so only those about the framework remain.
     hints = {failure.hint for failure in result.failures}
-    lines += [f"  try: {hint}" for hint in (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT) if hint in hints]
-    for line in [*lines, *result.format_repeat_hint()]:
-        print(line, file=sys.stderr, flush=True)
+    framework_hints = (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT)
+    lines.extend(f"  try: {hint}" for hint in framework_hints if hint in hints)
+    lines.extend(result.format_repeat_hint())
+    _print_lines(lines, sys.stderr)
 
 
 def _print_failures(result: RunResult, show_all: bool) -> None:
-    """Print the most useful failure, then the others, and how to see them again."""
-    is_violation = bool(result.causes) and not any(cause.failure for cause in result.causes)
-    stream = sys.stdout if is_violation else sys.stderr
-    for line in result.format_causes(show_all):
-        print(line, file=stream, flush=True)
+    """Print the explained causes, then the remaining failures, and how to repeat the run.
+
+    A cause is a violated property or a device's failure. If there are only violations, the causes
+    go to standard output.
+    """
+    has_explained_failure = any(cause.failure for cause in result.causes)
+    has_only_violations = bool(result.causes) and not has_explained_failure
+    stream = sys.stdout if has_only_violations else sys.stderr
+    _print_lines(result.format_causes(show_all), stream)
+
     reports = result.format_failures(show_all)
-    if reports and (show_all or not any(cause.failure for cause in result.causes)):
+    if reports and (show_all or not has_explained_failure):
         print(file=sys.stderr)
         if len(reports) > 1 and not result.causes:
             print(colorize(f"{len(reports)} failures", "red", sys.stderr), file=sys.stderr)
-    for report in reports:
-        print(report, file=sys.stderr, flush=True)
+    _print_lines(reports, sys.stderr)
     for line in result.format_repeat_hint():
         print(line, file=stream)

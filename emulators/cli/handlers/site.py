@@ -1,4 +1,4 @@
-"""Command `site`: writes the course as a web site, in which Python runs in the browser."""
+"""The `site` command: builds the course as a web site that runs Python in the browser."""
 
 from __future__ import annotations
 
@@ -20,7 +20,8 @@ from emulators.cli.options.chosen_lectures import (
     format_lectures,
     select_lectures,
 )
-from emulators.cli.options.parser import CommandParser, build_simple_parser, print_unless_quiet
+from emulators.cli.options.parsed_options import print_unless_quiet
+from emulators.cli.options.parser import CommandParser, build_simple_parser
 from emulators.handout.missing_files import find_missing_files
 from emulators.handout.site_content import collect_site_content
 from emulators.handout.site_edition import (
@@ -36,63 +37,74 @@ from emulators.options.values import path
 
 
 def main(arguments: list[str]) -> int:
-    """Write the site, and show it in a browser if that was asked for."""
-    options = _parser().read(arguments)
+    """Build the site, and with ``--open`` serve it until Ctrl-C. Return the exit status."""
+    options = _build_parser().read(arguments)
     if options.folder is None and not options.open:
         raise UsageError(f"site needs a folder, as in: {PROGRAM_NAME} site my-course; or --open")
     numbers = select_lectures(options.lectures)
-    with temporary_folder() as temporary:
-        folder: Path = options.folder or temporary / "site"
+    with temporary_folder() as scratch_folder:
+        folder: Path = options.folder or scratch_folder / "site"
         check_folder(folder)
         try:
-            size = write_site(folder, numbers)
+            byte_count = write_site(folder, numbers)
         except OSError as error:
-            where = error.filename or folder
-            raise UsageError(f"cannot write {where}: {error.strerror or error}") from None
-        what = f"{format_lectures(numbers)}, {size / 1e6:.1f} MB for any web server"
-        print_unless_quiet(options, f"The course is in {folder.resolve()}: {what}")
+            failed_path = error.filename or folder
+            raise UsageError(f"cannot write {failed_path}: {error.strerror or error}") from None
+        megabytes = byte_count / 1e6
+        contents = f"{format_lectures(numbers)}, {megabytes:.1f} MB for any web server"
+        print_unless_quiet(options, f"The course is in {folder.resolve()}: {contents}")
         for warning in find_solved_templates(numbers):
             warn(warning)
         with hide_status_line():
-            return _serve(folder) if options.open else 0
+            if options.open:
+                _serve_and_open(folder)
+    return 0
 
 
 def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
-    """Write the site with some lectures or all, and return how many bytes its files have."""
-    numbers = numbers or select_lectures(None)
+    """Write the site for the lectures in `numbers`, or for all. Return its size in bytes."""
+    if not numbers:
+        numbers = select_lectures(ranges=None)
     with Progress("Collecting the files for students"):
-        given, warnings = collect_student_files(numbers)
-    course, content = collect_site_content(numbers, given)
-    files = build_edition(course, build_python_files(given) | select_page_files(given) | content)
+        student_files, warnings = collect_student_files(numbers)
+    course, content_files = collect_site_content(numbers, student_files)
+    python_files = build_python_files(student_files)
+    page_files = select_page_files(student_files)
+    files = build_edition(course, python_files | page_files | content_files)
     write_edition(folder, files)
-    for warning in (*warnings, *find_missing_files(numbers, given)):
+    warnings.extend(find_missing_files(numbers, student_files))
+    for warning in warnings:
         warn(warning)
-    return sum(map(len, files.values()))
+    return sum(len(content) for content in files.values())
 
 
-class _Handler(SimpleHTTPRequestHandler):
+class _SiteRequestHandler(SimpleHTTPRequestHandler):
+    """Serves the files of a site without logging each request."""
+
+    # The system's own table can have wrong types for these, which a browser would refuse.
     extensions_map = SimpleHTTPRequestHandler.extensions_map | {
         ".js": "text/javascript",
         ".css": "text/css",
     }
 
-    def log_message(self, format: str, *args: Any) -> None:  # noqa: A002 - its name there
-        """Print nothing for each request."""
+    def log_message(self, format: str, *args: Any) -> None:  # noqa: A002 - as in the base class
+        """Suppress the log line that the base class prints for each request."""
 
 
-def _serve(folder: Path) -> int:
-    with ThreadingHTTPServer(("127.0.0.1", 0), partial(_Handler, directory=folder)) as server:
+def _serve_and_open(folder: Path) -> None:
+    """Serve a folder on a free local port, open it in a browser, and wait for Ctrl-C."""
+    handler = partial(_SiteRequestHandler, directory=folder)
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
         address = f"http://127.0.0.1:{server.server_port}/"
         print(f"Serving it at {address}; press Ctrl-C to stop", flush=True)
         webbrowser.open(address)
         try:
             server.serve_forever()
         except KeyboardInterrupt:
-            print(file=sys.stderr)
-    return 0
+            print(file=sys.stderr)  # ends the line on which the terminal has echoed ^C
 
 
-def _parser() -> CommandParser:
+def _build_parser() -> CommandParser:
     parser = build_simple_parser(
         "site",
         "Builds a static website for the course, with the lectures, an editor, and Python running "

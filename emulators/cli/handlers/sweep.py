@@ -1,4 +1,7 @@
-"""Command `sweep` in a terminal."""
+"""The `sweep` command in a terminal: measures many runs and prints a table.
+
+Unlike other commands, it accepts a list or a range for most options of a run.
+"""
 
 from __future__ import annotations
 
@@ -6,9 +9,12 @@ import argparse
 import sys
 from dataclasses import replace
 from functools import partial
+from typing import NamedTuple
 
-from emulators.cli.handlers.listing import print_if_asked
-from emulators.cli.options.parser import CommandParser, build_request, write_json
+from emulators.cli.handlers.command_table import EXIT_INTERRUPTED
+from emulators.cli.handlers.listing import print_list_if_asked
+from emulators.cli.options.parsed_options import build_request, write_json
+from emulators.cli.options.parser import CommandParser
 from emulators.cli.options.run_options import (
     IGNORED_IN_MANY_RUNS,
     SINGLE_RUN_OPTIONS,
@@ -27,26 +33,34 @@ from emulators.commands.sweep import (
 from emulators.commands.sweep_request import SweepRequest, list_variable_options, parse_choices
 from emulators.options.declaration import Option
 
-_REFUSED, _IGNORED = (*SINGLE_RUN_OPTIONS, "record"), (*IGNORED_IN_MANY_RUNS, "html")
-_LISTS = (
-    "Run options accept lists (`--algorithm A,B`) and inclusive ranges: `--devices 3:30`, "
+_REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record")
+_IGNORED_OPTIONS = (*IGNORED_IN_MANY_RUNS, "html")
+_GROUP_TITLE = "the experiment"
+_DESCRIPTION = (
+    "Measures many runs and reports a table of means, their growth rates and, with --plot, a "
+    "figure. Run options accept lists (`--algorithm A,B`) and inclusive ranges: `--devices 3:30`, "
     "`--devices 5:50:5` (in steps of 5), `--devices 4:64:x2` (doubling) or `--loss 0:0.5:0.1`. "
     "Every combination is run."
 )
 
 
+class _ValueList(NamedTuple):
+    """One occurrence of a run option in a sweep, with the list or range as it was typed."""
+
+    option: Option
+    text: str
+
+
 def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `sweep`."""
-    about = (
-        "Measures many runs and reports a table of means, their growth rates and, with --plot, a "
-        f"figure. {_LISTS}"
+    parser = CommandParser(
+        "sweep", _DESCRIPTION, statuses="0 success; 1 a run failed or violated a property"
     )
-    made = CommandParser("sweep", about, "0 success; 1 a run failed or violated a property")
     add_request_options(
-        made,
+        parser,
         SweepRequest,
-        "the experiment",
-        (*_REFUSED, *_IGNORED),
+        title=_GROUP_TITLE,
+        hidden=(*_REFUSED_OPTIONS, *_IGNORED_OPTIONS),
         type="the network model: sync (default) or async",
         settings=(
             "the values to try for a constant in the exercise file, as in P=0.2,0.5 or K=1:8; may "
@@ -58,60 +72,91 @@ def build_parser() -> CommandParser:
         ),
         quiet="print only the table, without the heading or the growth rates",
     )
-    for known in list_variable_options().values():
-        _take_several(made, known)
-    settings = made._option_string_actions["--set"]
-    settings.type, settings.metavar = str, "NAME=VALUE,…"
-    return made
+    for option in list_variable_options().values():
+        _accept_value_list(parser, option)
+    # The request parses the lists in --set itself.
+    set_action = parser.actions_by_flag["--set"]
+    set_action.type = str
+    set_action.metavar = "NAME=VALUE,…"
+    return parser
 
 
-def _take_several(made: CommandParser, known: Option) -> None:
-    """Let an option of a run take a list. Its value is then the option with that text."""
-    if known.is_switch:
-        about = f"{known.help}; `--fifo no,yes` compares runs with and without FIFO channels"
-        made.group("the experiment").add_argument(
-            known.flag, dest=known.name, nargs="?", const="yes", metavar="yes", help=about
+def _accept_value_list(parser: CommandParser, option: Option) -> None:
+    """Change a run option in a parser so that it takes a list, and is parsed to a `_ValueList`."""
+    if option.is_switch:
+        # A switch takes no value at all, so it is replaced with an option whose value is optional.
+        parser.ensure_group(_GROUP_TITLE).add_argument(
+            option.flag,
+            dest=option.name,
+            nargs="?",
+            const="yes",
+            metavar="yes",
+            help=f"{option.help}; `--fifo no,yes` compares runs with and without FIFO channels",
         )
-    action = made._option_string_actions[known.flag]
-    action.type, action.metavar = partial(_checked, known), f"{action.metavar},…"
+    action = parser.actions_by_flag[option.flag]
+    action.type = partial(_parse_value_list, option)
+    action.metavar = f"{action.metavar},…"
 
 
-def _checked(known: Option, text: str) -> tuple[Option, str]:
-    parse_choices(known, text)
-    return known, text
+def _parse_value_list(option: Option, text: str) -> _ValueList:
+    parse_choices(option, text)  # raises for an invalid list while argparse can still name the flag
+    return _ValueList(option, text)
 
 
 def build_sweep_request(options: argparse.Namespace) -> SweepRequest:
-    """Return the request of some options; they keep the first value of each, for the lists."""
-    vary = {}
+    """Create the request for a sweep. In `options`, each list is replaced with its first value."""
+    varied_values = _extract_value_lists(options)
+    # In a sweep's request, `json` is the file to write, whereas in `options` it is a switch.
+    request_options = argparse.Namespace(**vars(options))
+    request_options.json = options.json_file
+    request = build_request(request_options, SweepRequest)
+    needs_growth_rates = not options.quiet or options.plot or options.json or options.json_file
+    return replace(
+        request, vary=varied_values, settings=options.settings, fit=bool(needs_growth_rates)
+    )
+
+
+def _extract_value_lists(options: argparse.Namespace) -> dict[str, str]:
+    """Return the text of each list in `options` by name, and leave its first value in its place.
+
+    The options then describe a single run. If an option was repeated, its further occurrences get
+    names such as ``crash 2``.
+    """
+    text_by_name = {}
     for name in list_variable_options():
-        given = getattr(options, name, None) or []
-        for number, (known, text) in enumerate(given if isinstance(given, list) else [given], 1):
-            vary[known.name + f" {number}" * (number > 1)] = text
-            setattr(options, name, parse_choices(known, text)[0].option_value)
-    has_laws = not options.quiet or options.plot or options.json or options.json_file
-    own = argparse.Namespace(**{**vars(options), "json": options.json_file})
-    request = build_request(own, SweepRequest)
-    return replace(request, vary=vary, settings=options.settings, fit=bool(has_laws))
+        parsed_value = getattr(options, name, None)
+        if not parsed_value:
+            continue
+        occurrences = parsed_value if isinstance(parsed_value, list) else [parsed_value]
+        for number, (option, text) in enumerate(occurrences, start=1):
+            key = option.name if number == 1 else f"{option.name} {number}"
+            text_by_name[key] = text
+            first_choice = parse_choices(option, text)[0]
+            setattr(options, name, first_choice.option_value)
+    return text_by_name
 
 
-def show(options: argparse.Namespace) -> SweepResult | int:
-    """Measure, print the table and the laws, and write the files."""
+def execute(options: argparse.Namespace) -> SweepResult | int:
+    """Run the sweep, print its table and growth rates, and write the requested files.
+
+    The result is just an exit status if only a list was asked for, or if nothing was measured.
+    """
     request = build_sweep_request(options)
-    if not options.list and print_if_asked(options):
+    # `--check list` and `--network list` work here, but `--list` is refused below.
+    if not options.list and print_list_if_asked(options):
         return 0
-    check_single_run_options(options, "a sweep", _REFUSED, _IGNORED)
+    check_single_run_options(options, "a sweep", _REFUSED_OPTIONS, _IGNORED_OPTIONS)
     if request.plot:
-        outlive_reader()
+        outlive_reader()  # a closed pipe must not keep the figure from being written
     try:
         result = sweep(request, TerminalListener(options))
-    except NothingMeasured as interrupted:
-        print(interrupted, file=sys.stderr)
-        return 130
+    except NothingMeasured as interruption:
+        print(interruption, file=sys.stderr)
+        return EXIT_INTERRUPTED
     if not options.json:
         print(result.text(is_short=options.quiet), flush=True)
-    for line in result.warnings:
-        print(line, file=sys.stderr)
+    for warning in result.warnings:
+        print(warning, file=sys.stderr)
     if options.json:
         write_json(options, result.as_dict())
     write_files(request, result)

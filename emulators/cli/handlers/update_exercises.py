@@ -1,11 +1,15 @@
-"""Command `new --update`: brings newer files into a student's folder, with a line for each."""
+"""`new --update`: brings newer files into a student's folder, and reports what happens to each.
+
+The newer files come from a handout or from the installed package. The merging itself is done in
+`emulators.course.update`.
+"""
 
 from __future__ import annotations
 
 import argparse
 import os
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
@@ -17,173 +21,256 @@ from emulators.bootstrap.file_locations import (
     command,
     format_command_line,
 )
-from emulators.cli.options.parser import print_unless_quiet
+from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.course.manifest import MANIFEST_NAME, Manifest, content_digest
 from emulators.course.update.plan import FileOutcome, UpdatePlan
 from emulators.course.update.sources import UpdateSource, read_handout, read_installed_package
 from emulators.course.update.student_folder import StudentFolder
 from emulators.course.update.transaction import apply_file_changes
 
-_FRAMEWORK = "emulators/"
-_NAMED_IN_WARNING = 5
+_FRAMEWORK_PREFIX = "emulators/"
+_MAX_NAMES_IN_WARNING = 5
 
 
 def update(options: argparse.Namespace) -> int:
-    """Bring a folder up to date; return 1 if the student has to merge a file, else 0."""
-    folder = _folder(options)
+    """Update a student's folder. Return 1 if they have to merge a file by hand, else 0."""
+    folder = _find_student_folder(options)
     if folder is None:
-        where = os.path.abspath(options.folder or ".")
-        hint = f"; to put them there: {command('new', *_typed_folder(options))}" * IS_INSTALLED
-        raise UsageError(f"new: {where} has no exercises to update{hint}")
-    plan, offered = _plan(options, folder, _handout_of(options, folder))
-    place = folder.path.resolve()
-    waiting = [outcome for outcome in plan.outcomes if outcome.needs_manual_merge]
-    lines = list(_lines(waiting if options.quiet else plan.outcomes))
+        raise _build_no_exercises_error(options)
+    plan, new_manifest = _plan_update(options, folder, _find_handout(options, folder))
+    absolute_path = folder.path.resolve()
+    manual_merges = [outcome for outcome in plan.outcomes if outcome.needs_manual_merge]
+    report_lines = _format_outcomes(manual_merges if options.quiet else plan.outcomes)
+
     # This may replace the framework that is running, so nothing is imported from here on.
     apply_file_changes(folder.path, plan.changes)
+
+    # A "waiting" file is left over from an earlier update.
     has_changed = any(outcome.action != "waiting" for outcome in plan.outcomes)
-    print_unless_quiet(options, f"{place} {'now has' if has_changed else 'already has'} {offered}")
-    if waiting:
-        lines.append(
+    verb = "now has" if has_changed else "already has"
+    print_unless_quiet(options, f"{absolute_path} {verb} {new_manifest}")
+    for line in report_lines:
+        print(line)
+    if manual_merges:
+        print(
             "Where a new version was saved next to your file, your file is unchanged. Copy what "
             "you need from the new version, then delete it."
         )
-    for line in lines:
-        print(line)
-    return 1 if waiting else 0
+        return 1
+    return 0
 
 
 def preview(options: argparse.Namespace) -> bool:
-    """List what a handout has for a folder, and change nothing. Return whether both are named."""
-    folder = _folder(options)
-    if folder is None and options.source is not None:
-        raise UsageError(
-            "new: --from updates a folder that already has exercises; to get started, unpack the "
-            "handout"
-        )
-    path = _handout_of(options, folder) if folder else None
-    if (
-        folder is None
-        or path is None
-        or not (options.source or path.is_file() or _is_handout(path))
-    ):
+    """List the newer files that a handout has for a student's folder, without changing anything.
+
+    Return False, and print nothing, if there is no such folder or no handout to compare it with.
+    """
+    folder = _find_student_folder(options)
+    if folder is None:
+        if options.source is not None:
+            raise UsageError(
+                "new: --from updates a folder that already has exercises; to get started, unpack "
+                "the handout"
+            )
         return False
-    plan, offered = _plan(options, folder, path)
-    if not print_available_updates(options, plan, offered):
-        print_unless_quiet(options, f"{folder.path.resolve()} already has {offered}")
+    handout = _find_handout(options, folder)
+    if handout is None:
+        return False
+    # Without --from, the path may be that of an ordinary course, rather than an archive or handout.
+    if not (options.source or handout.is_file() or _is_handout(handout)):
+        return False
+    plan, new_manifest = _plan_update(options, folder, handout)
+    has_updates = print_available_updates(options, plan, new_manifest)
+    if not has_updates:
+        print_unless_quiet(options, f"{folder.path.resolve()} already has {new_manifest}")
     return True
 
 
 def print_available_updates(
     options: argparse.Namespace, plan: UpdatePlan, offered: Manifest
 ) -> bool:
-    """Say which files an update would bring, and how to start it. Return whether there are any."""
-    paths = (outcome.name for outcome in plan.outcomes if outcome.is_new_version)
-    names = {_FRAMEWORK if name.startswith(_FRAMEWORK) else name for name in paths}
-    if names:
+    """Print which files an update would bring, and how to start it. Return whether there are any.
+
+    `offered` is the manifest of the newer files. Files from an earlier update that are still
+    waiting to be merged are listed too.
+    """
+    newer_names = set()
+    for outcome in plan.outcomes:
+        if outcome.is_new_version:
+            is_framework_file = outcome.name.startswith(_FRAMEWORK_PREFIX)  # these share one line
+            newer_names.add(_FRAMEWORK_PREFIX if is_framework_file else outcome.name)
+    if newer_names:
         print_unless_quiet(options, "", f"There are newer files in {offered}:")
-        print_unless_quiet(options, *(f"  {name}" for name in sorted(names)))
-        print_unless_quiet(options, f"To get them and keep your work: {_update_command(options)}")
-    for line in _lines([outcome for outcome in plan.outcomes if outcome.action == "waiting"]):
+        for name in sorted(newer_names):
+            print_unless_quiet(options, f"  {name}")
+        update_command = _format_update_command(options)
+        print_unless_quiet(options, f"To get them and keep your work: {update_command}")
+    waiting_outcomes = [outcome for outcome in plan.outcomes if outcome.action == "waiting"]
+    for line in _format_outcomes(waiting_outcomes):
         print_unless_quiet(options, line)
-    return bool(names)
-
-
-def _update_command(options: argparse.Namespace) -> str:
-    """Return the command that was typed, with ``--update``."""
-    source = ("--from", options.source) if options.source else ()
-    typed = command("new", "--update", *source, *_typed_folder(options))
-    if IS_INSTALLED or Path.cwd() == Path(PROVIDED_COURSE_DIR).resolve():
-        return typed
-    # Name the script that is running, not the one in the student's folder.
-    running = format_command_line([os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)])
-    return typed.replace(f" {RUNNER_SCRIPT} new ", f" {running} new ", 1)
+    return bool(newer_names)
 
 
 def format_update_hint() -> str:
-    """Return how a framework that is not installed gets newer files, as the end of a sentence."""
-    typed = command("new", "--update", "--from", "NEWER")
-    return f"; to update from a newer handout: {typed}" if _is_handout(PROVIDED_COURSE_DIR) else ""
+    """Return the end of an error message that says how to update, or "" outside a handout."""
+    if not _is_handout(PROVIDED_COURSE_DIR):
+        return ""
+    return f"; to update from a newer handout: {command('new', '--update', '--from', 'NEWER')}"
+
+
+def _format_update_command(options: argparse.Namespace) -> str:
+    """Return the `new` command that the user has typed, with ``--update`` added."""
+    arguments = ["new", "--update"]
+    if options.source:
+        arguments += ["--from", options.source]
+    command_line = command(*arguments, *_get_folder_arguments(options))
+    if IS_INSTALLED or Path.cwd() == Path(PROVIDED_COURSE_DIR).resolve():
+        return command_line
+    # Name the script that is running, not the one in the student's folder.
+    running_script = format_command_line([os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)])
+    return command_line.replace(f" {RUNNER_SCRIPT} new ", f" {running_script} new ", 1)
+
+
+def _build_no_exercises_error(options: argparse.Namespace) -> UsageError:
+    """Return the error for ``--update`` in a folder that has no exercises."""
+    absolute_path = os.path.abspath(options.folder or ".")
+    message = f"new: {absolute_path} has no exercises to update"
+    if IS_INSTALLED:
+        message += f"; to put them there: {command('new', *_get_folder_arguments(options))}"
+    return UsageError(message)
 
 
 def _is_handout(folder: Path | str) -> bool:
     return os.path.isfile(os.path.join(folder, MANIFEST_NAME))
 
 
-def _typed_folder(options: argparse.Namespace) -> list[str]:
+def _get_folder_arguments(options: argparse.Namespace) -> list[str]:
+    """Return the folder that the user has typed, if any, to repeat it in a suggested command."""
     return [options.folder] if options.folder else []
 
 
-def _folder(options: argparse.Namespace) -> StudentFolder | None:
-    """Return the folder that was named or lies around the current one; None without exercises."""
-    paths = [Path(options.folder)] if options.folder else [Path.cwd(), *Path.cwd().parents]
-    folders = map(StudentFolder, paths)
-    return next(
-        (
-            folder
-            for folder in folders
-            if folder.exists(MANIFEST_NAME) or folder.exists("exercises")
-        ),
-        None,
-    )
+def _find_student_folder(options: argparse.Namespace) -> StudentFolder | None:
+    """Return the folder to update, or None if it has no exercises.
+
+    If the user has named none, it is the nearest suitable folder from the current one upward.
+    """
+    candidates = [Path(options.folder)] if options.folder else [Path.cwd(), *Path.cwd().parents]
+    for path in candidates:
+        folder = StudentFolder(path)
+        if folder.exists(MANIFEST_NAME) or folder.exists("exercises"):
+            return folder
+    return None
 
 
-def _handout_of(options: argparse.Namespace, folder: StudentFolder) -> Path | None:
-    """Return the handout of ``--from``, that of ``--course``, or the one that is running."""
+def _find_handout(options: argparse.Namespace, folder: StudentFolder) -> Path | None:
+    """Return the path of the handout from which to update a folder, or None if there is none.
+
+    It is that of ``--from``, or else that of ``--course``, or else the handout that is running.
+    """
     if options.source is not None:
         return Path(options.source).expanduser()
-    running = "" if IS_INSTALLED or not _is_handout(PROVIDED_COURSE_DIR) else PROVIDED_COURSE_DIR
-    paths = (Path(name) for name in (os.environ.get(COURSE_VARIABLE), running) if name)
-    return next((path for path in paths if path.resolve() != folder.path.resolve()), None)
+    candidates = []
+    if course_folder := os.environ.get(COURSE_VARIABLE):
+        candidates.append(Path(course_folder))
+    if not IS_INSTALLED and _is_handout(PROVIDED_COURSE_DIR):
+        candidates.append(Path(PROVIDED_COURSE_DIR))
+    for path in candidates:
+        if path.resolve() != folder.path.resolve():  # a folder cannot update itself
+            return path
+    return None
 
 
-def _plan(
-    options: argparse.Namespace, folder: StudentFolder, path: Path | None
+def _plan_update(
+    options: argparse.Namespace, folder: StudentFolder, handout: Path | None
 ) -> tuple[UpdatePlan, Manifest]:
-    """Return the plan of an update from a handout or the package, and what that offers."""
-    if path is not None and path.resolve() == folder.path.resolve():
-        raise UsageError(f"new: {path} is the folder to be updated; --from names the newer one")
-    source = read_handout(path) if path else read_installed_package() if IS_INSTALLED else None
-    given = folder.read_manifest(source.manifest) if source else None
-    if not (source and given) or (path is None and (given.handed_out or folder.has_framework)):
-        typed = command("new", "--update", "--from", "NEWER", *_typed_folder(options))
-        raise UsageError(f"new: name the newer handout, a folder or a zip archive: {typed}")
-    if source.manifest.is_older_than(given) and not (options.update and options.allow_older):
+    """Plan the update of a folder, from a handout or else from the installed package.
+
+    Return the plan and the manifest of the newer files. Raises `UsageError` if there is no suitable
+    source, or if it is older than the folder.
+    """
+    source = _read_update_source(options, folder, handout)
+    folder_manifest = folder.read_manifest(source.manifest)
+    came_from_handout = folder_manifest.handed_out or folder.has_framework
+    if handout is None and came_from_handout:  # then the package's files are not the right ones
+        raise _build_no_handout_error(options)
+    allows_older = options.update and options.allow_older
+    if source.manifest.is_older_than(folder_manifest) and not allows_older:
+        source_name = handout or "the installed package"
         raise UsageError(
-            f"new: {path or 'the installed package'} is older than your files: it is "
-            f"{source.manifest}, and you have {given}; --update --allow-older uses it anyway"
+            f"new: {source_name} is older than your files: it is {source.manifest}, and you have "
+            f"{folder_manifest}; --update --allow-older uses it anyway"
         )
-    if path is not None:
-        _warn_of_changes(path, source)
-    return UpdatePlan(folder, given, source), source.manifest
+    if handout is not None:
+        _warn_of_modified_handout(handout, source)
+    return UpdatePlan(folder, folder_manifest, source), source.manifest
 
 
-def _warn_of_changes(path: Path, source: UpdateSource) -> None:
-    """Warn of the files of a handout that are no longer as they were written."""
-    files, contents = source.manifest.files, source.contents
-    missing = [name for name in files if name not in contents]
-    changed = [name for name in contents if content_digest(contents[name]) != files[name].digest]
-    for names, what in (
-        (missing, "are missing"),
-        (changed, "were changed, and count as your work"),
-    ):
-        if names:
-            more = ", …" * (len(names) > _NAMED_IN_WARNING)
-            warn(f"files of {path} {what}: {', '.join(names[:_NAMED_IN_WARNING])}{more}")
+def _read_update_source(
+    options: argparse.Namespace, folder: StudentFolder, handout: Path | None
+) -> UpdateSource:
+    """Read the files with which to update `folder`: the handout's, or else the package's."""
+    if handout is None:
+        if not IS_INSTALLED:
+            raise _build_no_handout_error(options)
+        return read_installed_package()
+    if handout.resolve() == folder.path.resolve():
+        raise UsageError(f"new: {handout} is the folder to be updated; --from names the newer one")
+    return read_handout(handout)
 
 
-def _lines(outcomes: Sequence[FileOutcome]) -> Iterator[str]:
-    """Return a line for each file, the student's own last. The framework's share one line."""
-    framework: Counter[str] = Counter()
-    others = []
+def _build_no_handout_error(options: argparse.Namespace) -> UsageError:
+    """Return the error that asks the user to name a handout with ``--from``."""
+    example = command("new", "--update", "--from", "NEWER", *_get_folder_arguments(options))
+    return UsageError(f"new: name the newer handout, a folder or a zip archive: {example}")
+
+
+def _warn_of_modified_handout(handout: Path, source: UpdateSource) -> None:
+    """Warn if files of a handout, whose contents are in `source`, differ from its manifest."""
+    manifest_files = source.manifest.files
+    missing_names = [name for name in manifest_files if name not in source.contents]
+    changed_names = [
+        name
+        for name, content in source.contents.items()
+        if content_digest(content) != manifest_files[name].digest
+    ]
+    if missing_names:
+        warn(f"files of {handout} are missing: {_format_names(missing_names)}")
+    if changed_names:
+        name_list = _format_names(changed_names)
+        warn(f"files of {handout} were changed, and count as your work: {name_list}")
+
+
+def _format_names(names: list[str]) -> str:
+    """Join the first few names with commas, and add an ellipsis if there are more."""
+    text = ", ".join(names[:_MAX_NAMES_IN_WARNING])
+    if len(names) > _MAX_NAMES_IN_WARNING:
+        text += ", …"
+    return text
+
+
+def _format_outcomes(outcomes: Sequence[FileOutcome]) -> list[str]:
+    """Return a line for each file of an update, ending with those that concern the student most.
+
+    The framework's files get only one line for each action, unless the student has changed them.
+    """
+    framework_counts: Counter[str] = Counter()
+    other_outcomes = []
     for outcome in outcomes:
-        if outcome.name.startswith(_FRAMEWORK) and not outcome.has_student_changes:
-            framework[outcome.action] += 1
+        if outcome.name.startswith(_FRAMEWORK_PREFIX) and not outcome.has_student_changes:
+            framework_counts[outcome.action] += 1
         else:
-            others.append(outcome)
-    for action, number in sorted(framework.items()):
-        yield f"  {action:<10}{_FRAMEWORK}: {number} file{'s' * (number > 1)} of the framework"
-    for action, name, remark in sorted(
-        others, key=lambda it: (it.needs_manual_merge, it.has_student_changes)
-    ):
-        yield f"  {action:<10}{name}{': ' * bool(remark)}{remark}"
+            other_outcomes.append(outcome)
+    other_outcomes.sort(
+        key=lambda outcome: (outcome.needs_manual_merge, outcome.has_student_changes)
+    )
+
+    lines = []
+    for action, count in sorted(framework_counts.items()):
+        noun = "files" if count > 1 else "file"
+        lines.append(f"  {action:<10}{_FRAMEWORK_PREFIX}: {count} {noun} of the framework")
+    for outcome in other_outcomes:
+        line = f"  {outcome.action:<10}{outcome.name}"
+        if outcome.note:
+            line += f": {outcome.note}"
+        lines.append(line)
+    return lines

@@ -1,4 +1,8 @@
-"""Command `watch`: plays or exports a saved run, or the captioned run of a lecture."""
+"""The `watch` command: plays or exports a saved run, or the captioned run of a lecture.
+
+An instructor describes a lecture's run in watch.toml and stores it with ``--record``. Students can
+then watch it without having a solution.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +10,7 @@ import argparse
 import shutil
 import sys
 import textwrap
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -16,14 +21,9 @@ from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.status_line import hide_status_line
 from emulators.cli.options import run_options
-from emulators.cli.options.parser import (
-    CommandParser,
-    add_program_options,
-    build_request,
-    build_simple_parser,
-    print_unless_quiet,
-    warn_of_ignored,
-)
+from emulators.cli.options.flags import add_program_options
+from emulators.cli.options.parsed_options import build_request, print_unless_quiet, warn_of_ignored
+from emulators.cli.options.parser import CommandParser, build_simple_parser
 from emulators.cli.slide_export import export_slides
 from emulators.cli.stepping.step_text import (
     CHANGE_MARKER,
@@ -50,52 +50,64 @@ from emulators.options.values import path as input_path
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.visualization.story import Story
 
-_OWN_KEYS = ("lecture", "algorithm", "devices", "type", "seed", "exercises", "file")
-"""The options of a run that watch.toml has keys for, or that follow from its lecture."""
-_WIDEST = 100
+_RESERVED_OPTIONS = ("lecture", "algorithm", "devices", "type", "seed", "exercises", "file")
+"""The run options that the `options` list in watch.toml must not contain. They have their own keys
+there, or follow from the lecture."""
+_MAX_CAPTION_WIDTH = 100
 
 
-class Watched(CommandResult):
-    """The captioned run of a lecture, for a host that plays it itself."""
+class WatchResult(CommandResult):
+    """The result for a host that plays the story itself, which it finds in `captioned`."""
 
     def __init__(self, story: Story) -> None:
         super().__init__(f"{story.title}: {story.about}", OPEN)
         self.captioned = story
 
 
-def show(options: argparse.Namespace) -> Watched | int:
-    """Play, write or record the captioned run of a lecture, or a saved run."""
+def execute(options: argparse.Namespace) -> WatchResult | int:
+    """Play, export or record a lecture's captioned run, or play or export a saved run.
+
+    Return the exit status, except to a confined host such as the site, which gets the story.
+    """
     if options.html:
         check_path(options.html, ".html")
     if options.to:
         check_path(options.to, ".html", *SLIDE_FORMATS)
-    story = _of_lecture(options) if options.recording is None else _of_file(options)
-    if options.html or options.to:
-        for target in filter(None, (options.html, options.to)):
-            _export(story, target, options)
-    elif options.host.is_confined:
-        return Watched(story)
-    elif not options.record or options.gui is not None:
-        with hide_status_line():
-            return _play(story, options.gui)
-    return 0
+    if options.recording is None:
+        story = _load_lecture_story(options)
+    else:
+        story = _load_saved_story(options)
+
+    targets = [target for target in (options.html, options.to) if target]
+    if targets:
+        for target in targets:
+            _export_story(story, target, options)
+        return 0
+    if options.host.is_confined:
+        return WatchResult(story)
+    if options.record and options.gui is None:  # --record only plays with --gui or --no-gui
+        return 0
+    with hide_status_line():
+        return _play_story(story, options.gui)
 
 
-def _of_lecture(options: argparse.Namespace) -> Story:
+def _load_lecture_story(options: argparse.Namespace) -> Story:
+    """Return the captioned run of ``--lecture``. With ``--record``, record it anew first."""
     if options.lecture is None:
-        raise UsageError(f"give --lecture or the file of a saved run; {_which_have_one()}")
+        raise UsageError(f"give --lecture or the file of a saved run; {_describe_available_runs()}")
     lecture = current_course().lecture(options.lecture)
     if options.record:
-        _record(lecture, options)
+        _record_lecture_run(lecture, options)
     else:
         warn_of_ignored(options, ("exercises",), "without --record: no program runs")
     story = load_captioned_run(lecture)
     if story is None:
-        raise UsageError(f"{lecture} has no captioned run; {_which_have_one()}")
+        raise UsageError(f"{lecture} has no captioned run; {_describe_available_runs()}")
     return story
 
 
-def _of_file(options: argparse.Namespace) -> Story:
+def _load_saved_story(options: argparse.Namespace) -> Story:
+    """Return the story of the recording that the user has named."""
     if options.lecture is not None or options.record:
         flag = "--record" if options.record else "--lecture"
         raise UsageError(
@@ -105,26 +117,31 @@ def _of_file(options: argparse.Namespace) -> Story:
         return load_story(options.recording, options.exercises)
 
 
-def _export(story: Story, target: Path, options: argparse.Namespace) -> None:
+def _export_story(story: Story, target: Path, options: argparse.Namespace) -> None:
+    """Write a story as slides or as an HTML replay, depending on the suffix of `target`."""
     warning = ""
     if target.suffix.lower() in SLIDE_FORMATS:
         warning = export_slides(story, target)
     else:
-        _write(target, render_page(story_to_data(story)).encode())
+        page = render_page(story_to_data(story))
+        _write_file(target, page.encode())
     print_unless_quiet(options, f"Written: {target}")
     if warning:
         warn(warning)
 
 
-def _which_have_one() -> str:
-    numbers = [*map(str, filter(current_course().has_captioned_run, current_course()))]
+def _describe_available_runs() -> str:
+    """Return a hint that says which lectures have a captioned run."""
+    course = current_course()
+    numbers = [str(number) for number in course if course.has_captioned_run(number)]
     if not numbers:
         return "no lecture of this course has a watch.toml (docs/reference/formats.md)"
     example = command("watch", "--lecture", numbers[0])
     return f"there is a run to watch for {', '.join(numbers)}, as in: {example}"
 
 
-def _write(path: Path, content: bytes) -> None:
+def _write_file(path: Path, content: bytes) -> None:
+    """Write a file atomically. Raises `UsageError` if that fails."""
     try:
         write_atomically(path, content)
     except OSError as error:
@@ -134,34 +151,37 @@ def _write(path: Path, content: bytes) -> None:
 # -- recording
 
 
-def _record(lecture: Lecture, options: argparse.Namespace) -> None:
-    files = current_course().captioned_run_paths(lecture.number)
-    if files is None:
+def _record_lecture_run(lecture: Lecture, options: argparse.Namespace) -> None:
+    """Perform the run that a lecture's watch.toml describes, and store it with its captions."""
+    paths = current_course().captioned_run_paths(lecture.number)
+    if paths is None:
         raise UsageError(f"{lecture} needs a declaration, with its watch.toml next to it")
-    path, stored = files
-    watched = read_watch_file(path)
-    config = build_watch_config(lecture, watched, path, options.exercises)
-    _write(stored, record_captioned_run(config, watched, path))
-    print_unless_quiet(options, f"Written: {stored}, with a run of {exercise_file(config)}")
+    watch_path, run_path = paths
+    watch_file = read_watch_file(watch_path)
+    config = build_watch_config(lecture, watch_file, watch_path, options.exercises)
+    _write_file(run_path, record_captioned_run(config, watch_file, watch_path))
+    print_unless_quiet(options, f"Written: {run_path}, with a run of {exercise_file(config)}")
 
 
 def build_watch_config(
     lecture: Lecture, watched: WatchFile, path: Path, exercises: Path | None = None
 ) -> RunConfig:
-    """Return the run of the watch.toml at `path`; by default that of the lecture's solution."""
-    course = current_course()
-    flags = [known.flag for name, known in options_of(RunOptions).items() if name not in _OWN_KEYS]
-    for word in watched.options:
-        if word.startswith("-") and word.partition("=")[0] not in flags:
-            known = ", ".join(flags)
-            raise UsageError(f"{path}: options cannot contain {word!r}; choose from {known}")
-    solution = course.solution_path(lecture.number)
-    given = {name: getattr(watched, name) for name in _OWN_KEYS if hasattr(watched, name)}
+    """Return the configuration of the run that a lecture's watch.toml describes.
+
+    `watched` is the parsed file, and `path` is its path, for error messages. The program is taken
+    from `exercises`, or else from the lecture's reference solution if there is one.
+    """
+    _check_watch_options(watched.options, path)
+    solution = current_course().solution_path(lecture.number)
+    if exercises is None and solution.is_file():
+        exercises = solution.parent
+    preset_options = {"lecture": lecture.number}
+    for name in _RESERVED_OPTIONS:
+        if hasattr(watched, name):
+            preset_options[name] = getattr(watched, name)
     try:
-        options = run_options.build_parser().read(
-            watched.options, {"lecture": lecture.number, **given}
-        )
-        options.exercises = exercises or (solution.parent if solution.is_file() else None)
+        options = run_options.build_parser().read(watched.options, preset_options)
+        options.exercises = exercises
         config = build_run_config(build_request(options, RunRequest))
     except UsageError as error:
         raise UsageError(f"{path}: {error}") from None
@@ -169,84 +189,116 @@ def build_watch_config(
     return replace(config, operation_steps=watched.operation_steps)
 
 
+def _check_watch_options(arguments: Sequence[str], path: Path) -> None:
+    """Raise `UsageError` if the `options` of the watch.toml at `path` have an unsuitable flag."""
+    allowed_flags = [
+        option.flag
+        for name, option in options_of(RunOptions).items()
+        if name not in _RESERVED_OPTIONS
+    ]
+    for argument in arguments:
+        flag, _, _ = argument.partition("=")
+        if flag.startswith("-") and flag not in allowed_flags:
+            choices = ", ".join(allowed_flags)
+            raise UsageError(f"{path}: options cannot contain {argument!r}; choose from {choices}")
+
+
 # -- playing
 
 
-def _play(story: Story, gui: bool | None) -> int:
-    if gui is not False and can_open_window(bool(gui), "watching"):
+def _play_story(story: Story, gui: bool | None) -> int:
+    """Play a story in a window if possible, or else in the terminal. Return the exit status.
+
+    `gui` is True for ``--gui``, False for ``--no-gui``, and None if the user has passed neither.
+    """
+    if gui is not False and can_open_window(is_wanted=bool(gui), doing="watching"):
         from emulators.window.app import play_story
 
         return play_story(story)
-    _print(story)
+    _play_in_terminal(story)
     return 0
 
 
-def _print(story: Story) -> None:
-    """Print the captions with their steps. A person at a terminal goes on with Enter."""
-    is_asked = sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
+def _play_in_terminal(story: Story) -> None:
+    """Print each caption with its step, and then the last step. At a terminal, wait for Enter."""
+    pager = _Pager()
     print(f"{story.title}: {story.about}\n{CHANGE_MARKER} marks what a step changed")
-    for number, caption in enumerate(story.captions, 1):
+    for number, caption in enumerate(story.captions, start=1):
         step = story.steps[caption.step]
         print(f"\n{format_headline(step, together=not step.is_inner)}")
         if step.above:
             print(f"  ({format_sentence(step.above)})")
         for line in format_device_lines(step, step.devices):
             print(line)
-        count = f"{number}/{len(story.captions)}"
+        position = f"{number}/{len(story.captions)}"
         if caption.answer:
-            _say(f"{count} Guess first: {caption.text}")
-            is_asked = is_asked and _waited("Enter shows the answer ")
-            _say(f"Answer: {caption.answer}")
+            _print_wrapped(f"{position} Guess first: {caption.text}")
+            pager.wait_for_enter("Enter shows the answer ")
+            _print_wrapped(f"Answer: {caption.answer}")
         else:
-            _say(f"{count} {caption.text}")
+            _print_wrapped(f"{position} {caption.text}")
         if number < len(story.captions):
-            is_asked = is_asked and _waited("Enter continues ")
-    end = story.steps[-1]
-    if all(caption.step != end.number for caption in story.captions):
-        print(f"\n{format_headline(end)}", *format_device_lines(end, end.devices), sep="\n")
+            pager.wait_for_enter("Enter continues ")
+
+    last_step = story.steps[-1]
+    if all(caption.step != last_step.number for caption in story.captions):
+        print(f"\n{format_headline(last_step)}")
+        for line in format_device_lines(last_step, last_step.devices):
+            print(line)
 
 
-def _say(text: str) -> None:
-    print(textwrap.fill(text, min(shutil.get_terminal_size().columns, _WIDEST)))
+def _print_wrapped(text: str) -> None:
+    width = min(shutil.get_terminal_size().columns, _MAX_CAPTION_WIDTH)
+    print(textwrap.fill(text, width))
 
 
-def _waited(prompt: str) -> bool:
-    """Wait for a line; return False if none will come."""
-    print(prompt, end="", flush=True)
-    return bool(sys.stdin.readline())
+class _Pager:
+    """Pauses the output for a user at a terminal, until their input ends."""
+
+    def __init__(self) -> None:
+        self._is_interactive = sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
+
+    def wait_for_enter(self, prompt: str) -> None:
+        """Print a prompt and wait for a line, unless there is nobody to type one."""
+        if not self._is_interactive:
+            return
+        print(prompt, end="", flush=True)
+        if not sys.stdin.readline():  # the end of the input, as after Ctrl-D
+            self._is_interactive = False
 
 
 def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `watch`."""
-    made = build_simple_parser(
+    parser = build_simple_parser(
         "watch",
         "Plays a correct run of a lecture's algorithm, with captions. It does not need a solution "
         "and does not reveal one. If you pass a file, it plays the run saved in that file, from "
         "bookmark to bookmark.",
     )
-    add = made.add_argument
-    add(
+    parser.add_argument(
         "recording",
         nargs="?",
         type=input_path,
         metavar="FILE",
         help="a saved run to play instead of a lecture's run",
     )
-    add("--lecture", type=whole_number, metavar="N", help="play the run for this lecture")
-    add(
+    parser.add_argument(
+        "--lecture", type=whole_number, metavar="N", help="play the run for this lecture"
+    )
+    parser.add_argument(
         "--gui",
         action=argparse.BooleanOptionalAction,
         help=(
             "play the run in a window, or in the terminal (default: a window if there is a display)"
         ),
     )
-    add(
+    parser.add_argument(
         "--html",
         type=output_path,
         metavar="FILE",
         help="write an HTML replay instead of playing the run",
     )
-    add(
+    parser.add_argument(
         "--to",
         type=output_path,
         metavar="FILE",
@@ -255,10 +307,13 @@ def build_parser() -> CommandParser:
             "or bookmark"
         ),
     )
-    record = (
-        "for instructors: record and store the run that the lecture's watch.toml describes; the "
-        "reference solution is used by default"
+    parser.add_argument(
+        "--record",
+        action="store_true",
+        help=(
+            "for instructors: record and store the run that the lecture's watch.toml describes; "
+            "the reference solution is used by default"
+        ),
     )
-    add("--record", action="store_true", help=record)
-    add_program_options(made)
-    return made
+    add_program_options(parser)
+    return parser

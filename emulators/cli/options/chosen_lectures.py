@@ -1,10 +1,9 @@
-"""Option ``--lectures``: the part of a course that is handed out."""
+"""The option ``--lectures``, which selects the part of a course that is handed out."""
 
 from __future__ import annotations
 
 import argparse
 import re
-from itertools import groupby
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.options.parser import CommandParser
@@ -13,34 +12,63 @@ from emulators.course.catalog import current_course
 
 def add_lectures_option(parser: CommandParser) -> None:
     """Add ``--lectures`` to the options of a command."""
-    words = "include only these lectures, as in 0-4,7 (default: all)"
-    parser.add_argument("--lectures", type=_ranges, metavar="LIST", help=words)
+    parser.add_argument(
+        "--lectures",
+        type=_parse_ranges,
+        metavar="LIST",
+        help="include only these lectures, as in 0-4,7 (default: all)",
+    )
 
 
-def _ranges(text: str) -> list[range]:
+def _parse_ranges(text: str) -> list[range]:
+    """Parse a list of numbers and inclusive ranges, such as ``0-4,7``."""
+    problem = f"{text!r} is not a list of lectures such as 0-4,7"
     ranges = []
     for part in text.split(","):
-        ends = re.fullmatch(r" *([0-9]+) *(?:- *([0-9]+) *)?", part)
-        if not ends or int(ends[1]) > int(ends[2] or ends[1]):
-            raise argparse.ArgumentTypeError(f"{text!r} is not a list of lectures such as 0-4,7")
-        ranges.append(range(int(ends[1]), int(ends[2] or ends[1]) + 1))
+        match = re.fullmatch(r" *(?P<first>[0-9]+) *(?:- *(?P<last>[0-9]+) *)?", part)
+        if match is None:
+            raise argparse.ArgumentTypeError(problem)
+        first = int(match["first"])
+        last = int(match["last"]) if match["last"] else first
+        if first > last:
+            raise argparse.ArgumentTypeError(problem)
+        ranges.append(range(first, last + 1))
     return ranges
 
 
 def select_lectures(ranges: list[range] | None) -> list[int]:
-    """Return the lectures of the course in some ranges, or all. Raises `UsageError` for none."""
+    """Return the numbers of the course's lectures that are in `ranges`, or else all of them.
+
+    Raises `UsageError` if a range contains no lecture, or if the course has none.
+    """
     course = current_course()
-    for numbers in ranges or ():
-        if not any(number in numbers for number in course):
-            course.lecture(numbers.start)  # says which there are
+    selected_numbers = set()
+    for span in ranges or ():
+        numbers = [number for number in course if number in span]
+        if not numbers:
+            course.lecture(span.start)  # raises the error that lists the available lectures
+        selected_numbers.update(numbers)
     if not course:
         raise UsageError("this course has no lectures")
-    return [number for number in course if not ranges or any(number in span for span in ranges)]
+    if not ranges:
+        return list(course)
+    return [number for number in course if number in selected_numbers]
 
 
 def format_lectures(numbers: list[int]) -> str:
-    """Return lectures as in ``lectures 0-4, 7``."""
-    groups = groupby(enumerate(numbers), lambda pair: pair[1] - pair[0])
-    spans = [[number for _, number in group] for _, group in groups]
-    words = (f"{span[0]}-{span[-1]}" if span[1:] else str(span[0]) for span in spans)
-    return f"lecture{'s' if numbers[1:] else ''} {', '.join(words)}"
+    """Format lecture numbers with consecutive ones as ranges, as in ``lectures 0-4, 7``."""
+    spans: list[range] = []
+    for number in numbers:
+        if spans and spans[-1].stop == number:
+            spans[-1] = range(spans[-1].start, number + 1)
+        else:
+            spans.append(range(number, number + 1))
+    noun = "lectures" if len(numbers) > 1 else "lecture"
+    span_texts = [_format_span(span) for span in spans]
+    return f"{noun} {', '.join(span_texts)}"
+
+
+def _format_span(span: range) -> str:
+    if len(span) == 1:
+        return str(span.start)
+    return f"{span.start}-{span[-1]}"

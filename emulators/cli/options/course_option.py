@@ -1,10 +1,10 @@
-"""Option ``--course``, which is read before all others: a course can bring commands of its own."""
+"""The option ``--course``. It is read before all others, because a course can add commands."""
 
 from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import COURSE_VARIABLE
@@ -13,19 +13,33 @@ from emulators.course.catalog import using_course
 
 @contextmanager
 def select_course(arguments: list[str]) -> Iterator[list[str]]:
-    """Context manager: work with the course that a command line names; yield its other words."""
-    folder, others = _without_course(arguments)
-    with using_course(folder, may_be_new=others[:1] == ["new"]) if folder else nullcontext():
-        yield others
+    """Switch to the course that a command line names, and yield its remaining arguments.
+
+    Without ``--course``, the course's environment variable is used if it is set.
+    """
+    typed_folder, other_arguments = _extract_course_option(arguments)
+    folder = typed_folder or os.environ.get(COURSE_VARIABLE)
+    if not folder:
+        yield other_arguments
+        return
+    is_new_command = bool(other_arguments) and other_arguments[0] == "new"
+    with using_course(os.path.expanduser(folder), may_be_new=is_new_command):
+        yield other_arguments
 
 
-def _without_course(given: list[str]) -> tuple[str | None, list[str]]:
-    """Return the folder of ``--course``, or of the variable for it, and the other arguments."""
-    folder, others, words = os.environ.get(COURSE_VARIABLE) or None, [], iter(given)
+def _extract_course_option(arguments: list[str]) -> tuple[str, list[str]]:
+    """Split a command line into the folder of its last ``--course``, or "", and all the rest."""
+    folder = ""
+    other_arguments = []
+    words = iter(arguments)
     for word in words:
-        name, equals, value = word.partition("=")
-        if name != "--course":
-            others.append(word)
-        elif not (folder := value if equals else next(words, "")):
+        if word == "--course":
+            folder = next(words, "")
+        elif word.startswith("--course="):
+            folder = word.removeprefix("--course=")
+        else:
+            other_arguments.append(word)
+            continue
+        if not folder:
             raise UsageError("--course needs the folder of a course, as in --course my-course")
-    return folder and os.path.expanduser(folder), others
+    return folder, other_arguments

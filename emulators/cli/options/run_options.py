@@ -1,15 +1,21 @@
-"""Flags of the commands that make runs: the declared options of a run, and those of its output."""
+"""The flags that all commands which run an algorithm share.
+
+Most are generated from the declared options of a request. Those that only affect the output in a
+terminal are defined here.
+"""
 
 from __future__ import annotations
 
 import argparse
 from collections.abc import Collection
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap import file_locations
 from emulators.bootstrap.version import __version__
-from emulators.cli.options.parser import CommandParser, add_json_option, warn_of_ignored
+from emulators.cli.options.flags import add_json_option
+from emulators.cli.options.parsed_options import warn_of_ignored
+from emulators.cli.options.parser import CommandParser
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.run_request import MACHINES_GROUP, OUTPUT_GROUP, RunRequest
 from emulators.options import values
@@ -17,7 +23,7 @@ from emulators.options.declaration import options_of
 from emulators.options.run_options import PROGRAM_GROUP, ConfigOptions, RunOptions
 
 if TYPE_CHECKING:
-    from emulators.cli.options.parser import Options
+    from emulators.cli.options.flags import OptionGroup
 
 RUN_STATUSES = (
     "0 the run finished or was stopped by a limit; 1 a device failed, the devices deadlocked, a "
@@ -25,105 +31,150 @@ RUN_STATUSES = (
     "its recording or reproduced a failure"
 )
 SINGLE_RUN_OPTIONS = ("replay", "gui", "live", "remote", "check_determinism", "pace", "list")
-"""Options that a command with many runs refuses …"""
+"""The options that a command with many runs, such as `sweep`, refuses."""
 IGNORED_IN_MANY_RUNS = ("log", "show_all", "hosts", "index")
-"""… and those that it ignores."""
-_ABBREVIATED = (
+"""The options that such a command ignores with a warning."""
+_PREFERRED_FLAG_NAMES = (
     "lecture algorithm type devices seed check set exercises script list version help quiet "
     "show-all pace gui no-gui record replay html log json check-determinism remote network "
     "topology latency loss duplicate crash cut fifo max-rounds max-time max-messages hosts index"
 )
-"""The flags of the first release: a beginning that has meant one of them goes on to mean it."""
+"""The flags of the first release. Their abbreviations keep working when similar flags are added."""
 
 
 def build_parser() -> CommandParser:
-    """Return the parser for the command-line options of a run."""
-    made = CommandParser(
+    """Return the parser for the `run` command."""
+    parser = CommandParser(
         "run",
         "Runs an algorithm in a simulated network or in real processes, and checks the properties "
         "that it promises.",
         RUN_STATUSES,
     )
-    add_run_options(made)
-    return made
+    add_run_options(parser)
+    return parser
 
 
 def add_run_options(
     parser: CommandParser, title: str = "", hidden: Collection[str] = (), **helps: str
-) -> Options:
-    """Add all options of a run to the parser of a command, a student's options first.
+) -> OptionGroup:
+    """Add all options of a run to a parser, and return an empty group for the command's own.
 
-    The help leaves out the `hidden` ones, and has `helps` for some. Returns a group with the
-    `title` for the command's own options, which take the place of any with the same name.
+    That group is headed `title`, and its options replace any that have the same flag. `hidden`
+    names options to leave out of the help, and `helps` replaces help texts by option name.
     """
     parser.conflict_handler = "resolve"
-    program, own = parser.group(PROGRAM_GROUP), parser.group(title)
-    output, network = parser.group(OUTPUT_GROUP), parser.group("network and limits")
-    parser.group(MACHINES_GROUP)
-    _add_output(output)
-    declared = options_of(RunRequest).values()
-    parser.declare(
-        sorted(declared, key=lambda known: known.name in options_of(ConfigOptions)), network
+    # The help shows the groups in this order, starting with what a student needs most.
+    program_group = parser.ensure_group(PROGRAM_GROUP)
+    command_group = parser.ensure_group(title)
+    output_group = parser.ensure_group(OUTPUT_GROUP)
+    network_group = parser.ensure_group("network and limits")
+    parser.ensure_group(MACHINES_GROUP)
+
+    _add_output_options(output_group)
+    config_names = options_of(ConfigOptions)
+    options_with_config_last = sorted(
+        options_of(RunRequest).values(), key=lambda option: option.name in config_names
     )
-    lectures = (
-        "list the lectures and their algorithms; with --lecture, list only that lecture; with "
-        "--algorithm as well, show the properties that the algorithm promises"
-    )
-    program.add_argument("--list", action="store_true", help=lectures)
-    version = f"{file_locations.PROGRAM_NAME} {__version__}"
-    program.add_argument("--version", action="version", version=version, help="show the version")
-    parser.add_help_option(program)
-    parser.abbreviated = {f"--{name}" for name in _ABBREVIATED.split()}
+    parser.add_declared_options(options_with_config_last, default_group=network_group)
+    _add_information_options(program_group)
+    parser.add_help_option(program_group)
+    parser.preferred_flags = {f"--{name}" for name in _PREFERRED_FLAG_NAMES.split()}
+    _customize_help(parser, hidden, helps)
+    return command_group
+
+
+def _customize_help(parser: CommandParser, hidden: Collection[str], helps: dict[str, str]) -> None:
+    """Hide the options named in `hidden` from the help, and give those in `helps` a new text."""
     for action in parser._actions:
-        if action.help is not argparse.SUPPRESS:
-            is_hidden = action.dest in hidden
-            action.help = argparse.SUPPRESS if is_hidden else helps.get(action.dest, action.help)
-    return own
+        is_alias = action.help is argparse.SUPPRESS
+        if is_alias or action.dest in hidden:
+            action.help = argparse.SUPPRESS
+        elif action.dest in helps:
+            action.help = helps[action.dest]
 
 
 def add_request_options(
     parser: CommandParser,
-    kind: type[Request],
+    request_class: type[Request],
     title: str,
     hidden: Collection[str] = (),
     **helps: str,
 ) -> None:
-    """Add the options of a run and those of a `kind` of request, which get a group of their own."""
-    of_run, declared = options_of(RunOptions), options_of(kind)
-    refused = [name for name, known in of_run.items() if kind.command in known.not_for]
-    helps = {**(kind.helps if issubclass(kind, ProgramRequest) else {}), **helps}
-    hidden = (*hidden, *refused, *(name for name, text in helps.items() if not text))
-    own = add_run_options(parser, title, hidden, **helps)
-    inherited = options_of(RunRequest)
-    new = [known for name, known in declared.items() if name not in inherited]
-    changed = [known for name, known in declared.items() if known != inherited.get(name, known)]
-    parser.declare(
-        [*new, *(known for known in changed if known.help != inherited[known.name].help)], own
-    )
-    defaults = (known for known in changed if known.default != inherited[known.name].default)
-    parser.set_defaults(**{known.name: known.default for known in defaults})
+    """Add the options of a run to a parser, and those of `request_class` under the heading `title`.
+
+    `hidden` names options of a run to leave out of the help, and `helps` replaces their help texts
+    by option name. An empty help text also hides its option.
+    """
+    if issubclass(request_class, ProgramRequest):
+        helps = {**request_class.helps, **helps}
+    hidden_names = set(hidden)
+    hidden_names.update(name for name, text in helps.items() if not text)
+    for name, option in options_of(RunOptions).items():
+        if request_class.command in option.not_for:
+            hidden_names.add(name)
+    command_group = add_run_options(parser, title, hidden_names, **helps)
+    _add_command_options(parser, request_class, command_group)
+
+
+def _add_command_options(
+    parser: CommandParser, request_class: type[Request], group: OptionGroup
+) -> None:
+    """Add the options that a request class has beyond those of a run, or that it redefines."""
+    run_options = options_of(RunRequest)
+    new_options = []
+    reworded_options = []
+    changed_defaults = {}
+    for name, option in options_of(request_class).items():
+        run_option = run_options.get(name)
+        if run_option is None:
+            new_options.append(option)
+        elif option != run_option:
+            if option.help != run_option.help:
+                reworded_options.append(option)
+            if option.default != run_option.default:
+                changed_defaults[name] = option.default
+    parser.add_declared_options(new_options + reworded_options, default_group=group)
+    parser.set_defaults(**changed_defaults)
 
 
 def check_single_run_options(
     options: argparse.Namespace, what: str, refused: Collection[str], ignored: Collection[str]
 ) -> None:
-    """Raise `UsageError` for an option that `what` refuses, and warn of those that it ignores."""
+    """Check that a command with many runs was given no option that only suits a single run.
+
+    An option named in `refused` raises `UsageError`, unless it is switched off as by ``--no-gui``.
+    That case and the options in `ignored` get a warning. `what` names the command in the messages.
+    """
     for name in refused:
         if name in options.typed and getattr(options, name):
             raise UsageError(f"{options.typed[name]} is for a single run, not for {what}")
     warn_of_ignored(options, [*refused, *ignored], f"in {what}")
 
 
-def _add_output(group: Options) -> None:
-    add: Any = group.add_argument
-    add(
+def _add_information_options(group: OptionGroup) -> None:
+    """Add ``--list`` and ``--version``."""
+    group.add_argument(
+        "--list",
+        action="store_true",
+        help=(
+            "list the lectures and their algorithms; with --lecture, list only that lecture; with "
+            "--algorithm as well, show the properties that the algorithm promises"
+        ),
+    )
+    version = f"{file_locations.PROGRAM_NAME} {__version__}"
+    group.add_argument("--version", action="version", version=version, help="show the version")
+
+
+def _add_output_options(group: OptionGroup) -> None:
+    """Add the options that choose how a run is displayed. They are not part of its request."""
+    group.add_argument(
         "--quiet",
         action="store_true",
         help=(
             "print only the results, the statistics and the verdict, without messages or log lines"
         ),
     )
-    add(
+    group.add_argument(
         "--show-all",
         action="store_true",
         help=(
@@ -131,13 +182,13 @@ def _add_output(group: Options) -> None:
             "lines are collapsed, and only the start and end of a long run are shown"
         ),
     )
-    add(
+    group.add_argument(
         "--pace",
         type=values.seconds,
         metavar="SECONDS",
         help="pause for SECONDS at every message, so that you can follow the run",
     )
-    add(
+    group.add_argument(
         "--gui",
         action=argparse.BooleanOptionalAction,
         help=(
@@ -145,24 +196,24 @@ def _add_output(group: Options) -> None:
             "default, only `--type stepping` opens a window, and only if there is a display"
         ),
     )
-    add(
+    group.add_argument(
         "--live",
         action="store_true",
         help="step through a live run, which has no automatic clients and waits for your requests",
     )
-    add(
+    group.add_argument(
         "--remote",
         action="store_true",
         help="while stepping, also accept key presses from a presenter remote (clicker)",
     )
-    add(
+    group.add_argument(
         "--html",
         type=values.output_path,
         metavar="FILE",
         help="write the run as an HTML replay that plays in any browser",
     )
     add_json_option(group, "the result")
-    add(
+    group.add_argument(
         "--check-determinism",
         action="store_true",
         help="run twice with the same seed and compare every event",

@@ -1,8 +1,8 @@
-"""Suggestions: what is probably meant by a word that is no option and no command."""
+"""Guesses what the user meant by a word that is neither an option nor a command."""
 
 from __future__ import annotations
 
-from itertools import pairwise, takewhile
+from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from emulators.bootstrap.file_locations import command
@@ -12,11 +12,11 @@ if TYPE_CHECKING:
     from collections.abc import Collection
 
 
-_MEANT = {
+_SYNONYMS = {
     **dict.fromkeys(("stepping", "step", "steps", "debug", "stepwise"), "--type stepping"),
-    **dict.fromkeys(("async", "sync", "process", "zeromq"), "--type {}"),
+    **dict.fromkeys(("async", "sync", "process", "zeromq"), "--type {word}"),
     **dict.fromkeys(("grade", "test", "tests"), "{program} grade {lecture}"),
-    **dict.fromkeys(("explore", "sweep"), "{program} {} {run}"),
+    **dict.fromkeys(("explore", "sweep"), "{program} {word} {run}"),
     **dict.fromkeys(("lectures", "algorithms", "ls"), "--list"),
     **dict.fromkeys(("window", "ui"), "--gui"),
     **dict.fromkeys(("verbose", "all"), "--show-all"),
@@ -25,46 +25,90 @@ _MEANT = {
     **dict.fromkeys(("budget", "time"), "--max-time"),
     **dict.fromkeys(("nodes", "n", "processes"), "--devices"),
 }
-"""What is meant by words that are no options and no commands."""
+"""Words that users try, with what to type instead. `_look_up_synonym` fills in the braces."""
+
+# How similar a word must be to a known one, from 0 to 1.
+_CLOSE_MATCH_CUTOFF = 0.9
+_LOOSE_FLAG_CUTOFF = 0.75
+_LOOSE_COMMAND_CUTOFF = 0.66
 
 
 def suggest_correction(typed: str, known: Collection[str]) -> str:
-    """Return what is probably meant by an unknown option or command, or an empty text."""
+    """Return what the user probably meant by the unknown argument `typed`, or an empty string.
+
+    `known` contains the flags and commands that would have been valid.
+    """
     from emulators.base.usage_error import closest_match
 
-    word = typed.partition("=")[0].lstrip("-")
+    flag, _, _ = typed.partition("=")
+    word = flag.lstrip("-")
     if word.isdecimal():
         return f"--lecture {word}"
-    exact = next((one for one in known if one.lstrip("-") == word.lower()), "")
-    meant = _MEANT.get(word.lower(), "")
-    meant = fill_example(meant, find_example_runs()[1]) if "{program}" in meant else meant
-    meant = meant.replace("{program}", command()).replace("{}", word.lower())
-    meant = "" if meant in ("--budget", "--max-time") and meant not in known else meant
-    misspelt = closest_match(word, known, 0.9)
-    nearest = (
-        meant
-        or suggest_run_options(word)
-        or closest_match(word, known, 0.75 if typed[:1] == "-" else 0.66)
-    )
-    return exact or misspelt or nearest
+    loose_cutoff = _LOOSE_FLAG_CUTOFF if typed.startswith("-") else _LOOSE_COMMAND_CUTOFF
+
+    exact_match = _find_ignoring_dashes(word.lower(), known)
+    close_match = closest_match(word, known, _CLOSE_MATCH_CUTOFF)
+    match_by_meaning = _look_up_synonym(word.lower(), known) or suggest_run_options(word)
+    loose_match = closest_match(word, known, loose_cutoff)
+    return exact_match or close_match or match_by_meaning or loose_match
 
 
-def suggest_joined_list(word: str, arguments: list[str], lists: Collection[str]) -> str:
-    """Return an option and its values as one list, if a space has cut `word` off it; else "".
-
-    Of the options in `lists` the commas may be missing, too.
-    """
-    starts = [at for at, typed in enumerate(arguments) if typed.startswith("--")]
-    for start in starts:
-        option, *rest = arguments[start:]
-        option, _, first = option.partition("=")
-        values = [first] * bool(first) + [*takewhile(lambda typed: typed[:1] != "-", rest)]
-        has_comma = any(left[-1:] == "," or right[:1] == "," for left, right in pairwise(values))
-        if word in values[1:] and (has_comma or option in lists):
-            return f"{option} {','.join(filter(None, ','.join(values).split(',')))}"
+def _find_ignoring_dashes(word: str, known_words: Collection[str]) -> str:
+    """Return the flag or command that equals `word` except for leading dashes, or else ""."""
+    for known_word in known_words:
+        if known_word.lstrip("-") == word:
+            return known_word
     return ""
 
 
+def _look_up_synonym(word: str, known_words: Collection[str]) -> str:
+    """Return what to type instead of a common wrong word, such as "test" for "grade", or ""."""
+    suggestion = _SYNONYMS.get(word, "")
+    # These two flags are synonyms of each other, and a command may have neither.
+    if suggestion in ("--budget", "--max-time") and suggestion not in known_words:
+        return ""
+    if "{program}" in suggestion:
+        _, graded_run = find_example_runs()
+        suggestion = fill_example(suggestion, graded_run).replace("{program}", command())
+    return suggestion.replace("{word}", word)
+
+
+def suggest_joined_list(word: str, arguments: list[str], lists: Collection[str]) -> str:
+    """Suggest ``--devices 3,4`` for ``--devices 3, 4``, where a space has split a list.
+
+    `word` is the stray item in `arguments`. `lists` contains the flags that are known to take a
+    list, for which ``--devices 3 4`` is recognized too. Return "" if `word` is no such item.
+    """
+    for index, argument in enumerate(arguments):
+        if not argument.startswith("--"):
+            continue
+        flag, values = _split_flag_and_values(arguments[index:])
+        has_comma_at_gap = any(
+            left.endswith(",") or right.startswith(",") for left, right in pairwise(values)
+        )
+        if word in values[1:] and (has_comma_at_gap or flag in lists):
+            items = ",".join(values).split(",")
+            joined_items = ",".join(item for item in items if item)
+            return f"{flag} {joined_items}"
+    return ""
+
+
+def _split_flag_and_values(arguments: list[str]) -> tuple[str, list[str]]:
+    """Return the flag with which `arguments` starts, and all the values up to the next flag."""
+    flag, _, attached_value = arguments[0].partition("=")
+    values = [attached_value] if attached_value else []
+    for argument in arguments[1:]:
+        if argument.startswith("-"):
+            break
+        values.append(argument)
+    return flag, values
+
+
 def fill_example(example: str, run: list[str]) -> str:
-    """Return an example with the options of a run in place of ``{run}`` and ``{lecture}``."""
-    return example.replace("{run}", " ".join(run)).replace("{lecture}", " ".join(run[:2]))
+    """Replace the placeholders ``{run}`` and ``{lecture}`` in an example command line.
+
+    `run` holds the arguments of a run, in the form ``["--lecture", N, "--algorithm", NAME]``.
+    """
+    run_options = " ".join(run)
+    lecture_option = " ".join(run[:2])
+    return example.replace("{run}", run_options).replace("{lecture}", lecture_option)

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from emulators.bootstrap.status_line import hide_status_line
 from emulators.cli.handlers import run_summary
-from emulators.cli.options.parser import warn_of_ignored
+from emulators.cli.options.parsed_options import warn_of_ignored
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.step_in_terminal import run_in_terminal
 from emulators.cli.terminal.display_check import can_open_window

@@ -1,6 +1,6 @@
 """Terminal output that the commands share, and checks of the environment they run in.
 
 Start with `presenter`, which prints progress, verdicts and JSON. `folded_output` shortens long
-runs, `closed_pipe` copes with a reader that has quit, and `display_check` finds out whether a
-window can be opened.
+runs, `process_setup` prepares the streams, `closed_pipe` copes with a reader that has quit, and
+`display_check` finds out whether a window can be opened.
 """

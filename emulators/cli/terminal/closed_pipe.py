@@ -1,6 +1,7 @@
-"""Output into a pipe whose reader has left, as `head` does.
+"""Handles output into a pipe that its reader has closed, as `head` does.
 
-A command that only prints ends there without a word. One that writes files goes on in silence.
+A command that only prints should end silently at that point. One that also writes files should
+finish them, and discard the rest of its output.
 """
 
 from __future__ import annotations
@@ -22,40 +23,47 @@ def end_with_reader() -> None:
     if hasattr(signal, "SIGPIPE"):
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
         return
-    for name, stream in _pipes():
-        ending = _written_through(_EndingPipe, stream)
-        vars(sys).update({name: ending, f"__{name}__": ending})
+    # Windows has no SIGPIPE, so the streams have to imitate it.
+    for name, stream in _find_piped_streams():
+        exiting_stream = _reopen_stream(stream, _ExitingPipe)
+        setattr(sys, name, exiting_stream)
+        # It also counts as the original stream, so that `outlive_reader` can still replace it.
+        setattr(sys, f"__{name}__", exiting_stream)
 
 
 def outlive_reader() -> None:
-    """Let this process go on when a pipe is closed, and discard what it prints from then on."""
-    for name, stream in _pipes():
-        forgiving = _written_through(_Pipe, stream)
-        setattr(sys, name, forgiving)
-        watch_stream(forgiving)
+    """Let this process continue when its output pipe is closed, and discard further output."""
+    for name, stream in _find_piped_streams():
+        tolerant_stream = _reopen_stream(stream, _TolerantPipe)
+        setattr(sys, name, tolerant_stream)
+        watch_stream(tolerant_stream)
         if hasattr(signal, "SIGPIPE"):
             signal.signal(signal.SIGPIPE, signal.SIG_IGN)
 
 
-def _pipes() -> Iterator[tuple[str, Any]]:
-    """Return the standard streams that lead into a pipe, with their names."""
+def _find_piped_streams() -> Iterator[tuple[str, Any]]:
+    """Yield the name and stream of stdout and stderr, if they are pipes and not redirected."""
     for name in ("stdout", "stderr"):
         stream = getattr(sys, name)
-        if stream is not None and stream is getattr(sys, f"__{name}__") and _is_pipe(stream):
+        original_stream = getattr(sys, f"__{name}__", None)
+        if stream is not None and stream is original_stream and _is_pipe(stream):
             yield name, stream
 
 
-def _written_through(kind: type[_Pipe], stream: Any) -> io.TextIOWrapper:
+def _reopen_stream(stream: Any, pipe_class: type[_TolerantPipe]) -> io.TextIOWrapper:
+    """Return a text stream like `stream`, which writes to its descriptor through `pipe_class`."""
     stream.flush()
+    pipe = pipe_class(stream.fileno(), "w", closefd=False)
     return io.TextIOWrapper(
-        io.BufferedWriter(kind(stream.fileno(), "w", closefd=False)),
-        stream.encoding,
-        stream.errors,
+        io.BufferedWriter(pipe),
+        encoding=stream.encoding,
+        errors=stream.errors,
         line_buffering=stream.line_buffering or stream.write_through,
     )
 
 
 def _is_pipe(stream: Any) -> bool:
+    """Return whether a stream writes to a pipe or a socket."""
     try:
         mode = os.fstat(stream.fileno()).st_mode
     except (OSError, ValueError):
@@ -63,21 +71,26 @@ def _is_pipe(stream: Any) -> bool:
     return stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)
 
 
-class _Pipe(io.FileIO):
+class _TolerantPipe(io.FileIO):
+    """A pipe that discards what is written after its reader has closed it."""
+
     def write(self, data: Any) -> int:
+        """Write bytes. If the pipe is closed, call `on_closed` and pretend to have written them."""
         try:
             return super().write(data)
         except OSError as error:
-            if error.errno not in (errno.EPIPE, errno.EINVAL):  # the second one is of Windows
+            if error.errno not in (errno.EPIPE, errno.EINVAL):  # Windows reports EINVAL
                 raise
             self.on_closed()
             return len(data)
 
     def on_closed(self) -> None:
-        """Do nothing about a reader who has left."""
+        """Hook that is called for each write after the reader has closed the pipe."""
 
 
-class _EndingPipe(_Pipe):
+class _ExitingPipe(_TolerantPipe):
+    """A pipe that ends the process when its reader has closed it."""
+
     def on_closed(self) -> None:
-        """End as SIGPIPE would: an exception would be blamed on the device that prints."""
+        """Exit at once, as SIGPIPE would. An exception would be blamed on the printing device."""
         os._exit(1)

@@ -1,4 +1,4 @@
-"""Finds out whether a window can be opened, and says why not."""
+"""Finds out whether a window can be opened, and explains why if it cannot."""
 
 from __future__ import annotations
 
@@ -10,65 +10,73 @@ from importlib.util import find_spec
 _QT_PROBE = (
     "import sys; del sys.path[0]; from PyQt6.QtWidgets import QApplication; QApplication([])"
 )
-_PATIENCE = 20
+"""A script that starts Qt. It first drops the current folder, whose files could shadow modules."""
+_PROBE_TIMEOUT_SECONDS = 20
+_MAX_PROBLEM_LENGTH = 200
 
 
 def can_open_window(is_wanted: bool, doing: str) -> bool:
-    """Return whether a window can be opened; else say why one is `doing` it in the terminal.
+    """Return whether a window can be opened. If not, print why the terminal is used instead.
 
-    One that `is_wanted` is tried even where no display is known.
+    `is_wanted` means that the user has asked for a window, so Qt is tried even if there seems to be
+    no display. `doing` names the activity in the message, as in "stepping".
     """
-    reason = ("" if is_wanted else find_display_problem()) or find_qt_problem()
-    if reason:
-        print(f"No window, {doing} in the terminal: {reason}", file=sys.stderr)
-    return not reason
+    problem = "" if is_wanted else find_display_problem()
+    if not problem:
+        problem = find_qt_problem()
+    if problem:
+        print(f"No window, {doing} in the terminal: {problem}", file=sys.stderr)
+    return not problem
 
 
 def find_display_problem(
     platform: str = sys.platform, environment: Mapping[str, str] = os.environ
 ) -> str:
-    """Return in words why this machine has no display, or an empty text."""
-    if environment.get("QT_QPA_PLATFORM", "").partition(":")[0] in ("offscreen", "minimal"):
-        return f"QT_QPA_PLATFORM is {environment['QT_QPA_PLATFORM']}"
-    on_x = platform.startswith(("linux", "freebsd"))
-    if on_x and not environment.get("DISPLAY") and not environment.get("WAYLAND_DISPLAY"):
+    """Return the reason why the environment offers no display, or "" if it seems to have one."""
+    qt_platform = environment.get("QT_QPA_PLATFORM", "")
+    plugin_name, _, _ = qt_platform.partition(":")
+    if plugin_name in ("offscreen", "minimal"):
+        return f"QT_QPA_PLATFORM is {qt_platform}"
+    needs_display_server = platform.startswith(("linux", "freebsd"))
+    has_display_server = environment.get("DISPLAY") or environment.get("WAYLAND_DISPLAY")
+    if needs_display_server and not has_display_server:
         return "there is no display (DISPLAY and WAYLAND_DISPLAY are not set)"
     return ""
 
 
 def find_qt_problem() -> str:
-    """Return in words why Qt cannot open a window, or an empty text.
+    """Return the reason why Qt cannot open a window, or an empty string if it can.
 
-    It is tried in a process of its own: where a display does not answer or a library of the system
-    is missing, Qt ends the process that asked.
+    Qt is tried in a subprocess, because it aborts its process if the display does not answer or a
+    system library is missing.
     """
     import subprocess
 
     if find_spec("PyQt6") is None:
         return "PyQt6 is not installed"
     try:
-        tried = subprocess.run(
+        probe = subprocess.run(
             [sys.executable, "-c", _QT_PROBE],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE,
             text=True,
             errors="replace",
-            timeout=_PATIENCE,
+            timeout=_PROBE_TIMEOUT_SECONDS,
             check=False,
         )
     except (OSError, subprocess.TimeoutExpired):
         return "the display does not respond"
-    if tried.returncode == 0:
+    if probe.returncode == 0:
         return ""
-    return _reason(tried.stderr)
+    return _summarize_qt_errors(probe.stderr)
 
 
-def _reason(output: str) -> str:
-    lines = [line.strip() for line in output.splitlines() if line.strip()]
-    for line in lines:
+def _summarize_qt_errors(error_output: str) -> str:
+    """Pick the reason for a failed start out of what Qt has printed."""
+    for line in error_output.splitlines():
         if "could not connect to display" in line:
             return "cannot connect to the display"
         if "Error" in line or "is needed" in line:
-            return line[:200]
+            return line.strip()[:_MAX_PROBLEM_LENGTH]
     return "PyQt6 cannot open a window"

@@ -1,4 +1,4 @@
-"""What all commands print alike: lines while they work, the page of a run, verdict and JSON."""
+"""The output that all commands share: announcements, the HTML replay, the verdict and JSON."""
 
 from __future__ import annotations
 
@@ -10,26 +10,28 @@ from pathlib import Path
 
 from emulators.base.outcomes import TERMINAL_COLORS
 from emulators.bootstrap.progress import Progress
-from emulators.cli.options.parser import write_json
+from emulators.cli.options.parsed_options import write_json
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult
 from emulators.events.text_output import colorize
 
 
 class TerminalListener(Listener):
-    """Listener that prints; with ``--quiet`` or ``--json`` it announces nothing."""
+    """A listener that prints what a command reports while it is running."""
 
     def __init__(self, options: argparse.Namespace, scratch: Path | None = None) -> None:
-        super().__init__(scratch or options.host.scratch, options.host.is_confined)
+        """`scratch` is where to record a run that is worth showing. The default is the host's."""
+        host = options.host
+        super().__init__(scratch or host.scratch, host.is_confined)
         self.options = options
 
     def announce(self, line: str) -> None:
-        """Print what the command is about to do."""
+        """Print what the command is about to do, except with ``--quiet`` or ``--json``."""
         if not (self.options.quiet or self.options.json):
             print(line, flush=True)
 
     def on_counterexample(self, result: CommandResult) -> None:
-        """Let the host know the verdict."""
+        """Pass the verdict to the host as soon as a search has found a failing run."""
         self.options.host.on_verdict(result)
 
     def tell(self, line: str) -> None:
@@ -37,13 +39,13 @@ class TerminalListener(Listener):
         print(line, flush=True)
 
     def give_up(self, result: CommandResult) -> None:
-        """Print the verdict, or the JSON."""
+        """Print the verdict or the JSON, just before the process ends because code is stuck."""
         conclude(result, self.options)
 
 
 @contextlib.contextmanager
 def temporary_recording(options: argparse.Namespace) -> Iterator[Path | None]:
-    """Context manager: where to record the run for ``--html``; None without that option."""
+    """Yield a temporary path at which to record the run for ``--html``, or None without it."""
     if options.html is None:
         yield None
         return
@@ -55,11 +57,16 @@ def temporary_recording(options: argparse.Namespace) -> Iterator[Path | None]:
         yield folder / "run.jsonl"
 
 
-def conclude(result: CommandResult, options: argparse.Namespace, has_page: bool = False) -> None:
-    """Print the verdict of a command as its last line, or its JSON; write the files asked for."""
+def conclude(result: CommandResult, options: argparse.Namespace, writes_html: bool = False) -> None:
+    """Finish a command: notify the host, print the verdict as the last line, and write the JSON.
+
+    With `writes_html`, the HTML replay is written first. If that fails, so does the command.
+    """
     try:
-        if has_page and not _is_page_written(result, options):
-            result.status = result.status or 1
+        if writes_html:
+            has_succeeded = _write_html_replay(result, options)
+            if not has_succeeded and not result.status:
+                result.status = 1
     finally:
         options.host.on_result(result)
         if not options.json:
@@ -69,30 +76,35 @@ def conclude(result: CommandResult, options: argparse.Namespace, has_page: bool 
 
 
 def print_verdict(text: str, tone: str) -> None:
-    """Print a verdict in the color of its tone, after all else that was written."""
+    """Print a verdict in the color for its tone, after any pending error output."""
     sys.stderr.flush()
     print(colorize(text, TERMINAL_COLORS[tone], sys.stdout), flush=True)
 
 
-def _is_page_written(result: CommandResult, options: argparse.Namespace) -> bool:
-    """Write the page of ``--html``; return False if that has failed."""
+def _write_html_replay(result: CommandResult, options: argparse.Namespace) -> bool:
+    """Export the result's run to the file of ``--html``. Return False if it cannot be written.
+
+    It is not an error if the result has no run.
+    """
     from emulators.export.formats import write_export
     from emulators.export.repeated_run import load_recorded_data
 
-    page, run = options.html, result.recorded
+    html_file = options.html
+    run = result.recorded
     if run is None or not run.recording.is_file():
-        print(f"No run to show, so {page} was not written", file=sys.stderr)
+        print(f"No run to show, so {html_file} was not written", file=sys.stderr)
         return True
     with Progress("Repeating the run to export it"):
-        data, divergence = load_recorded_data(
+        run_data, divergence = load_recorded_data(
             run.recording, run.exercises, tuple(run.checks), for_text=False
         )
     try:
-        write_export(data, page)
+        write_export(run_data, html_file)
     except OSError as error:
-        print(f"{page} could not be written: {error.strerror}", file=sys.stderr)
+        print(f"{html_file} could not be written: {error.strerror}", file=sys.stderr)
         return False
-    print(f"HTML replay: {page}", file=sys.stderr if options.json else sys.stdout)
+    stream = sys.stderr if options.json else sys.stdout  # with --json, stdout has only the JSON
+    print(f"HTML replay: {html_file}", file=stream)
     if divergence:
         print(f"The HTML replay ends early: {divergence}", file=sys.stderr)
     return True

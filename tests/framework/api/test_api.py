@@ -9,7 +9,7 @@ from types import FunctionType, ModuleType
 
 import pytest
 
-from emulators.cli.handlers.new_lecture import _files as scaffold
+from emulators.cli.handlers.new_lecture import _render_files as scaffold
 from emulators.events.envelopes import Envelope
 from emulators.events.model import Event
 from emulators.grading.batch import tamper_detection

@@ -8,7 +8,7 @@ import pytest
 
 from emulators.api.scripts import RunConfig, UsageError, run
 from emulators.cli.handlers.watch import build_watch_config
-from emulators.cli.options.parser import build_request
+from emulators.cli.options.parsed_options import build_request
 from emulators.cli.options.run_options import build_parser
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import BUILTIN_COURSE

@@ -1,0 +1,71 @@
+"""What the handlers of all commands do with the options that `CommandParser.read` returns."""
+
+from __future__ import annotations
+
+import argparse
+from collections.abc import Collection, Iterable
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from emulators.base.usage_error import warn, write_text
+from emulators.options.declaration import options_of
+
+if TYPE_CHECKING:
+    from emulators.commands.request import Request
+
+_Request = TypeVar("_Request", bound="Request")
+
+
+def build_request(options: argparse.Namespace, request_class: type[_Request]) -> _Request:
+    """Create a request from parsed options. Raises `UsageError` if they are invalid.
+
+    Options without a value are left out, so that the defaults of `request_class` apply.
+    """
+    values: dict[str, Any] = {}
+    for name in options_of(request_class):
+        if name == "course":  # it was selected before the other options were parsed
+            continue
+        value = getattr(options, name, None)
+        if value not in (None, []):
+            values[name] = value
+    # The request has to tell a default that the user has typed from one that was left out.
+    values["named"] = tuple(values.keys() & options.typed.keys())
+    return request_class(**values)
+
+
+def warn_of_ignored(options: argparse.Namespace, names: Iterable[str], where: str) -> None:
+    """Warn that the options in `names` have no effect, if the user has typed them.
+
+    `where` completes the warning, as in "--log is ignored *while stepping*".
+    """
+    for name in names:
+        if name in options.typed:
+            warn(f"{options.typed[name]} is ignored {where}")
+
+
+def warn_of_unused(options: argparse.Namespace, used_names: Collection[str], where: str) -> None:
+    """Like `warn_of_ignored`, but for all options other than those in `used_names`."""
+    unused_names = [name for name in options.typed if name not in used_names]
+    warn_of_ignored(options, unused_names, where)
+
+
+def get_typed_flag(options: argparse.Namespace, name: str) -> str:
+    """Return the flag of the option `name`, which the user has passed, for use in a message."""
+    if name == "json":  # `typed` lacks it, because the flag is registered under `json_file`
+        return "--json"
+    return str(options.typed[name])
+
+
+def print_unless_quiet(options: argparse.Namespace, *lines: str) -> None:
+    """Print some lines, unless the user has passed ``--quiet``."""
+    if not options.quiet:
+        print(*lines, sep="\n", flush=True)
+
+
+def write_json(options: argparse.Namespace, value: Any) -> None:
+    """Print a value as JSON for ``--json``, or write it to the file of ``--json FILE``."""
+    import json
+
+    if options.json:
+        print(json.dumps(value, indent=2))
+    elif options.json_file is not None:
+        write_text(options.json_file, json.dumps(value, indent=2) + "\n")
