@@ -15,6 +15,7 @@ from emulators.window.actions import Actions
 from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import NO_STEP, Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
+from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.widgets.labels import shorten_label
 
@@ -69,7 +70,7 @@ class ActionStates(QObject):
         effects = {"undo": self._session.undo_text, "redo": self._session.redo_text}
         for name, effect in effects.items():
             if effect and not may_reveal_answer:
-                label = shorten_label(effect).replace("&", "&&")  # a single & would mark a mnemonic
+                label = escape_ampersands(shorten_label(effect))
             else:
                 label = name.capitalize()
             self._actions[name].setText(label)

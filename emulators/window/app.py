@@ -23,6 +23,7 @@ from PyQt6.QtWidgets import QApplication, QLabel, QToolBar
 from emulators.base.errors import UsageError, describe
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import MAX_PICTURE_PIXELS
+from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS
 from emulators.events.recording_reader import Recorded
 from emulators.runs.run import RunConfig, validate_config
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
@@ -33,12 +34,11 @@ from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.slides import join_warnings, write_slides
 from emulators.window.widgets.font_coverage import extract_svg_text, format_font_warning
-from emulators.window.widgets.theme import PRODUCT_NAME, THEME_NAMES, apply_theme, get_theme
-from emulators.window.widgets.user_settings import open_settings
+from emulators.window.widgets.theme import PRODUCT_NAME, apply_theme, get_theme
+from emulators.window.widgets.user_settings import open_settings, read_theme_name
 
 _SHUTDOWN_TIMEOUT_SECONDS = 15.0
 _SIGNAL_POLL_MS = 200
-_EXIT_INTERRUPTED = 130
 _OUTDATED_NOTICE = "⚠ This run is out of date: you have edited your program since it was made."
 
 _PREFERRED_PNG_SCALE = 2
@@ -96,7 +96,7 @@ def _run_main_window(
 ) -> int:
     """Show a run until the user closes its window, print its results, and return an exit status."""
     application = get_application()
-    session = Session(run, recording, _read_theme_name(), step)
+    session = Session(run, recording, read_theme_name(), step)
     errors: list[str] = []
     session.failed.connect(errors.append)
     window = MainWindow(session)
@@ -117,14 +117,9 @@ def _run_main_window(
     if session.snapshot is None:
         raise UsageError(errors[-1] if errors else "the run could not be loaded")
     _print_results(session.snapshot)
-    if status == 0 and _has_failed(session.snapshot, is_story=session.story is not None):
-        return 1
+    if status == EXIT_SUCCESS and _has_failed(session.snapshot, is_story=session.story is not None):
+        return EXIT_FAILURE
     return status
-
-
-def _read_theme_name() -> str:
-    """Return the name of the color theme that the user chose last."""
-    return str(open_settings().value("theme", THEME_NAMES[0]))
 
 
 def _print_results(snapshot: Snapshot) -> None:
@@ -164,7 +159,7 @@ def run_start_window() -> int:
 
     install_psutil()  # it is needed to stop a run together with its child processes
     application = get_application()
-    apply_theme(application, get_theme(_read_theme_name()))
+    apply_theme(application, get_theme(read_theme_name()))
     window = StartWindow()
     window.show()
     signal_handlers = dict.fromkeys(TERMINATION_SIGNALS, lambda number, frame: application.quit())
@@ -263,7 +258,7 @@ def _run_event_loop(application: QApplication) -> int:
     wakeup_timer.timeout.connect(lambda: None)
     wakeup_timer.start(_SIGNAL_POLL_MS)
     try:
-        with handle_signals({"SIGINT": lambda number, frame: application.exit(_EXIT_INTERRUPTED)}):
+        with handle_signals({"SIGINT": lambda number, frame: application.exit(EXIT_INTERRUPTED)}):
             return application.exec()
     finally:
         wakeup_timer.stop()

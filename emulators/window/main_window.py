@@ -312,7 +312,7 @@ class MainWindow(QMainWindow):
         self.keyboard.show_ring()
 
     def _close_queue(self) -> bool:
-        """Restore the lists as they were before `show_queue`. Return False if there is no need."""
+        """Restore the lists as they were before `show_queue`. Return whether that was needed."""
         previous_state = self._lists_before_queue
         self._lists_before_queue = None
         if previous_state is None or not self.panels.transit.isVisible():

@@ -148,7 +148,10 @@ class RunFiles(QObject):
         self._window.close()
 
     def _offer_to_save_bookmarks(self, intention: str, proceed: Callable[[], object]) -> None:
-        """Offer to save before `proceed` runs. `intention` describes it: "close the window"."""
+        """Offer to save the bookmarks, and then call `proceed` unless the user cancels.
+
+        `intention` says what `proceed` does, such as "close the window".
+        """
         question = f"Save the run with its bookmarks before you {intention}?"
         self._offer_to_save(question, "Captions that you have not saved will be lost.", proceed)
 

@@ -50,7 +50,7 @@ class AckProperty(ServerProperty):
         return True
 
     def is_new_ack(self, server: ServerState, index: int) -> bool:
-        """Return whether confirming `index` in the server's current term goes beyond its record."""
+        """Return whether an ack of `index` in the server's term is later than its recorded ack."""
         ack = self.acks.get(server.device)
         return ack is None or (server.term, index) > (ack.term, ack.entry_index)
 

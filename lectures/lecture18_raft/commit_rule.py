@@ -177,7 +177,7 @@ class CommitRule(ServerProperty):
         entry = leader.entry_at(index)
         follower_indices = self.confirmed_indices[leader.device, leader.term].values()
         follower_count = sum(1 for confirmed_index in follower_indices if confirmed_index >= index)
-        replicas = follower_count + 1
+        replicas = follower_count + 1  # The leader has the entry too.
         if entry and replicas >= self.majority:
             problem = (
                 f"{entry} with {replicas} replicas in term {leader.term}, but it is from term "
@@ -199,9 +199,7 @@ class CommitRule(ServerProperty):
         if not server.is_leader:
             return []
         confirmed_indices = self.confirmed_indices[server.device, server.term]
-        with suppress(
-            ValueError
-        ):  # The program's `match_index` may hold other things than numbers.
+        with suppress(ValueError):  # The program's `match_index` may not hold numbers.
             for follower in self.servers.keys() - {server.device}:
                 match_index = _read_match_index(server, follower)
                 if confirmed_indices.get(follower, 0) < server.commit_index <= match_index:

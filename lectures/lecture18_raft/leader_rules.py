@@ -20,7 +20,7 @@ class LeaderRules(ServerProperty):
         """By leader and follower: the last term in which there was a message between them."""
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Report a leader that appends an entry from another term than its own."""
+        """Report a leader that appends an entry whose term is not its own."""
         if not now.is_leader or now.term != before.term or not now.log:
             return
         if now.last_index > before.last_index and now.last_term != now.term:

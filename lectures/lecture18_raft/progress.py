@@ -41,7 +41,8 @@ def locate_election_problem(
     oldest_leader = min(leaders, key=lambda server: server.term)
     latest_term = max(server.term for server in servers)
     if oldest_leader.term < latest_term:
-        # Any server in the latest term shows that this leader should have stepped down.
+        # Any server in the latest term shows that this leader should have stepped down. Reports
+        # name the first server if it is one of them, and otherwise the last one that is.
         witnesses = [server for server in servers if server.term == latest_term]
         witness = servers[0] if servers[0].term == latest_term else witnesses[-1]
         return [about.value(witness.device, "term"), about.value(oldest_leader.device, "role")]

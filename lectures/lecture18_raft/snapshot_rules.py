@@ -81,7 +81,7 @@ class SnapshotRules(CommitProperty):
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Record what a server has stored, and check it if it has a new snapshot."""
         device = self.device[now.device]
-        has_just_started = before is now
+        has_just_started = before is now  # See `ServerProperty.changed`.
         if not has_just_started and device.commit_index < self.storage[now.device].raw_commit_index:
             self._check_rollback(before, now, device.commit_index)
         parts = _freeze_stable_parts(device)
@@ -201,9 +201,11 @@ class SnapshotRules(CommitProperty):
             is_unchanged = previous.parts.get(path, part) == part
             if is_unchanged or path in self.non_snapshot_parts:
                 continue
-            if server.snapshot_index != self.renewal_indices.get((server.device, path), 0):
-                self.renewal_indices[server.device, path] = server.snapshot_index
-            elif not has_applied:
+            key = (server.device, path)
+            is_new_snapshot = server.snapshot_index != self.renewal_indices.get(key, 0)
+            if is_new_snapshot:
+                self.renewal_indices[key] = server.snapshot_index
+            elif not has_applied:  # It changes for other reasons, so it is ordinary state.
                 self.non_snapshot_parts.add(path)
             elif _has_same_raft_state(previous.server, server):
                 self._report_shared_part(server, path, event)

@@ -108,7 +108,7 @@ class TimerRules(ClockedProperty):
 
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Set the deadlines of a server that has started, or has a new role, term or vote."""
-        if before is now:
+        if before is now:  # The server has just started or restarted.
             self._handle_start(now)
             return
         has_new_role = now.role != before.role

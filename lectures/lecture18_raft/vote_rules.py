@@ -63,7 +63,7 @@ class VoteSafety(ServerProperty):
     def _check_claimed_log_end(
         self, candidate: ServerState, event: Event, request: RequestVote
     ) -> None:
-        """Report a request with another index or term than the candidate's last entry has."""
+        """Report a request that misstates the index or the term of the candidate's last entry."""
         if request.last_log_term != candidate.last_term:
             field = "last_log_term"
         elif request.last_log_index != candidate.last_index:

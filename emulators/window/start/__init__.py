@@ -12,7 +12,7 @@ file_watcher    notices when a program has been saved
 job_process     a process for one job, which is ended together with its children
 lecture_list    the lectures with their points
 task_bar        the tasks of a lecture with their status
-task_page       the text of a task and its checks; case_summary words each check
+task_page       the text of a task and its checks; case_summary describes each check
 result_card     a verdict with its explanation, and the button that opens its run
 run_form        the options of a run
 run_tabs        starts commands, each in a tab

@@ -1,4 +1,4 @@
-"""Words the card of one test case on the task page, from its result and the running check."""
+"""Builds the card of one test case on the task page, from its result and the running check."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class CaseSummary:
 
     @property
     def is_settled(self) -> bool:
-        """Whether the case is neither about to be checked nor has a result from before an edit."""
+        """Whether the case is up to date: no check is pending, and its result is not stale."""
         return not self._describe_progress() and not self._work.is_stale(self._name)
 
     def build_card_content(self) -> CardContent:
@@ -60,7 +60,7 @@ class CaseSummary:
         )
 
     def _format_title(self) -> str:
-        """Return the sentence that describes the case, preceded by its task if that is another."""
+        """Return the sentence that describes the case, with a prefix if it is in another task."""
         outline = self._work.outline
         title = strip_markdown(outline.cases[self._name].sentence)
         task = outline.find_task(self._name)

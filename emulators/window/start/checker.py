@@ -54,7 +54,7 @@ class Checker(QObject):
         self._follow_up_cases: Sequence[str] = ()
         self._have_all_passed = True
         self._stderr = ""
-        self._origin: ResultOrigin
+        self._origin: ResultOrigin  # set by `check`
         self._process: JobProcess | None = None
 
         self._spare: JobProcess | None = None

@@ -18,15 +18,13 @@ from PyQt6.QtCore import QObject, QProcess, QProcessEnvironment, QTemporaryDir, 
 from emulators.bootstrap.dependencies import child_main_code
 from emulators.bootstrap.file_locations import JOB_VARIABLE
 from emulators.checklists.job import Job
+from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS
 from emulators.course.catalog import current_course
 from emulators.processes.process_tree import ProcessTree
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.window.widgets.qt_helpers import signal
 
-EXIT_SUCCESS = 0
-EXIT_FAILURE = 1
 EXIT_NOT_STARTED = 2
-EXIT_INTERRUPTED = 130
 EXIT_CRASHED = -1
 _REGULAR_EXIT_CODES = (EXIT_SUCCESS, EXIT_FAILURE, EXIT_NOT_STARTED)
 SUDDEN_EXIT_HINT = "Look for a C library, or for a call that takes very long or uses up all memory."

@@ -23,6 +23,7 @@ from emulators.window.start.style import create_button, create_label
 from emulators.window.start.text_view import TextView
 from emulators.window.views.rich_text import format_paragraph
 from emulators.window.views.why_html import WhyHtml
+from emulators.window.widgets.keyboard import ENTER_KEYS
 from emulators.window.widgets.paint_tools import make_pen
 from emulators.window.widgets.qt_helpers import signal
 from emulators.window.widgets.theme import Theme
@@ -39,7 +40,7 @@ _NORMAL_WEIGHT = 400
 _LINK_TAG = re.compile(r"<(/?)a\b(?: href='[^']*')?")
 _UNDERLINE_TAG = re.compile(r"</?u>")
 _CODE_SPAN = re.compile(r"`([^`]+)`")
-_ACTIVATION_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
+_ACTIVATION_KEYS = (Qt.Key.Key_Space, *ENTER_KEYS)
 
 
 class CardContent(NamedTuple):

@@ -11,12 +11,13 @@ from PyQt6.QtWidgets import QTabWidget
 
 from emulators.base.outcomes import BAD, SIGNS
 from emulators.commands.request import ProgramRequest
+from emulators.commands.result import EXIT_FAILURE
 from emulators.commands.run_request import RunRequest
-from emulators.window.start.job_process import EXIT_FAILURE
 from emulators.window.start.result_card import CardContent
 from emulators.window.start.run_form import omit_default_folder
 from emulators.window.start.run_view import RunView
 from emulators.window.start.student_work import ResultOrigin
+from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import describe_widget, signal
 from emulators.window.widgets.theme import Theme
@@ -127,7 +128,7 @@ class RunTabs(QTabWidget):
             view.update_outdated_notice()
             sign = "…" if view.status is None else SIGNS[view.tone]
             text = f"{view.title} ({sign})" if view.is_outdated else f"{view.title} {sign}"
-            self.setTabText(index, text.replace("&", "&&"))  # a single & would mark a mnemonic
+            self.setTabText(index, escape_ampersands(text))
             self.setTabToolTip(index, to_tooltip_html(text))
 
     def _on_ended(self, view: RunView) -> None:

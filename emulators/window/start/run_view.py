@@ -18,11 +18,9 @@ from emulators.bootstrap.file_locations import (
 )
 from emulators.checklists.job import Concluded, Explanation, Finished, News
 from emulators.checklists.results import ProgressNews, Verdict
+from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS
 from emulators.window.start.job_process import (
-    EXIT_FAILURE,
-    EXIT_INTERRUPTED,
     EXIT_NOT_STARTED,
-    EXIT_SUCCESS,
     SUDDEN_EXIT_HINT,
     JobProcess,
     describe_sudden_exit,

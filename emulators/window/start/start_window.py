@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-from PyQt6.QtCore import QByteArray, QEvent, Qt, QTimer, QUrl
+from PyQt6.QtCore import QByteArray, QEvent, QTimer, QUrl
 from PyQt6.QtGui import QCloseEvent, QDesktopServices, QKeyEvent, QKeySequence, QShortcut
 from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu
 
@@ -31,6 +31,7 @@ from emulators.window.start.student_work import ResultOrigin, StudentWork, list_
 from emulators.window.start.style import connect_click
 from emulators.window.start.window_layout import WindowLayout
 from emulators.window.start.workspace import Workspace
+from emulators.window.widgets.keyboard import ENTER_KEYS
 from emulators.window.widgets.qt_helpers import fit_to_screen
 from emulators.window.widgets.theme import THEME_NAMES, apply_theme, get_theme
 from emulators.window.widgets.user_settings import open_settings
@@ -557,7 +558,7 @@ class StartWindow(WindowLayout):
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
         """Start a run when Enter is pressed anywhere but in the tab of a run."""
-        if event is None or event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+        if event is None or event.key() not in ENTER_KEYS:
             super().keyPressEvent(event)
         elif not event.isAutoRepeat() and not self.tabs.isAncestorOf(self.focusWidget()):
             self.start_button.click()
@@ -575,7 +576,7 @@ class StartWindow(WindowLayout):
 
 
 def _parse_lecture_option(options: list[str]) -> int:
-    """Return the number after ``--lecture``, or `NO_LECTURE` if it is missing or no number."""
+    """Return the number after ``--lecture``, or `NO_LECTURE` if it is missing or invalid."""
     value_index = options.index("--lecture") + 1
     if value_index == len(options):
         return NO_LECTURE

@@ -34,10 +34,11 @@ from emulators.window.start.style import (
 from emulators.window.start.task_bar import TaskBar
 from emulators.window.start.task_page import TaskPage
 from emulators.window.start.text_view import CourseText
+from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.widgets.banner import Banner
 from emulators.window.widgets.labels import to_tooltip_html
-from emulators.window.widgets.theme import PRODUCT_NAME, THEME_NAMES, Theme, get_theme
-from emulators.window.widgets.user_settings import open_settings
+from emulators.window.widgets.theme import PRODUCT_NAME, Theme, get_theme
+from emulators.window.widgets.user_settings import read_theme_name
 
 _MIN_WINDOW_SIZE = QSize(600, 440)
 _SIDEBAR_WIDTH = 270
@@ -56,7 +57,7 @@ class WindowLayout(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self.theme = get_theme(str(open_settings().value("theme", THEME_NAMES[0])))
+        self.theme = get_theme(read_theme_name())
         self.course = current_course()
         self.checker = Checker(self)
         self._score: LectureScore | None = None
@@ -363,9 +364,8 @@ class WindowLayout(QWidget):
         )
         if len(label) <= len("Options: abc…"):  # too little is left to be useful
             label = "Options"
-        label = label.replace("&", "&&")  # a single & would mark a mnemonic
         arrow = "▾" if button.isChecked() else "▴"
-        button.setText(f"{label} {arrow}")
+        button.setText(f"{escape_ampersands(label)} {arrow}")
         button.setToolTip(to_tooltip_html(f"Run options: {summary}"))
 
     def _update_live_button(self) -> None:

@@ -6,6 +6,8 @@ import os
 
 from PyQt6.QtCore import QSettings
 
+from emulators.window.widgets.theme import THEME_NAMES
+
 SETTINGS_VARIABLE = "EMULATORS_SETTINGS"
 """The environment variable that names a settings file to use instead of the user's."""
 
@@ -21,6 +23,11 @@ def open_settings() -> QSettings:
     for key in missing_keys:
         settings.setValue(key, legacy_settings.value(key))
     return settings
+
+
+def read_theme_name() -> str:
+    """Return the name of the color theme that the user chose last, or that of the default."""
+    return str(open_settings().value("theme", THEME_NAMES[0]))
 
 
 def _open_user_file(folder: str, file_name: str) -> QSettings:

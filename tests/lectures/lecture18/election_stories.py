@@ -86,7 +86,7 @@ def no_message_arrives(story, cluster):
     timeouts_by_server = [measure_pauses(losses.events, server) for server in cluster.servers]
     timeouts = sorted(chain.from_iterable(timeouts_by_server))
     if len(timeouts) < MIN_TIMEOUT_SAMPLES or timeouts[0] < SHORTEST_TIMEOUT - TIME_TOLERANCE:
-        return  # The program may resend its requests, in which case the pauses are no timeouts.
+        return  # The program may resend its requests, in which case the pauses are not timeouts.
 
     last_message = about.message(losses.events[-1])
     story.expect(

@@ -114,7 +114,7 @@ def list_snapshots(rule):
 
 
 def wait_with_heartbeats(story, heartbeats, list_sends, max_copies=MAX_HEARTBEAT_COPIES):
-    """Wait until `list_sends()` returns any events, and return them, or an empty list at last.
+    """Wait until `list_sends()` returns any events, and return them. On a timeout, return [].
 
     Meanwhile, copies of `heartbeats` keep a follower that gets no new ones from timing out.
     """
@@ -264,7 +264,7 @@ class SnapshotRace:
     def _write_until(self, is_done):
         """Let the client write until `is_done` is true of the leader's state.
 
-        Give up if the leader is deposed, or once more was written than an idle log may hold.
+        Give up if the leader is deposed, or after more writes than an idle log may hold.
         """
         for _ in range(LONGEST_LOG + 2):
             state = self._leader_state

@@ -128,7 +128,7 @@ def a_leader_returns_with_a_longer_log(story, cluster):
 
 
 def a_leader_returns_with_a_partly_right_log(story, cluster):
-    """A leader comes back with many entries that were committed without it, and a few that go."""
+    """A leader returns with many entries that were committed without it, and a few wrong ones."""
     old_leader = cluster.expect_leader()
     heir = cluster.list_others(old_leader)[0]
     replicate_only_to(story, cluster, old_leader, heir)
@@ -201,7 +201,9 @@ def replies_arrive_in_a_later_term(story, cluster):
     cluster.submit(leader, commands=6)
     old_length = cluster.inspect(leader).last_index
     cluster.expect_agreement(cluster.list_others(*minority))
-    acks = story.sent(lambda message: is_ack(message) and message.source == follower, cut_time)
+    acks = story.sent(
+        lambda message: is_ack(message) and message.source == follower, since=cut_time
+    )
     story.heal()
     cluster.expect_agreement()
 
@@ -235,7 +237,7 @@ def fake_a_majority(story, cluster, leader, old_acks, log_length):
 
 
 def figure_8(story, cluster):
-    """Figure 8 of the paper: a majority has entries from an earlier term, yet they may still go.
+    """Figure 8 of the paper: old entries may be overwritten even though a majority has them.
 
     A leader that starts with a no-op gets there only if the old entries do not fit into one
     message. So the story tries more and more of them.
@@ -302,7 +304,7 @@ def depose_and_restore(story, cluster, leader, follower, term):
 
 
 def followers_are_far_behind(story, cluster):
-    """One server has many entries that must go. Among five, another one lacks as many."""
+    """One server has many conflicting entries. Among five, another one lacks as many entries."""
     entry_count = 2 * MOST_REFUSALS
     old_leader = cluster.expect_agreement()
     stragglers = cluster.choose_minority_with(old_leader)
