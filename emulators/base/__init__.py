@@ -9,6 +9,7 @@ Start reading at `errors`.
 - `cannot_tell`: the exception for a check that reaches no verdict.
 - `files` and `file_cache`: atomic writes, temporary folders, and cached facts about files.
 - `phrases` and `spreadsheet_cells`: formatting text for people and for spreadsheets.
+- `outcomes`: the name, color and sign of each outcome.
 - `device_names`: putting the names of devices into text.
 - `time_units`: the units of virtual time, and the limits of a run.
 - `positional_fields`: positional arguments for keyword-only dataclass fields.

@@ -1,4 +1,4 @@
-"""Checks a student's program task by task, for the web site and the start window.
+"""Checks a student's program task by task, for the website and the start window.
 
 Start with `checklist`, which tests the cases of a task and reports each as soon as it is done.
 `outline` lists the tasks, and `results` defines the data that is reported. The start window runs

@@ -2,5 +2,5 @@
 
 Start with `main`, which finds the command's module in `handlers`. `options` has the parser,
 `terminal` the output that all commands share, and `stepping` the interactive stepper. `host` lets
-the web site and the start window run the same commands.
+the website and the start window run the same commands.
 """

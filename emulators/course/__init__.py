@@ -4,7 +4,7 @@ The lectures themselves are in a course's `lectures` folder (docs/how-to/courses
 `declaration`, which defines what a lecture can declare, and `catalog`, which loads declarations.
 
 - Loading a declaration: `importing`, `settings`, `declaration_check` and `course_errors`.
-- Interpreting it: `property_registry`, `roles`, `workloads`, `layout` and `laws`.
+- Interpreting it: `property_registry`, `roles`, `workloads`, `key_moments`, `layout` and `laws`.
 - Comparing a student's file with its template: `provided_templates`, `released_templates`,
   `earlier_templates`, `template_detection`, `provided_code`, `harness`, `unfinished`,
   `unchanged_classes` and `unchanged_code`.

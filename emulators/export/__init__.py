@@ -6,5 +6,5 @@ with the recorder of `run_data`. From the resulting data, `html_page`, `svg_diag
 
 `captioned_run` and `saved_run` store runs that can be played without their program, and
 `notebook_cell` shows a run in a notebook. The folder site/ holds the built page and scripts of the
-web site.
+website.
 """

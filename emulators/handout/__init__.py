@@ -1,4 +1,4 @@
-"""Builds the students' copy of a course, as a folder or as a web site.
+"""Builds the students' copy of a course, as a folder or as a website.
 
 Start with `student_files`.
 
@@ -13,10 +13,10 @@ template_points   checks whether a template is a solution, of its lecture or of 
 missing_files     finds files that a lecture uses but students would not get
 task_texts        extracts the tasks from the text of a lecture
 template_lines    finds the line of a template at which the work on a task begins
-site_tasks        pairs tasks with their cases, for a web site and the start window
-site_entries      summarizes each lecture for a web site's list of lectures
-site_content      collects what a web site shows of the lectures
+site_tasks        pairs tasks with their cases, for a website and the start window
+site_entries      summarizes each lecture for a website's list of lectures
+site_content      collects what a website shows of the lectures
 site_python       packs Python for browsers together with the course
-site_edition      versions the files of a web site, and writes their folder
+site_edition      versions the files of a website, and writes their folder
 folder            writes the files over those of an earlier handout
 """

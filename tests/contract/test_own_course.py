@@ -1,4 +1,4 @@
-"""An instructor's own course, as docs/courses.md describes it, is known to every command."""
+"""An instructor's own course, as docs/how-to/courses.md describes it, works in every command."""
 
 import csv
 import json

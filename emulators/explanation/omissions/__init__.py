@@ -1,6 +1,7 @@
 """Finds what did not happen in a failed run, which no executed line can show.
 
-Each module turns one kind of omission into steps of the explanation, and `search` asks them all:
+Start with `search`, which looks for every kind of omission. Each of these modules turns one kind
+into steps of the explanation:
 
 - `early_returns`: a device returned while others still needed it. `return_reasons` finds the lines
   that made it return, and `unfinished_work` says what it had left to do.
@@ -11,5 +12,5 @@ Each module turns one kind of omission into steps of the explanation, and `searc
 - `lost_state`: state was lost in a restart or in a transfer.
 
 They know the events of the engine, and nothing about any algorithm. An omission is reported only if
-the failure depends on it, because correct programs also return with unread mail and drop messages.
+the failure depends on it, because correct programs also drop messages or leave them unread.
 """

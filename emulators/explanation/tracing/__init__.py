@@ -1,8 +1,8 @@
 """Records what a program does in a run, statement by statement.
 
-`instrumentation` compiles the program with hooks, and describes its code in `statements`. The hooks
-are the methods of `calls.TracedCall`, which record `executions`. The `tracer` adds the events of
-the run, and the result is a `history`.
+Start with `instrumentation`, which compiles the program with hooks and describes its code in
+`statements`. The hooks are the methods of `calls.TracedCall`, which record `executions`. The
+`tracer` adds the events of the run, and the result is a `history`.
 
 A long run is too expensive to trace as a whole. A `survey` first finds out where things happen,
 `planning` chooses stretches from that, and the `sparse_tracer` traces only those.

@@ -1,7 +1,8 @@
 """Reads a class's download from a course system, and finds each student's program in it.
 
-`download` recognizes the system with the readers in `systems`, and returns a `HandIn` for each
-student. `work_detection` then chooses the file to grade. The other modules serve these two:
+Start with `download`, which recognizes the system with the readers in `systems`, and returns a
+`HandIn` for each student. `work_detection` then chooses the file to grade. The other modules serve
+these two:
 
 archives           presents folders and archives as one kind of tree
 hand_in            groups the uploads by student and attempt
