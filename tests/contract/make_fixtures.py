@@ -48,7 +48,8 @@ EXAMPLE = re.compile(
 def main() -> None:
     """Write fixtures.zip."""
     with tempfile.TemporaryDirectory() as temporary:
-        clone, folder = Path(temporary) / "clone", Path(temporary) / "files"
+        clone = Path(temporary) / "clone"
+        folder = Path(temporary) / "files"
         subprocess.run(
             ["git", "clone", "-q", "--no-checkout", FOLDER.parents[1], clone], check=True
         )

@@ -130,7 +130,8 @@ def answered_keys(release: Path, folder: Path) -> dict[str, list[str]]:
 def main(commit: str) -> None:
     """Write the archive and the keys of a release."""
     with tempfile.TemporaryDirectory() as temporary:
-        release, folder = Path(temporary, "release"), Path(temporary, "files")
+        release = Path(temporary, "release")
+        folder = Path(temporary, "files")
         source = subprocess.check_output(["git", "archive", commit], cwd=FOLDER.parents[1])
         with tarfile.open(fileobj=io.BytesIO(source)) as archive:
             archive.extractall(release, filter="data")

@@ -116,10 +116,10 @@ def missing(then: Any, now: Any, where: str = "") -> list[str]:
             then = {key: value for key, value in then.items() if key != "holds"}
         lost = [f"{where}.{key}" for key in then if key not in now]
         return lost + [
-            one
+            difference
             for key in then
             if key in now
-            for one in missing(then[key], now[key], f"{where}.{key}")
+            for difference in missing(then[key], now[key], f"{where}.{key}")
         ]
     if isinstance(then, list) and isinstance(now, list):
         return missing(then[0], now[0], f"{where}[0]") if then and now else []
@@ -202,7 +202,7 @@ def test_a_class_goes_on_with_the_same_grades(tmp_path: Path, run: Any) -> None:
         now = points("grades.csv")
         assert now.keys() == then.keys()
         for name, row in then.items():  # new columns come after the old ones
-            assert [*now[name].items()][: len(row)] == [*row.items()]
+            assert list(now[name].items())[: len(row)] == list(row.items())
 
 
 @pytest.mark.slow
@@ -214,7 +214,7 @@ def test_a_suite_of_ones_own_judges_as_it_did(folder: Path) -> None:
         from emulators.grading.grader import Grader
 
         judging = Grader(load_cases(6, folder), Submission(6, folder / "solutions"))
-        outcomes = {one.case.name: str(one.outcome) for one in judging.grade_all()}
+        outcomes = {verdict.case.name: str(verdict.outcome) for verdict in judging.grade_all()}
         assert outcomes.pop("a_wrong_one_is_blamed") == "failed"
         assert set(outcomes.values()) == {"passed"}, outcomes
 

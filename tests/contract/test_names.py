@@ -17,29 +17,33 @@ NAMES = msgspec.toml.decode((FOLDER / "names.toml").read_bytes())
 ATTRIBUTES = [(owner, name) for owner, names in NAMES.pop("attributes").items() for name in names]
 KINDS = NAMES.pop("events")["kinds"]
 FILES = NAMES.pop("files")["names"]
-CALLED = [(module, *one) for module, names in NAMES.items() for one in names.items()]
+CALLED = [(module, *entry) for module, names in NAMES.items() for entry in names.items()]
 IN_ORDER = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
 ANY_NUMBER = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
 
 
 def parameters(signature: inspect.Signature) -> list[inspect.Parameter]:
-    return [one for one in signature.parameters.values() if one.name != "self"]
+    return [parameter for parameter in signature.parameters.values() if parameter.name != "self"]
 
 
 def assert_takes(
     now: list[inspect.Parameter], then: list[inspect.Parameter], defaults=True
 ) -> None:
     """Every call that was right is right, and means the same."""
-    names = {one.name: one for one in now}
-    by_place = [one.name for one in then if one.kind in IN_ORDER]
-    assert [one.name for one in now if one.kind in IN_ORDER][: len(by_place)] == by_place
-    for one in then:
-        assert one.name in names, f"{one.name} is gone"
-        if defaults and one.default is not ...:
-            assert names[one.name].default == one.default, f"{one.name} has another default"
-    for one in {*names} - {one.name for one in then}:
-        needed = names[one].default is inspect.Parameter.empty
-        assert not needed or names[one].kind in ANY_NUMBER, f"{one} is needed"
+    names = {parameter.name: parameter for parameter in now}
+    by_place = [parameter.name for parameter in then if parameter.kind in IN_ORDER]
+    assert [parameter.name for parameter in now if parameter.kind in IN_ORDER][
+        : len(by_place)
+    ] == by_place
+    for parameter in then:
+        assert parameter.name in names, f"{parameter.name} is gone"
+        if defaults and parameter.default is not ...:
+            assert names[parameter.name].default == parameter.default, (
+                f"{parameter.name} has another default"
+            )
+    for added_name in {*names} - {added_name.name for added_name in then}:
+        needed = names[added_name].default is inspect.Parameter.empty
+        assert not needed or names[added_name].kind in ANY_NUMBER, f"{added_name} is needed"
 
 
 @pytest.mark.parametrize(("module", "name", "arguments"), CALLED, ids=lambda text: text or "name")

@@ -166,7 +166,9 @@ def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_
             for verdict in few_seeds.grade_all()
         ]
         assert verdicts
-        assert [(one.case.name, one.happened) for one in verdicts if one.happened] == []
+        assert [
+            (verdict.case.name, verdict.happened) for verdict in verdicts if verdict.happened
+        ] == []
 
 
 @pytest.mark.slow

@@ -107,7 +107,8 @@ def test_a_client_gives_up_only_when_the_chain_has_not_changed_for_long():
 
 
 def test_a_signature_fits_its_own_text_and_key_only():
-    key, signature = public_key(b"mine"), sign(b"mine", "I pay 5")
+    key = public_key(b"mine")
+    signature = sign(b"mine", "I pay 5")
     assert (len(signature), is_signed(key, "I pay 5", signature)) == (64, True)
     assert not is_signed(key, "I pay 6", signature)
     assert not is_signed(public_key(b"other"), "I pay 5", signature)

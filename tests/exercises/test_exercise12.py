@@ -44,8 +44,8 @@ def test_the_network_is_connected_and_works_in_both_directions(devices):
 
 def test_all_devices_of_a_run_see_one_network_and_the_next_run_has_its_own(creator):
     random.seed(1)
-    one = creator.get_topology(10, 0.5)
-    assert creator.get_topology(10, 0.5) is one
+    topology = creator.get_topology(10, 0.5)
+    assert creator.get_topology(10, 0.5) is topology
     first, second = (run(12, "AodvNode", "sync", devices=10, seed=s, max_rounds=1) for s in (1, 2))
     assert [d.neighbors for d in first.devices] != [d.neighbors for d in second.devices]
 

@@ -75,7 +75,7 @@ def survivors(result):
 
 def newest(result) -> int:
     """The counter as the newest copy has it."""
-    known = max((one.protocol.newest for one in result.devices), key=lambda body: body.age)
+    known = max((device.protocol.newest for device in result.devices), key=lambda body: body.age)
     return int.from_bytes(known.state, "big")
 
 
@@ -86,7 +86,7 @@ def test_a_device_that_fails_costs_no_addition(kind, seed):
     settings = {"ENTRIES": 10}
     result = solved("SafeMonitorDevice", kind, 4, seed, settings=settings, network=network)
     assert result.failures == []
-    assert [one.entries for one in survivors(result)] == [10, 10, 10]
+    assert [device.entries for device in survivors(result)] == [10, 10, 10]
     done = sum(device.entries for device in result.devices)
     assert newest(result) in (done, done + 1)  # one more: done, but not yet reported as done
 

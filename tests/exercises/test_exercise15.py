@@ -183,7 +183,7 @@ def test_a_leader_gets_all_requests_once_it_has_announced_itself(tmp_path):
     settings = {"ROUTING": "leader", **BRIEF}
     result = run(15, "LeaderNetwork", "sync", 8, exercises=tmp_path, settings=settings)
     sent = [event.message for event in result.trace.of("send") if event.device == 0]
-    asked = [one.destination for one in sent if "Request" in type(one).__name__]
+    asked = [message.destination for message in sent if "Request" in type(message).__name__]
     assert set(asked[3:]) == {5}
 
 

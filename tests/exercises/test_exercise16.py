@@ -36,7 +36,7 @@ def test_any_two_coteries_of_any_network_intersect():
     for devices in range(2, 50):
         coteries = [set(coterie_of(index, devices)) for index in range(devices)]
         assert all(index in coterie for index, coterie in enumerate(coteries))
-        assert all(one & other for one, other in combinations(coteries, 2))
+        assert all(first & second for first, second in combinations(coteries, 2))
 
 
 @pytest.mark.parametrize("rows", [2, 3, 5, 8])
@@ -84,12 +84,13 @@ def test_a_device_shows_where_it_is():
 
 def latencies(result):
     """How many rounds the messages were on their way."""
-    sent, taken = {}, Counter()
+    sent = {}
+    taken = Counter()
     for event in result.trace.of("send", "receive"):
         if event.kind == "send":
-            sent[event.subject[1]] = event.time
+            sent[event.envelope.serial] = event.time
         else:
-            taken[(event.time - sent[event.subject[1]]) // 100_000] += 1
+            taken[(event.time - sent[event.envelope.serial]) // 100_000] += 1
     return taken
 
 

@@ -206,4 +206,5 @@ def test_without_echoes_a_negative_cost_does_converge(kind, size):
             clockwise = [(i + k) % size for k in range((to - i) % size)]
             counter = [(to + k) % size for k in range((i - to) % size)]
             # A way is named by the lower ends of its links; link 0-1 is the one that costs -1.
-            assert found == min(len(way) - 2 * (0 in way) for way in (clockwise, counter))
+            costs = [len(way) - 2 if 0 in way else len(way) for way in (clockwise, counter)]
+            assert found == min(costs)

@@ -40,7 +40,9 @@ def test_anti_entropy_mends_a_partition(kind):
 
 
 def test_a_counter_has_its_own_updates_and_any_of_those_that_may_have_arrived():
-    own, up, down = update(0, "increment", 1), update(1, "increment", 4), update(2, "decrement", 2)
+    own = update(0, "increment", 1)
+    up = update(1, "increment", 4)
+    down = update(2, "decrement", 2)
     allowed = [v for v in range(-9, 9) if not Sum().find_objection(v, [own], [own, up, down])]
     assert allowed == [-1, 1, 3, 5]
 
@@ -80,10 +82,11 @@ def test_an_empty_text_can_be_seen_in_a_set():
 
 
 def test_the_deltas_of_a_two_phase_set_may_come_in_any_order():
-    one, other = TwoPhaseSet(0, 2), TwoPhaseSet(1, 2)
-    for delta in reversed([one.add("A"), one.add("B"), one.remove("A")]):
-        other.merge(delta)
-    assert other.value() == one.value() == {"B"}
+    first = TwoPhaseSet(0, 2)
+    second = TwoPhaseSet(1, 2)
+    for delta in reversed([first.add("A"), first.add("B"), first.remove("A")]):
+        second.merge(delta)
+    assert second.value() == first.value() == {"B"}
 
 
 def test_the_value_of_a_node_may_use_what_a_copy_of_it_lacks(tmp_path):

@@ -22,7 +22,7 @@ def report(tmp_path, algorithm, old, new, kind="async"):
 
 def test_wall_clocks_let_a_message_arrive_before_it_is_sent():
     (violation,) = run(3, "WallClocks", "async", checks=("all",)).violations
-    assert [event[0] for event in violation.events] == ["send", "receive"]
+    assert [kind for kind, *_ in violation.events] == ["send", "receive"]
 
 
 def test_a_report_names_the_chain_between_two_events(tmp_path):

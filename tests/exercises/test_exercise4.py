@@ -84,7 +84,9 @@ def test_the_ring_has_one_token(kind):
 @pytest.mark.parametrize("devices", [2, 6])
 def test_ricart_and_agrawala_enter_with_2_n_minus_1_messages(kind, devices):
     result = run(4, "RicartAgrawala", kind, devices=devices, seed=4, max_rounds=100, max_time=10)
-    asked, granted, entered = Counter(), Counter(), Counter()
+    asked = Counter()
+    granted = Counter()
+    entered = Counter()
     for event in result.trace:
         if event.kind == "send" and event.message.is_request():
             asked[event.device] += 1
@@ -101,7 +103,8 @@ def test_ricart_and_agrawala_enter_with_2_n_minus_1_messages(kind, devices):
 @pytest.mark.parametrize("seed", range(2))
 def test_the_older_request_of_ricart_and_agrawala_goes_first(kind, seed):
     result = run(4, "RicartAgrawala", kind, devices=5, seed=seed, max_rounds=100, max_time=10)
-    stamp, entered = {}, []
+    stamp = {}
+    entered = []
     for event in result.trace:
         if event.kind == "send" and event.message.is_request():
             stamp[event.device] = event.message.stamp()
@@ -136,7 +139,7 @@ def test_any_two_voting_sets_of_maekawa_overlap():
         result = run(4, "Maekawa", "sync", devices=devices, seed=1, max_rounds=1)
         sets = [set(device._voting_set) for device in result.devices]
         assert all(index in voters for index, voters in enumerate(sets))
-        assert all(one & other for one, other in combinations(sets, 2))
+        assert all(first & second for first, second in combinations(sets, 2))
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -193,7 +196,8 @@ def test_in_an_async_network_a_pinger_also_hears_none_or_two():
 
 def heard_inside(result):
     """How many messages were received by a device that was inside."""
-    inside, heard = set(), 0
+    inside = set()
+    heard = 0
     for event in result.trace:
         if event.kind == "enter":
             inside.add(event.device)

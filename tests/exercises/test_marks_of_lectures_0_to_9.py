@@ -74,7 +74,8 @@ UNUSUAL = [None, -1, 2, True, "a", [], [None], ("a", 1), {1}, {0: ()}, {0: [[1],
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("lecture", [0, 1, 2, 4, 5, 6, 7, 8, 9])
 def test_a_student_may_keep_anything_in_the_attributes(lecture):
-    draw, picture = random.Random(1), BUILTIN_COURSE[lecture].picture
+    draw = random.Random(1)
+    picture = BUILTIN_COURSE[lecture].picture
 
     def holder(*contents):
         names = draw.sample(NAMES.split(), draw.choice((10, 40)))

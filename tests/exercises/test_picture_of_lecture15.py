@@ -130,7 +130,9 @@ def test_a_node_shows_the_written_value_that_it_holds(node, attributes, shown, m
 
 
 def outcome_of(*words):
-    return json.loads(answer(json.dumps({"kind": "command", "words": [*map(str, words)]}), print))
+    return json.loads(
+        answer(json.dumps({"kind": "command", "words": list(map(str, words))}), print)
+    )
 
 
 def brief(folder):
@@ -172,4 +174,4 @@ def test_the_game_is_good_only_for_a_register_that_answers(program):
 
 def test_the_site_calls_the_levels_as_the_exercise_does():
     controls = read_toml(PROJECT_ROOT / "lectures" / "lecture15_game" / "site.toml", "controls")
-    assert controls["field"][0]["names"] == [*LEVELS.values()]
+    assert controls["field"][0]["names"] == list(LEVELS.values())

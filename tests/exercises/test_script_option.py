@@ -20,7 +20,8 @@ def script(tmp_path):
 
 
 def test_a_script_runs_with_as_many_devices_as_it_needs_and_is_not_needed_again(script, tmp_path):
-    path, record = script(), tmp_path / "run.jsonl"
+    path = script()
+    record = tmp_path / "run.jsonl"
     first = command(*BANK, "--script", path, "--record", record, "--seed", 1)
     path.unlink()
     again = command(*BANK[:2], "--replay", record)

@@ -72,7 +72,8 @@ def own_parameters(cls: type, name: str) -> list[inspect.Parameter]:
 
 def assert_takes(published: list[inspect.Parameter], ours: list[inspect.Parameter]) -> None:
     """The published parameters come first, in that order; any others may be left out."""
-    first, others = ours[: len(published)], ours[len(published) :]
+    first = ours[: len(published)]
+    others = ours[len(published) :]
     assert [(p.name, p.default) for p in first] == [(p.name, p.default) for p in published]
     assert all(p.kind is p.POSITIONAL_OR_KEYWORD for p in first)
     assert all(p.default is not p.empty for p in others)

@@ -55,7 +55,8 @@ class Answer:
 
 def command(*arguments: object) -> Answer:
     """Do a command in this process."""
-    out, err = io.StringIO(), io.StringIO()
+    out = io.StringIO()
+    err = io.StringIO()
     with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err):
         try:
             status = main([str(argument) for argument in arguments])

@@ -60,7 +60,9 @@ def books_in(scratch: Path) -> Path:
 
 def cases() -> Iterator[Case]:
     """Return everything that can be run, but for exercises that a student has changed."""
-    lectures = [one for one in BUILTIN_COURSE.values() if f"{one.file}.py" not in changed()]
+    lectures = [
+        lecture for lecture in BUILTIN_COURSE.values() if f"{lecture.file}.py" not in changed()
+    ]
     for folder, path in FOLDERS.items():
         for lecture in lectures:
             file = path / f"{lecture.file}.py"

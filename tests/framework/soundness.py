@@ -15,7 +15,8 @@ from emulators.simulation.diagnostics import Diagnostics
 
 def _innermost(error: BaseException) -> str:
     """Return the file in which an exception arose."""
-    traceback, file = error.__traceback__, ""
+    traceback = error.__traceback__
+    file = ""
     while traceback is not None:
         file, traceback = traceback.tb_frame.f_code.co_filename, traceback.tb_next
     return file

@@ -60,7 +60,8 @@ def test_a_lecture_is_measured():
 @pytest.mark.slow
 def test_the_cost_of_judging_unasked_is_measured():
     config = next(unasked.algorithms(BUILTIN_COURSE[0]))
-    assert unasked.of_command(config, goes=1) > 0 < unasked.of_large_run(config, goes=1)
+    assert unasked.of_command(config, goes=1) > 0
+    assert unasked.of_large_run(config, goes=1) > 0
 
 
 @pytest.mark.slow

@@ -84,7 +84,7 @@ def layer_of(name):
 
 def hidden_imports(source, layer):
     """List the lines with a string that names a higher layer, or may do so when it is imported."""
-    nodes = [*ast.walk(ast.parse(source))]
+    nodes = list(ast.walk(ast.parse(source)))
     docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
     found = []
     for node in nodes:
@@ -163,7 +163,7 @@ def test_no_modules_import_each_other_in_a_circle():
     import grimp
 
     graph = grimp.build_graph("emulators", cache_dir=None)
-    imports = {one: graph.find_modules_directly_imported_by(one) for one in graph.modules}
+    imports = {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
 
 

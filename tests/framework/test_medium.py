@@ -26,10 +26,10 @@ def test_a_broadcast_reaches_all_neighbors_and_a_changed_list_of_ids_changes_nob
         self.got = [(note.destination, note.text) for note in self.medium.receive_all()]
 
     made = run(emulator, kind, 3).devices
-    assert [one.seen for one in made] == [
+    assert [device.seen for device in made] == [
         ([0, 1, 2], all_but) for all_but in ([1, 2], [0, 2], [0, 1])
     ]
-    assert [one.got for one in made] == [[(0, "all")], [], [(2, "all")]]
+    assert [device.got for device in made] == [[(0, "all")], [], [(2, "all")]]
 
 
 @both

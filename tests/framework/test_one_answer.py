@@ -66,11 +66,12 @@ def timeless(text):
 @pytest.mark.parametrize("name", QUESTIONS)
 def test_a_run_or_a_search_has_one_verdict(program, name):
     options = {"lecture": 42, "algorithm": "Largest", **QUESTIONS[name]}
-    words = [
-        name,
-        *(f"--{key.removesuffix('s' * (key == 'checks'))}={options[key]}" for key in options),
-    ]
-    result, typed = getattr(scripts, name)(**options), command(*words)
+    words = [name]
+    for key, value in options.items():
+        flag = "check" if key == "checks" else key
+        words.append(f"--{flag}={value}")
+    result = getattr(scripts, name)(**options)
+    typed = command(*words)
     assert (result.tone, result.status) == (TONES[program], typed.status)
     assert timeless(typed.out.splitlines()[-1]) == timeless(result.summary)
     for outcome in (do(" ".join(words)), ask(kind="options", command=name, options=options)):
@@ -88,7 +89,7 @@ def test_a_submission_has_one_grade(program, course):  # noqa: F811
     assert {case["name"]: case["outcome"] for case in typed["cases"]} == outcomes
 
     news = []
-    answer(json.dumps({"kind": "check", "lecture": 42, "cases": [*outcomes]}), news.append)
+    answer(json.dumps({"kind": "check", "lecture": 42, "cases": list(outcomes)}), news.append)
     told = {case["name"]: case["result"] for case in map(json.loads, news)}
     assert {name for name in told if told[name]["state"] == "passed"} == passed(outcomes)
     assert do("grade --lecture 42")["verdict"]["text"] == result.summary

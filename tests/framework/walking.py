@@ -97,7 +97,7 @@ def picture(walked: Stepper) -> tuple[Any, ...]:
             for port in emulator.ports.values()
             if port.device
         ],
-        [(one.serial, one.ready, one.envelope.arrives) for one in walked.waiting()],
+        [(pending.serial, pending.ready, pending.envelope.arrives) for pending in walked.waiting()],
         [port.ended for port in emulator.ports.values()],
         (emulator.synchronous, walked.ended, emulator.scheduler.now, emulator.number_of_rounds),
         {

@@ -82,7 +82,8 @@ def broken_links(path):
 
 def blocks_of(page, language=None):
     """Return the blocks of a page in order: all of them, or those of one language."""
-    text, blocks = text_of(page), []
+    text = text_of(page)
+    blocks = []
     for match in _BLOCK.finditer(text):
         first, *words = match["info"].split() or [""]
         line = text.count("\n", 0, match.start()) + 1

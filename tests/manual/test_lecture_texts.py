@@ -123,12 +123,16 @@ def solved(tmp_path_factory):
     return folder
 
 
-@pytest.mark.parametrize("page", [*filter(other_commands, _PAGES)])
+@pytest.mark.parametrize("page", list(filter(other_commands, _PAGES)))
 def test_the_other_commands_of_a_text_run_with_the_solutions(page, solved, scratch):
     for arguments in other_commands(page):
-        steps = "stepping" in arguments or "--live" in arguments
-        typed = (*arguments, *("--no-gui",) * steps, *("--runs", "4") * ("stress" in arguments))
+        is_stepping = "stepping" in arguments or "--live" in arguments
+        typed = list(arguments)
+        if is_stepping:
+            typed.append("--no-gui")
+        if "stress" in arguments:
+            typed += ["--runs", "4"]
         done = answer((*typed, "--exercises", str(solved)), scratch)
         if "has no algorithm" in done.err:  # a provided class that the solution leaves out
-            done = answer(typed, scratch)
-        assert done.status == (_QUIT if steps else 0), (arguments, done.err)
+            done = answer(tuple(typed), scratch)
+        assert done.status == (_QUIT if is_stepping else 0), (arguments, done.err)

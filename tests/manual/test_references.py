@@ -111,7 +111,8 @@ def test_every_limit_is_listed_with_its_number():
     page = text_of("docs/reference/limits.md")
     assert len(numbers) > 10
     for number, in_bytes in numbers:
-        assert re.search(rf"\| [^|]*\b{int(number):,}{' MB' * bool(in_bytes)}\b(?!,\d)", page)
+        unit = " MB" if in_bytes else ""
+        assert re.search(rf"\| [^|]*\b{int(number):,}{unit}\b(?!,\d)", page)
 
 
 def test_every_key_of_a_scenario_is_listed():

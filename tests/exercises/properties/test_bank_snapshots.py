@@ -91,7 +91,7 @@ def changed(folder, old, new, script):
 
 def test_a_wrong_record_is_reported_although_nobody_collects_it(tmp_path):
     found = changed(tmp_path, NOTES, "pass", SCRIPT.replace("CollectState", ""))
-    assert [*found] == ["money_rules"]
+    assert list(found) == ["money_rules"]
 
 
 def test_a_node_may_record_for_a_snapshot_that_was_over_before_it_joined(tmp_path):

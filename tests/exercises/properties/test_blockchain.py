@@ -37,7 +37,9 @@ def miner(index, chain, *pool):
     return device(index, blockchain=blockchain)
 
 
-A, AB, C = mined(["a"]), mined(["a"], ["b"]), mined(["c"])
+A = mined(["a"])
+AB = mined(["a"], ["b"])
+C = mined(["c"])
 
 
 @pytest.mark.parametrize(
@@ -82,11 +84,11 @@ def test_a_shorter_chain_is_a_beginning_of_the_longer_one():
 
 
 def test_a_longer_valid_chain_has_to_be_taken():
-    one = asked("longest_chain", 10)
-    assert verdict(one, shown(AB), [miner(0, A), miner(2, AB)]) == (
+    checker = asked("longest_chain", 10)
+    assert verdict(checker, shown(AB), [miner(0, A), miner(2, AB)]) == (
         "miner 0 ends with 2 blocks, although it was shown a valid chain of 3 by device 2"
     )
-    assert guilty(one) == ["receive 0"]
+    assert guilty(checker) == ["receive 0"]
     assert not verdict(asked("longest_chain", 10), shown(AB), [miner(0, AB)])
     forged = mined(["a"], ["b"])
     forged[1].transactions.append("x")
@@ -121,9 +123,9 @@ TWICE = mined(["a"], ["a"])
     ids=["pool", "tie", "lost", "two of them", "twice"],
 )
 def test_a_transaction_is_in_a_chain_or_a_pool_as_often_as_it_was_sent(history, miners, why):
-    one = asked("no_transaction_lost", 10)
-    assert verdict(one, history, miners) == why
-    assert why != LOST or guilty(one) == ["send 1"]
+    checker = asked("no_transaction_lost", 10)
+    assert verdict(checker, history, miners) == why
+    assert why != LOST or guilty(checker) == ["send 1"]
 
 
 def test_a_tie_in_which_each_has_seen_the_other_chain_is_two_chains():

@@ -41,7 +41,8 @@ def test_a_record_that_is_only_kept_for_later_is_not_stored(tmp_path):
 
 
 def test_a_reducer_does_not_report_after_the_first_answer(tmp_path):
-    mutant, settings = (9, "reports_every_answer", "MapReduceNetwork", 6), {**BOOKS}
+    mutant = (9, "reports_every_answer", "MapReduceNetwork", 6)
+    settings = {**BOOKS}
     settings["RESULTS_FOLDER"] = str(tmp_path)
     violation = broken(tmp_path, *mutant, "reduce_rule", settings=settings)
     assert "has no answer from mapper" in violation.reason

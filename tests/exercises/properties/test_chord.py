@@ -135,7 +135,8 @@ class StartJoinMessage(MessageStub):
 
 
 def test_a_ring_is_not_judged_in_the_middle_of_a_join():
-    nodes, promise = ring(), asked("right_ring", 11, address_size=4)
+    nodes = ring()
+    promise = asked("right_ring", 11, address_size=4)
     nodes[2].routing_data.prev = (3, 13)
     joining = [("receive", 0, 1, 1, {}, StartJoinMessage)]
     assert not verdict(promise, joining, nodes, standing={0: None}, now=1)
@@ -149,22 +150,22 @@ def test_a_request_that_nobody_passes_on_says_nothing_about_hops():
 
 
 def test_a_request_that_takes_too_many_hops_is_found_at_the_hop():
-    one = asked("few_hops", 11, address_size=2)
+    checker = asked("few_hops", 11, address_size=2)
     circle = "the request for 4 goes in a circle: devices 1 - 2 - 3 - 1"
-    assert reason(one, put(0, 1, 2, 3, 1), 4) == circle
-    assert guilty(one) == ["send 1", "send 2", "send 3"]
-    one = asked("few_hops", 11, address_size=2)
-    assert reason(one, put(0, 1, 2, 3, 4), 5) == (
+    assert reason(checker, put(0, 1, 2, 3, 1), 4) == circle
+    assert guilty(checker) == ["send 1", "send 2", "send 3"]
+    checker = asked("few_hops", 11, address_size=2)
+    assert reason(checker, put(0, 1, 2, 3, 4), 5) == (
         "the request for 4 takes hop number 3; 2 are enough for 2**2 addresses"
     )
-    assert guilty(one) == ["send 0", "send 1", "send 2", "send 3"]
+    assert guilty(checker) == ["send 0", "send 1", "send 2", "send 3"]
 
 
 def test_a_duplicate_that_arrives_alone_is_a_hop_of_its_request():
-    one = asked("few_hops", 11, address_size=1)
+    checker = asked("few_hops", 11, address_size=1)
     sent = event(0, *put(0, 1)[0])
     copy = duplicate_envelope(sent[3], 9)
-    one.on_send(as_event(sent))
-    one.on_duplicate(as_event(("duplicate", 0, 1, copy)))
-    one.on_receive(as_event(("receive", 1, 1, copy)))
-    assert one.hops == {(1, ("PutMessage", 4)): 1}
+    checker.on_send(as_event(sent))
+    checker.on_duplicate(as_event(("duplicate", 0, 1, copy)))
+    checker.on_receive(as_event(("receive", 1, 1, copy)))
+    assert checker.hops == {(1, ("PutMessage", 4)): 1}

@@ -17,7 +17,7 @@ def story(text):
     """
     steps = []
     for number, part in enumerate(text.split("; ")):
-        word, *numbers = (int(one) if one.isdigit() else one for one in part.split())
+        word, *numbers = (int(token) if token.isdigit() else token for token in part.split())
         if word in ("enter", "leave"):
             steps.append((word, *numbers))
             continue

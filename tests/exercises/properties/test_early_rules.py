@@ -48,7 +48,8 @@ def test_a_row_rests_on_an_offer(first, row, why):
     assert_reason(asked("offer_rule", 2), steps, why)
 
 
-ASKS, SOON = sent(1, 0, Request, number=7), LATER[:6]
+ASKS = sent(1, 0, Request, number=7)
+SOON = LATER[:6]
 
 
 @pytest.mark.parametrize(
@@ -123,7 +124,8 @@ def numbered(kind, sender, receiver, number, way=passed, **fields):
     return way(sender, receiver, getattr(exercise16, kind), number=number, **fields)
 
 
-REQUEST, ANSWER = numbered("Request", 1, 0, 1), numbered("Received", 0, 1, 1)
+REQUEST = numbered("Request", 1, 0, 1)
+ANSWER = numbered("Received", 0, 1, 1)
 COPY = numbered("Request", 1, 0, 1, received)
 
 
@@ -143,7 +145,8 @@ def test_a_channel_is_judged_where_an_answer_repeats_a_number(steps, why):
     assert_reason(asked("channel_rules", 16, "ReliableSanders"), steps, why)
 
 
-YES, OTHER = numbered("Yes", 0, 1, 1), numbered("Request", 2, 0, 1)
+YES = numbered("Yes", 0, 1, 1)
+OTHER = numbered("Request", 2, 0, 1)
 RELEASE = numbered("Release", 1, 0, 2)
 
 

@@ -124,9 +124,9 @@ LATE = "device 1 tells client 3 ok for [3.1]; device 2 has not received it"
     ],
 )
 def test_ok_means_that_all_replicas_hold_the_record(steps, replica, why):
-    one = asked("acknowledged_stored", 8)
-    assert verdict(one, [*ALLOCATED, *steps], devices("[3.1]", replica)) == why
-    assert why != LATE or guilty(one) == ["send 3", "send 1"]
+    checker = asked("acknowledged_stored", 8)
+    assert verdict(checker, [*ALLOCATED, *steps], devices("[3.1]", replica)) == why
+    assert why != LATE or guilty(checker) == ["send 3", "send 1"]
 
 
 def test_ok_without_a_confirmation_is_wrong():

@@ -26,7 +26,7 @@ def test_a_crashed_device_need_not_know_nor_be_known():
     devices = [device(0, _secrets={0, 1}), device(1, _secrets={0, 1}), device(2, _secrets={2})]
     judge = asked("all_secrets_known", 1)
     assert not verdict(judge, [("crash", 2)], devices)
-    assert (judge.looked_at(), [*judge.exempt()]) == ("2 devices know 2 secrets", [2])
+    assert (judge.looked_at(), list(judge.exempt())) == ("2 devices know 2 secrets", [2])
 
 
 def test_secrets_that_are_on_their_way_at_the_limit_are_not_missing():
@@ -76,7 +76,7 @@ def test_a_bare_number_in_a_message_is_no_invented_secret():
 
 
 def test_a_secret_that_nobody_told_is_named():
-    one = asked("no_secret_invented", 1)
+    checker = asked("no_secret_invented", 1)
     history = [tell("send", 0, 1, 0), tell("send", 1, 2, 0, 1, 2)]
-    assert reason(one, history) == ("device 1 passes on 0 and 2, which it has never received")
-    assert guilty(one) == ["send 1"]
+    assert reason(checker, history) == ("device 1 passes on 0 and 2, which it has never received")
+    assert guilty(checker) == ["send 1"]

@@ -50,10 +50,10 @@ def hop(kind, sender, to, serial):
 
 def test_a_message_that_stays_on_the_way_is_named():
     history = [hop("send", 0, 1, 1), hop("receive", 0, 1, 1)]
-    one = asked("delivery", 2)
+    checker = asked("delivery", 2)
     reason = "a message for device 2 never arrives: it came as far as device 1"
-    assert verdict(one, history) == reason
-    assert guilty(one) == ["receive 1"]
+    assert verdict(checker, history) == reason
+    assert guilty(checker) == ["receive 1"]
     assert not verdict(
         asked("delivery", 2), [*history, hop("send", 1, 2, 2), hop("receive", 1, 2, 2)]
     )
@@ -85,10 +85,10 @@ def test_equal_messages_are_in_a_loop_only_if_one_goes_around():
 
 
 def test_a_message_that_takes_one_link_three_times_is_in_a_loop():
-    one = asked("no_loops", 12)
+    checker = asked("no_loops", 12)
     history = hops((0, 1) * 3)
-    assert reason(one, history) == ("device 0 sends the same message to device 1 a third time")
-    assert guilty(one) == ["send 0", "send 0"]
+    assert reason(checker, history) == ("device 0 sends the same message to device 1 a third time")
+    assert guilty(checker) == ["send 0", "send 0"]
     assert not verdict(asked("no_loops", 12), hops((0, 1, 0, 2)), line())  # the route has changed
 
 
@@ -143,6 +143,6 @@ def test_a_right_program_that_is_stopped_early_is_not_judged(lecture, algorithm,
 
 
 def test_a_failed_link_need_not_leave_the_list_of_neighbors():
-    ring = [device(i, neighbors=[*{0, 1, 2} - {i}], routing_table=TABLES[i]) for i in range(3)]
+    ring = [device(i, neighbors=list({0, 1, 2} - {i}), routing_table=TABLES[i]) for i in range(3)]
     assert not verdict(asked("shortest_routes", 2, "LinkFailureRip"), devices=ring)
     assert verdict(asked("shortest_routes", 2), devices=ring)

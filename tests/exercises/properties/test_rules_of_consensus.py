@@ -50,13 +50,13 @@ def of_king(folder, *edits, liar=TwoFaced):
     network = Network.parse({"byzantine": [{"device": 0, "class": liar}]}, "a test")
     options = {"devices": 6, "network": network, "settings": {"NUMBER_OF_VALUES": 2}}
     found = results(folder, edits, "King", "king_rules", 8, **options)
-    return next((one.reason for result in found for one in result.violations), "")
+    return next((violation.reason for result in found for violation in result.violations), "")
 
 
 def of_paxos(folder, check, *edits):
     options = {"type": "async", "devices": 5, "latency": (0, 1), "max_time": 20}
     found = results(folder, edits, "PAXOS", check, 8, **options)
-    return next((one.reason for result in found for one in result.violations), "")
+    return next((violation.reason for result in found for violation in result.violations), "")
 
 
 def test_a_device_that_is_sure_too_early_is_named_with_its_votes(tmp_path):

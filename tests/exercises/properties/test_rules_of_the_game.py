@@ -22,7 +22,7 @@ def violations(folder, *edits, algorithm="ReplicationNetwork", devices=8, seeds=
     for seed in range(seeds):
         result = run(15, algorithm, "async", devices, seed, **options)
         assert result.failures == []
-        found = {one.property: one.reason for one in result.violations} | found
+        found = {violation.property: violation.reason for violation in result.violations} | found
     return found
 
 
@@ -33,7 +33,7 @@ def test_half_of_the_nodes_are_too_few_although_nothing_has_come_of_it(tmp_path)
 
 def test_a_read_that_does_not_write_back_breaks_only_that_rule(tmp_path):
     found = violations(tmp_path, algorithm="NoWriteBackNetwork", devices=9, SHARE_OF_READS=0.7)
-    assert [*found] == ["write_back"]
+    assert list(found) == ["write_back"]
 
 
 def test_two_values_under_one_stamp_are_reported(tmp_path):
@@ -77,4 +77,4 @@ def test_reads_that_never_ask_are_those_of_task_2(tmp_path):
 def test_only_a_leader_may_answer_some_reads_by_itself(tmp_path, algorithm, broken):
     start = "-> ClientReadResponse | None:\n"
     local = (start, f"{start}        if request.number > 8: return ClientReadResponse(None)\n")
-    assert [*violations(tmp_path, local, algorithm=f"{algorithm}Network", seeds=1)] == broken
+    assert list(violations(tmp_path, local, algorithm=f"{algorithm}Network", seeds=1)) == broken

@@ -14,10 +14,17 @@ from tests.running import SOLUTIONS
 
 pytestmark = pytest.mark.content
 OTHER_STYLES = PROJECT_ROOT / "benchmarks" / "data" / "other_styles"
-BANK, BUFFER, GAME = (13, "Bank", 5), (14, "BoundedBuffer", 3), (15, "ReplicationNetwork", 7)
-SANDERS, CALLS, COMMIT = (16, "Sanders", 4), (17, "ExactlyOnce", 3), (19, "TwoPhaseCommit", 3)
-RAFT, STORE = (18, "Replication", 4), (18, "Store", 5)
-SET, REGISTER, DYNAMO = (20, "SetOnce", 2), (20, "RegisterOnce", 2), (20, "Dynamo", 7)
+BANK = (13, "Bank", 5)
+BUFFER = (14, "BoundedBuffer", 3)
+GAME = (15, "ReplicationNetwork", 7)
+SANDERS = (16, "Sanders", 4)
+CALLS = (17, "ExactlyOnce", 3)
+COMMIT = (19, "TwoPhaseCommit", 3)
+RAFT = (18, "Replication", 4)
+STORE = (18, "Store", 5)
+SET = (20, "SetOnce", 2)
+REGISTER = (20, "RegisterOnce", 2)
+DYNAMO = (20, "Dynamo", 7)
 
 
 def play(algorithm, script, exercises=SOLUTIONS, **settings):
@@ -37,7 +44,7 @@ def verdict_after(algorithm, script, exercises=SOLUTIONS):
 def test_a_live_run_comes_to_wait_and_no_device_ends(algorithm, before):
     with play(algorithm, f"{before}; live; wait") as run:
         assert run.stepper.is_waiting
-        assert not [*run.stepper.trace.of("end")]
+        assert not list(run.stepper.trace.of("end"))
 
 
 @pytest.mark.parametrize(
@@ -95,7 +102,7 @@ def test_a_timeout_of_a_follower_brings_an_election(exercises):
 def test_a_stale_leader_takes_a_command_and_loses_it():
     with play((18, "Replication", 6), "live; wait 1; partition 0 1; request 0 submit X") as run:
         run.play("wait 0.1; timeout 3; wait 0.2; request 3 submit Y; wait 0.5")
-        assert [str(server.log[0]) for server in run.devices[:5]] == [*"XXYYY"]
+        assert [str(server.log[0]) for server in run.devices[:5]] == list("XXYYY")
         run.play("heal; wait 1")
         assert all(server.applied_commands == [(1, "Y")] for server in run.devices[:5])
 

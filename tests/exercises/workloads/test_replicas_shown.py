@@ -29,9 +29,10 @@ class Tag:
 def test_a_set_shows_its_tags_and_which_are_removed(exercises):
     with play(SET, CONFLICT, exercises) as run:
         remover, adder = (replica.appearance() for replica in run.devices)
-    first, second = ("tea", "tag 0,1"), ("tea", "tag 1,1")
-    assert [*remover["cells"].values()] == [{first}, {first}]
-    assert [*adder["cells"].values()] == [{first, second}, set()]
+    first = ("tea", "tag 0,1")
+    second = ("tea", "tag 1,1")
+    assert list(remover["cells"].values()) == [{first}, {first}]
+    assert list(adder["cells"].values()) == [{first, second}, set()]
     assert (remover["values"], adder["values"]) == ({"value": "{}"}, {"value": "{tea}"})
 
 

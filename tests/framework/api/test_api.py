@@ -112,7 +112,11 @@ def test_manual_and_scaffold_import_only_the_entry_modules():
 
 @pytest.mark.slow
 def test_lectures_and_suites_use_only_what_a_namespace_offers():
-    offered = {name: one.__all__ for entry in ENTRIES for name, one in namespaces_of(entry).items()}
+    offered = {
+        name: namespace.__all__
+        for entry in ENTRIES
+        for name, namespace in namespaces_of(entry).items()
+    }
     for file, code in texts("lectures/**/*.py", "tests/lectures/**/*.py").items():
         assert not re.search(r"\._emulator\b|\brun\.scheduler\b", code), file
         for used in re.findall(r"\bpeek\.(\w+)", code):  # the others have nothing else
@@ -131,9 +135,13 @@ def holds_an_event(node, names, parts=("envelope", "subject")):
 def events_in(function):
     """Return the variables of a function that hold an event or an envelope."""
     parameters = function.args.args
-    names = {one.arg for one in parameters[1:2] if function.name.startswith("on_")}
-    typed = (one for one in parameters if one.annotation)
-    names |= {one.arg for one in typed if ast.unparse(one.annotation) in ("Event", "Envelope")}
+    names = {parameter.arg for parameter in parameters[1:2] if function.name.startswith("on_")}
+    typed = (parameter for parameter in parameters if parameter.annotation)
+    names |= {
+        parameter.arg
+        for parameter in typed
+        if ast.unparse(parameter.annotation) in ("Event", "Envelope")
+    }
     for node in ast.walk(function):
         if isinstance(node, ast.For | ast.comprehension):
             if re.search(r"(trace|\.(of|in_transit)\([^()]*\))$", ast.unparse(node.iter)):
@@ -156,7 +164,8 @@ def read_by_position(code):
                 is_wrong = is_whole and holds_an_event(node.value, names)
             else:
                 continue
-            found += [ast.unparse(node)] * is_wrong
+            if is_wrong:
+                found.append(ast.unparse(node))
     return found
 
 

@@ -69,7 +69,7 @@ def test_toml_that_is_too_deep_or_has_a_huge_number_is_refused(reader, text, sai
         (("grade", "--lecture", 1, "--seeds", 10**12), "too many runs"),
         (("sweep", *PING, "--seeds", 10**12), "too many runs"),
         (("game", "--seeds", 10**12), "too many runs"),
-        (("sweep", *PING, *(f"--set=P{one}=1,2" for one in range(40))), "too many rows"),
+        (("sweep", *PING, *(f"--set=P{number}=1,2" for number in range(40))), "too many rows"),
         ((*PING, "--set", f"P={'[' * 60}1{']' * 60}"), "nested too deeply"),
         ((*PING, "--set", f"P={'(' * 5000}1{')' * 5000}"), "nested too deeply"),
         ((*PING, "--set", f"P={'-' * 50_000}1"), "nested too deeply"),
@@ -175,7 +175,8 @@ def test_a_schedule_that_has_lost_its_length_does_not_run_for_ever(searched, tmp
 def test_a_recording_whose_limits_have_grown_does_not_run_for_ever(kind, tmp_path):
     source = "from emulators.Device import Device\nclass Endless(Device):\n    def run(self):\n"
     loop = "        while True: self.medium.log('on'); self.medium.wait_for_next_round()"
-    options, file = write_exercise(tmp_path, source + loop), tmp_path / "run"
+    options = write_exercise(tmp_path, source + loop)
+    file = tmp_path / "run"
     command(*options, "--algorithm", "Endless", "--type", kind, "--max-rounds", 5, "--record", file)
     header, *rest = file.read_text("utf-8").splitlines()
     header = re.sub(r'"(rounds|time)":[\d.]+', r'"\1":1000000000', header)
@@ -197,9 +198,9 @@ ODD = [None, -1, 0, 7, 10**30, 0.5, 1e300, "", "x", True, [], [[]], [1, 2], {}, 
 @settings(max_examples=1500)
 @given(st.data())
 def test_no_changed_value_in_a_recording_is_a_fault_of_ours(recordings, tmp_path_factory, data):
-    lines = [*map(json.loads, data.draw(st.sampled_from(recordings)))]
+    lines = list(map(json.loads, data.draw(st.sampled_from(recordings))))
     holder = lines[data.draw(st.sampled_from([0, 0, 0, len(lines) // 2, -1]))]
-    *path, last = data.draw(st.sampled_from([*places(holder)][1:]))
+    *path, last = data.draw(st.sampled_from(list(places(holder))[1:]))
     for key in path:
         holder = holder[key]
     holder[last] = data.draw(st.sampled_from(ODD))

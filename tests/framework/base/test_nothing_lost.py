@@ -87,8 +87,8 @@ def test_a_closed_pipe_costs_no_report(tmp_path):
 @pytest.mark.slow
 def test_a_folder_for_recordings_that_cannot_be_made_changes_no_verdict(tmp_path):
     (tmp_path / "file").touch()
-    one = ("--seeds", 1, "--algorithm", "TokenRing", "--record", tmp_path / "file" / "grading")
-    assert command("grade", "--lecture", 4, *one).status == 0
+    options = ("--seeds", 1, "--algorithm", "TokenRing", "--record", tmp_path / "file" / "grading")
+    assert command("grade", "--lecture", 4, *options).status == 0
 
 
 @pytest.mark.sampled(every=2)

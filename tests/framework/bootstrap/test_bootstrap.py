@@ -139,7 +139,8 @@ def test_an_optional_package_is_installed_when_it_is_first_imported(project):
     project.start()
     installing = "Installing PyQt6 (90 MB) for the window into .venv, once."
     offline = "PyQt6 could not be installed: no connection to the package index."
-    without, there = f"no PyQt6\nran in {project.venv}\n", f"ran in {project.venv}\n"
+    without = f"no PyQt6\nran in {project.venv}\n"
+    there = f"ran in {project.venv}\n"
     assert project.start("PyQt6", mode="offline") == (0, without, [installing, offline])
     assert project.start("PyQt6") == (0, there, [installing])
 
@@ -309,7 +310,8 @@ def test_all_lists_of_packages_say_the_same():
     lines = (ROOT / "requirements.txt").read_text(encoding="utf-8").splitlines()
     extras = project["optional-dependencies"]
     groups = {
-        name: {ALL_PACKAGES[one][0] for one in modules} for name, modules in PACKAGE_GROUPS.items()
+        name: {ALL_PACKAGES[module][0] for module in modules}
+        for name, modules in PACKAGE_GROUPS.items()
     }
     assert bare(lines) == groups["all"]
     assert bare(project["dependencies"]) == groups["run"]

@@ -31,21 +31,23 @@ def printed(folder, hash_seed, **environment):
     assert (done.returncode, done.stderr) == (0, "")
     lines = [line for line in done.stdout.splitlines() if "took" not in line]
     kinds = ("", "\tDevice 0: word", "hash of text", "argv", "hashes")
-    return {kind: [*dict.fromkeys(one for one in lines if one.startswith(kind))] for kind in kinds}
+    return {
+        kind: list(dict.fromkeys(line for line in lines if line.startswith(kind))) for kind in kinds
+    }
 
 
 @pytest.mark.slow
 def test_a_run_is_the_same_whatever_hashes_python_would_draw(tmp_path):
     folder = tmp_path / "with a space"
-    drawn, one, fixed = (printed(folder, seed) for seed in ("random", "1", "0"))
-    assert drawn == one == fixed
-    assert f"{str(folder)!r}, '--lecture', '0'" in one["argv"][0]
-    assert one["hashes"] == ["hashes: 0"]
+    drawn, seeded, fixed = (printed(folder, seed) for seed in ("random", "1", "0"))
+    assert drawn == seeded == fixed
+    assert f"{str(folder)!r}, '--lecture', '0'" in seeded["argv"][0]
+    assert seeded["hashes"] == ["hashes: 0"]
 
 
 @pytest.mark.slow
 def test_whoever_keeps_the_hashes_has_other_sets_but_the_same_hash_of_a_text(tmp_path):
-    one, other = (printed(tmp_path, seed, TEACHING_FRAMEWORK_HASHES="1") for seed in ("1", "2"))
-    assert one["hashes"] == ["hashes: 1"]
-    assert one["hash of text"] == other["hash of text"]
-    assert one["\tDevice 0: word"] != other["\tDevice 0: word"]
+    first, second = (printed(tmp_path, seed, TEACHING_FRAMEWORK_HASHES="1") for seed in ("1", "2"))
+    assert first["hashes"] == ["hashes: 1"]
+    assert first["hash of text"] == second["hash of text"]
+    assert first["\tDevice 0: word"] != second["\tDevice 0: word"]

@@ -68,7 +68,8 @@ def test_untouched_files_are_replaced_and_work_stays_usable(student, is_told):
 
 @pytest.mark.parametrize("is_zipped", [False, True])
 def test_a_handout_knows_the_templates_of_a_clone_that_has_no_record(tmp_path, is_zipped):
-    own, newer = tmp_path / "own", tmp_path / "week2"
+    own = tmp_path / "own"
+    newer = tmp_path / "week2"
     unpack("7d95332b", own, "exercises/exercise5.py", "exercises/exercise7.py")
     worked = own / "exercises" / "exercise7.py"
     worked.write_bytes(work := begin_work(worked.read_bytes()))
@@ -82,7 +83,8 @@ def test_a_handout_knows_the_templates_of_a_clone_that_has_no_record(tmp_path, i
 
 
 def test_pip_upgrades_the_last_release_and_its_folder_follows(tmp_path):
-    student, wheels = Student(tmp_path), tmp_path / "wheels"
+    student = Student(tmp_path)
+    wheels = tmp_path / "wheels"
     pip = ("python", "-m", "pip", "install", "--upgrade", "--no-index", "--no-deps", "-f", wheels)
     unpack("791e26b", tmp_path / "release")
     for project, words in ((tmp_path / "release", ["new"]), (ROOT, ["new", "--update"])):
@@ -94,7 +96,8 @@ def test_pip_upgrades_the_last_release_and_its_folder_follows(tmp_path):
 
 
 def test_a_handout_takes_the_lectures_of_the_next_week_from_an_archive(tmp_path):
-    own, newer = tmp_path / "own", tmp_path / "week2"
+    own = tmp_path / "own"
+    newer = tmp_path / "week2"
     assert command("handout", own, "--lectures", "0-1").status == 0
     assert command("handout", newer, "--lectures", "0-2").status == 0
     archive = shutil.make_archive(newer, "zip", tmp_path, newer.name)
@@ -105,7 +108,8 @@ def test_a_handout_takes_the_lectures_of_the_next_week_from_an_archive(tmp_path)
 
 
 def test_a_newer_handout_tells_a_copy_of_a_release_how_to_get_its_framework(tmp_path):
-    own, newer = tmp_path / "own", tmp_path / "week2"
+    own = tmp_path / "own"
+    newer = tmp_path / "week2"
     unpack("791e26b", own)
     assert command("handout", newer, "--lectures", "0-1").status == 0
     told = python(newer / "exercise_runner.py", "new", at=own).splitlines()[-1]

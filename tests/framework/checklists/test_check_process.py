@@ -25,17 +25,21 @@ def file(tmp_path):
 def news_of(file, source, cases, others=()):
     file.write_text(source, encoding="utf-8")
     job = Job(str(file.parents[1]))
-    check(job, 42, str(file.parent), cases, [*others])
+    check(job, 42, str(file.parent), cases, list(others))
     return job.read_news()
 
 
 def results(news):
-    return {one.name: one.result for one in news if isinstance(one, CaseNews) and one.result}
+    return {
+        update.name: update.result
+        for update in news
+        if isinstance(update, CaseNews) and update.result
+    }
 
 
 @pytest.mark.parametrize("source", [RIGHT, WRONG, RIGHT.replace("Listener", "Hearer"), ""])
 def test_the_points_are_those_of_grade(file, source):
-    points = {name: one.points for name, one in results(news_of(file, source, ALL)).items()}
+    points = {name: result.points for name, result in results(news_of(file, source, ALL)).items()}
     graded = grade(lecture=42, jobs=1, record=file.parents[1] / "grading")
     assert points == {name: verdict.points for name, verdict in graded.cases.items()}
 
@@ -47,7 +51,9 @@ def test_a_failure_is_told_before_its_chain_and_before_the_cases_that_it_needs(f
 
 
 def test_the_recording_of_a_failure_repeats_it(file):
-    (explanation,) = (one for one in news_of(file, WRONG, ALL) if isinstance(one, Explanation))
+    (explanation,) = (
+        update for update in news_of(file, WRONG, ALL) if isinstance(update, Explanation)
+    )
     status, printed, complaints = command("--replay", explanation.recording)
     assert status == 1
     assert "ZeroDivisionError" in printed + complaints
@@ -56,7 +62,7 @@ def test_the_recording_of_a_failure_repeats_it(file):
 def test_a_mended_case_is_told_at_once_but_earns_only_after_those_that_it_needs(file):
     news = news_of(file, RIGHT, ["three", "two"])
     assert news[1] == PassedAhead("three")
-    assert [*results(news)] == ["two", "three"]
+    assert list(results(news)) == ["two", "three"]
 
 
 @pytest.mark.parametrize(("source", "count"), [(RIGHT, 4), (WRONG, 2)])
@@ -94,7 +100,7 @@ def test_a_version_has_the_files_that_are_imported_through_others(file, tmp_path
     for name, text in {"helper.py": "import tools.deep", "tools/deep.py": "(", "no.py": ""}.items():
         (file.parent / name).write_text(text, encoding="utf-8")
     copy = ProgramVersion.read(file).copy_to(tmp_path / "copy")
-    assert {one.name for one in copy.parent.rglob("*.py")} == {file.name, "helper.py", "deep.py"}
+    assert {path.name for path in copy.parent.rglob("*.py")} == {file.name, "helper.py", "deep.py"}
 
 
 def test_the_outline_has_every_case_of_the_suite_also_for_a_broken_program(file):

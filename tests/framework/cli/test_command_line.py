@@ -185,9 +185,11 @@ def test_who_asks_for_the_way_gets_one_screen_of_commands_that_work(typed):
 
 @pytest.mark.parametrize("name", ["explore", "grade", "sweep", "game", "export", "keys", "join"])
 def test_the_help_of_a_command_begins_with_two_examples(name):
-    first, one, other, empty, *_ = command(name, "--help").out.splitlines()
+    first, first_example, second_example, empty, *_ = command(name, "--help").out.splitlines()
     assert (first, empty) == ("Examples:", "")
-    assert all(f"exercise_runner.py {name}" in example for example in (one, other))
+    assert all(
+        f"exercise_runner.py {name}" in example for example in (first_example, second_example)
+    )
 
 
 def test_the_whole_help_says_what_the_exit_statuses_mean():
@@ -257,7 +259,8 @@ def test_a_file_that_cannot_be_loaded_is_named_with_line_and_cause(tmp_path, sou
 
 
 def test_a_recording_replaces_another_recording_and_no_other_file(tmp_path):
-    file, homework = tmp_path / "run", tmp_path / "homework.py"
+    file = tmp_path / "run"
+    homework = tmp_path / "homework.py"
     homework.write_text("important")
     assert [command(*PING, "--record", file).status for _ in range(2)] == [0, 0]
     told = refusal(*PING, "--record", homework)

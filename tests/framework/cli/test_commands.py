@@ -155,7 +155,8 @@ def test_what_is_wrong_is_one_line_and_moves_nothing(say, walk, row):
 
 
 def test_save_writes_what_replay_reads_over_no_other_file(say, tmp_path):
-    file, notes = tmp_path / "run.jsonl", tmp_path / "notes.txt"
+    file = tmp_path / "run.jsonl"
+    notes = tmp_path / "notes.txt"
     notes.write_text("mine", encoding="utf-8")
     assert f"Saved {file}; --replay" in say("", "drop 1", "", f"save {file}")
     assert file.read_text(encoding="utf-8").count("\n") == 6
@@ -227,5 +228,7 @@ def test_whatever_is_typed_is_done_or_refused(lines):
 def test_a_filter_holds_for_all_that_is_printed_on_the_way(say):
     said = say("only 2", "goto 6").splitlines()
     assert [line.split(",")[0] for line in said if "Step" in line or "Send" in line] == [
-        *("Step 2", "Step 5", "Step 6")
+        "Step 2",
+        "Step 5",
+        "Step 6",
     ]

@@ -102,7 +102,8 @@ def held(end):
 
 
 def test_f_goes_on_while_it_is_held_and_no_longer():
-    short, long = position(*held(0.7)), position(*held(1.1))
+    short = position(*held(0.7))
+    long = position(*held(1.1))
     assert 25 < short < 45
     assert short + 10 < long < 70
 
@@ -159,7 +160,8 @@ def test_keys_act_at_once_in_a_terminal_and_it_is_left_as_it_was():
 
 
 def until(terminal, text):
-    said, end = b"", time.monotonic() + 20
+    said = b""
+    end = time.monotonic() + 20
     while text not in said:
         assert time.monotonic() < end, said
         said += os.read(terminal, 4096)

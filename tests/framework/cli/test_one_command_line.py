@@ -45,7 +45,7 @@ def test_json_is_printed_alone_or_written_beside_the_usual_output(name, tmp_path
     printed = json.loads(command(*WITH_RESULTS[name], "--json").out)
     usual = command(*WITH_RESULTS[name], "--json", tmp_path / "result.json").out
     written = json.loads((tmp_path / "result.json").read_text("utf-8"))
-    assert [*written] == [*printed]
+    assert list(written) == list(printed)
     assert usual[0].isalpha()
 
 

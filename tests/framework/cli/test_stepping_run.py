@@ -100,7 +100,8 @@ def test_a_recording_of_any_type_opens_in_steps_and_is_not_written_meanwhile(
 
 
 def test_a_recording_of_a_failure_opens_at_the_failure(call, tmp_path):
-    program, file = tmp_path / "broken.py", tmp_path / "run.jsonl"
+    program = tmp_path / "broken.py"
+    file = tmp_path / "run.jsonl"
     program.write_text(
         "from emulators.Device import WorkerDevice\n"
         "from emulators.MessageStub import MessageStub\n"

@@ -336,7 +336,8 @@ SPREAD = (
 @pytest.fixture
 def workers(monkeypatch):
     """The new interpreters that a search starts, which it does at once."""
-    started, start = [], child_process.start_process
+    started = []
+    start = child_process.start_process
     monkeypatch.setattr("emulators.stress.search.WORKER_DELAY_SECONDS", 0)
     monkeypatch.setattr("emulators.workers.local.CAN_FORK", False)
     monkeypatch.setattr("emulators.workers.local._COST_OF_START", 1e-9)

@@ -86,7 +86,8 @@ class Term:
         return answer.out + answer.err
 
     def refusal(self, source):
-        words, before = self.words(source), contents(self.folder)
+        words = self.words(source)
+        before = contents(self.folder)
         line = refusal(*words)
         assert contents(self.folder) == before
         return line
@@ -177,19 +178,24 @@ def test_what_cannot_be_merged_stays_and_gets_the_new_version_beside_it(term, ow
 
 @pytest.mark.slow
 def test_changes_in_different_lines_all_arrive(term):
-    draw, lines = random.Random(1), [f"line {number}\n" for number in range(40)]
+    draw = random.Random(1)
+    lines = [f"line {number}\n" for number in range(40)]
     base = "".join(lines).encode()
     names = [f"notes/{number}.txt" for number in range(30)]
     term.update({FILE: GIVEN} | dict.fromkeys(names, base))
-    newer, expected = {FILE: GIVEN}, {}
+    newer = {FILE: GIVEN}
+    expected = {}
     for name in names:
-        own, new, both = lines[:], lines[:], lines[:]
+        own = lines[:]
+        new = lines[:]
+        both = lines[:]
         for at in draw.sample(range(0, 40, 2), 8):
             change = draw.choice(["", f"other {at}\n", f"more {at}\n{lines[at]}"])
             for text in (both, *draw.choice([[own], [new], [own, new]])):
                 text[at] = change
         term.work("".join(own).encode(), name)
-        newer[name], expected[name] = "".join(new).encode(), "".join(both).encode()
+        newer[name] = "".join(new).encode()
+        expected[name] = "".join(both).encode()
     term.update(newer)
     assert {name: term.files[name] for name in names} == expected
 
@@ -331,7 +337,8 @@ def test_course_names_the_handout_and_the_folder_is_found_from_inside(term, monk
 
 
 def test_without_update_the_newer_files_are_only_listed(term):
-    newer, before = term.handout({FILE: corrected(GIVEN)}), contents(term.folder)
+    newer = term.handout({FILE: corrected(GIVEN)})
+    before = contents(term.folder)
     said = command("new", "--from", newer, term.folder).out
     assert f"\n  {FILE}\n" in said
     assert f"new --update --from {newer} {term.folder}\n" in said
@@ -423,7 +430,8 @@ def test_a_full_disk_or_ctrl_c_changes_nothing(term, monkeypatch, mishap, status
 
     flushes = iter(range(10))
     term.work(solved(GIVEN))
-    newer, before = term.handout({FILE: corrected(GIVEN), "a/b.py": b""}), contents(term.folder)
+    newer = term.handout({FILE: corrected(GIVEN), "a/b.py": b""})
+    before = contents(term.folder)
     monkeypatch.setattr(os, "fsync", flush)
     term.update(newer, status=status)
     assert contents(term.folder) == before

@@ -51,10 +51,11 @@ def test_a_class_a_name_and_a_lecture_mean_the_same_run():
 
 
 def test_a_result_has_what_the_command_writes_as_json():
-    typed, called = json.loads(command(*PING, "--json").out), run(PingPong, seed=1).as_dict()
-    assert {**called, "statistics": [*called["statistics"]]} == {
+    typed = json.loads(command(*PING, "--json").out)
+    called = run(PingPong, seed=1).as_dict()
+    assert {**called, "statistics": list(called["statistics"])} == {
         **typed,
-        "statistics": [*typed["statistics"]],
+        "statistics": list(typed["statistics"]),
     }
 
 
@@ -287,7 +288,7 @@ def test_a_class_without_a_source_is_refused():
 
 def test_an_observer_hears_of_the_run():
     run(PingPong, observers=[trace := Trace()])
-    assert len([*trace.of("send")]) == 4
+    assert len(list(trace.of("send"))) == 4
 
 
 @pytest.mark.parametrize(

@@ -138,7 +138,8 @@ def test_with_equal_times_clients_act_at_the_same_instant(till):
 
 
 def test_a_recording_keeps_its_mix(till, tmp_path):
-    options, file = till(MISTAKES["empty values"]), tmp_path / "run.jsonl"
+    options = till(MISTAKES["empty values"])
+    file = tmp_path / "run.jsonl"
     assert command(*options, *RUN, "--mix", "long_backlog,empty_values", "--record", file).status
     assert "AssertionError" in str(command(*options[:2], "--replay", file))
 

@@ -104,7 +104,8 @@ def test_a_search_finds_no_deadlock_in_a_server_that_waits():
 
 @pytest.mark.slow
 def test_a_run_in_processes_and_its_replay_end_when_only_the_server_is_left(tmp_path):
-    file, check = tmp_path / "run.jsonl", ("--check", "termination", "--quiet")
+    file = tmp_path / "run.jsonl"
+    check = ("--check", "termination", "--quiet")
     real = command(*TICKETS, "--type", "process", "--record", file, *check)
     again = command(*TICKETS[:2], "--replay", file, *check)
     for answer in (real, again):

@@ -54,7 +54,7 @@ def test_a_process_uses_what_it_imports_reads_lists_and_misses(tmp_path):
         [],
     )
     write(tmp_path, {"parts/new.py": "", "read.txt": "2", "missing.txt": "", "log.txt": "more"})
-    assert [*map(os.path.basename, changed_paths(uses))] == ["missing.txt", "parts", "read.txt"]
+    assert list(map(os.path.basename, changed_paths(uses))) == ["missing.txt", "parts", "read.txt"]
 
 
 @pytest.mark.slow
@@ -75,7 +75,7 @@ def test_a_kept_grade_ends_when_a_file_changes_that_a_case_has_read(tmp_path, mo
         (row,) = csv.DictReader((course / "grades.csv").read_text("utf-8-sig").splitlines())
         return row["total"], "kept from before" in out
 
-    assert [*map(graded, ("no", "no", "yes"))] == [("3", False), ("3", True), ("4", False)]
+    assert list(map(graded, ("no", "no", "yes"))) == [("3", False), ("3", True), ("4", False)]
 
 
 @pytest.mark.slow
@@ -115,10 +115,8 @@ def test_a_worker_with_the_same_files_runs_them_in_their_place(program):
 
 
 def test_a_file_that_a_worker_has_in_another_version_is_sent(program):
-    sender, file = (
-        BundleSender(config_of(program)),
-        program.parent / "costs/a.txt",
-    )
+    sender = BundleSender(config_of(program))
+    file = program.parent / "costs/a.txt"
     assert sender.verify_or_extend(sender.bundle, [(str(file), path_fingerprint(file))])
     assert not sender.verify_or_extend(sender.bundle, [(str(file), "stale")])
     with sender.bundle.unpacked() as places:

@@ -23,7 +23,8 @@ def traced(emulator, seed, devices=3):
 def causes(events):
     """Return the pairs of places where the first event happened before the second."""
     direct = set()
-    latest, sends = {}, {}
+    latest = {}
+    sends = {}
     for place, event in enumerate(events):
         if event.device is None:
             continue
@@ -34,9 +35,9 @@ def causes(events):
             sends[event.envelope.serial] = place
         if event.kind == "receive":
             direct.add((sends[event.envelope.serial], place))
-    for middle, one, other in itertools.product(range(len(events)), repeat=3):
-        if (one, middle) in direct and (middle, other) in direct:
-            direct.add((one, other))
+    for middle, first, second in itertools.product(range(len(events)), repeat=3):
+        if (first, middle) in direct and (middle, second) in direct:
+            direct.add((first, second))
     return direct
 
 
@@ -45,16 +46,14 @@ def causes(events):
 @given(seed=st.integers(0, 1000))
 def test_clocks_tell_exactly_what_happened_before_what(emulator, seed):
     events = traced(emulator, seed)
-    before, times, clocks = (
-        causes(events),
-        list(lamport_clocks(events)),
-        list(vector_clocks(events)),
-    )
-    assert all(times[one] < times[other] for one, other in before)
+    before = causes(events)
+    times = list(lamport_clocks(events))
+    clocks = list(vector_clocks(events))
+    assert all(times[first] < times[second] for first, second in before)
     placed = [place for place, event in enumerate(events) if event.device is not None]
-    for one, other in itertools.product(placed, repeat=2):
-        assert happened_before(clocks[one], clocks[other]) == ((one, other) in before)
-        unordered = one != other and not {(one, other), (other, one)} & before
-        assert concurrent(clocks[one], clocks[other]) == unordered
+    for first, second in itertools.product(placed, repeat=2):
+        assert happened_before(clocks[first], clocks[second]) == ((first, second) in before)
+        unordered = first != second and not {(first, second), (second, first)} & before
+        assert concurrent(clocks[first], clocks[second]) == unordered
     beside = {place for place, _ in enumerate(events)} - set(placed)  # such as a new round
     assert all((times[place], len(clocks[place])) == (0, 0) for place in beside)

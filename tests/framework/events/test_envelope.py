@@ -83,7 +83,8 @@ class Slotted:
     __slots__ = ("__hidden", "open", "unset")
 
     def __init__(self):
-        self.__hidden, self.open = 1, [2]
+        self.__hidden = 1
+        self.open = [2]
 
     def __eq__(self, other):
         return (self.__hidden, self.open) == (other.__hidden, other.open)
@@ -132,10 +133,11 @@ def mutable_parts(value):
 @given(value=VALUES)
 def test_a_value_arrives_equal_and_shares_nothing_that_can_change(arriving, value):
     message = Note(0, 1, value)
-    one, other = arriving(message), arriving(message)
-    assert (one.source, one.destination) == (0, 1)
-    assert same(one.text, value)
-    parts = [mutable_parts(part) for part in (value, one.text, other.text)]
+    first = arriving(message)
+    second = arriving(message)
+    assert (first.source, first.destination) == (0, 1)
+    assert same(first.text, value)
+    parts = [mutable_parts(part) for part in (value, first.text, second.text)]
     everything = [part for own in parts for part in set(own)]
     assert len(everything) == len(set(everything))
 
@@ -170,7 +172,8 @@ def test_values_of_many_types_arrive_without_a_call_of_their_code(arriving, valu
 
 @both_ways
 def test_objects_and_messages_inside_are_copied_deeply(arriving):
-    block, inner = Block(1, Block(0)), Note(3, 4, [1])
+    block = Block(1, Block(0))
+    inner = Note(3, 4, [1])
     received = arriving(Note(0, 1, [block, inner, float("nan")])).text
     received[0].previous.content.append("changed")
     received[1].text.append(2)
@@ -197,7 +200,8 @@ class Careful:
     """Leaves its cache out of a copy."""
 
     def __init__(self):
-        self.items, self.cache = [1], [2]
+        self.items = [1]
+        self.cache = [2]
 
     def __getstate__(self):
         return {"items": self.items}

@@ -25,7 +25,8 @@ def test_a_trace_is_a_sequence_of_events_in_the_order_of_time(emulator):
     assert list(trace.of("log", "end")) == [e for e in events if e.kind in ("log", "end")]
     with pytest.raises(IndexError):
         trace[len(trace)]
-    send, log = next(trace.of("send")), next(trace.of("log"))
+    send = next(trace.of("send"))
+    log = next(trace.of("log"))
     assert send.message is not send.message  # a fresh copy each time
     assert (send.message.source, send.message.destination) == (0, 1)
     assert (log.message, log.envelope) == (None, None)
@@ -38,9 +39,10 @@ def test_an_observer_is_told_of_the_kinds_it_has_methods_for(emulator):
             self.seen = []
 
         def on_send(self, event):
-            self.seen.append(event[0])
+            self.seen.append(event.kind)
 
-    sends, late = Sends(), Trace()
+    sends = Sends()
+    late = Trace()
     simulation = emulator(2, kind, seed=1, quiet=True, observers=[sends])
     simulation.observe(late)
     simulation.run()

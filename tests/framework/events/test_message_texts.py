@@ -22,7 +22,8 @@ def texts_of(*envelopes):
 
 
 def test_a_forwarded_message_shows_its_first_sender():
-    sent, forwarded = envelope(source=0, sender=0), envelope(source=1, sender=0)
+    sent = envelope(source=0, sender=0)
+    forwarded = envelope(source=1, sender=0)
     assert texts_of(sent, forwarded, sent) == ["Note", "Note(sender=0)", "Note"]
 
 

@@ -107,7 +107,8 @@ def recorded_run(contents=(1, 2, 3), choices=None, observers=()):
             self.medium.receive_all()
 
     recording = choices or Recording(Seeded(1))
-    file, trace = io.BytesIO(), Trace()
+    file = io.BytesIO()
+    trace = Trace()
     recorder = Recorder(file, RecordingHeader(0, "Exchange", "async", 2, 1, "digest"), recording)
     scheduler = Scheduler(recording)
     watching = [*observers, recorder, trace]
@@ -155,7 +156,8 @@ def test_events_are_written_in_pieces_and_do_not_pile_up_in_memory(monkeypatch):
     contents = tuple(range(300))
     whole = recorded_run(contents)[0]
     monkeypatch.setattr(recorder_module, "_CHUNK_SIZE", 50)
-    recording, waiting = Recording(Seeded(1)), []
+    recording = Recording(Seeded(1))
+    waiting = []
     assert recorded_run(contents, recording, [Watch()])[0] == whole
     assert 50 <= max(waiting) < 100
 

@@ -19,7 +19,8 @@ class Writer(Device):
 def test_each_device_and_each_name_has_its_file_of_the_last_run(tmp_path):
     exercise = write_exercise(tmp_path, SOURCE)
     options = (*exercise, "--algorithm", "Writer", "--devices", "2", "--seed", "1")
-    folder, record = tmp_path / "made" / "logs", tmp_path / "run.jsonl"
+    folder = tmp_path / "made" / "logs"
+    record = tmp_path / "run.jsonl"
     command(*options, "--type", "async", "--log", folder)
     lines = (folder / "votes.log").read_text().splitlines()
     assert all(line.split(" s, device ")[0].replace(".", "").isdecimal() for line in lines)

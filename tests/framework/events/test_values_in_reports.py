@@ -122,7 +122,8 @@ def test_a_pair_shows_a_difference_that_rounding_or_shortening_would_hide(first,
 
 
 def test_two_values_that_contain_themselves_can_be_compared():
-    first, second = [], []
+    first = []
+    second = []
     first += [first] * 9
     second += [second] * 9
     assert format_pair(first, second) == (format_value(first), format_value(second))

@@ -170,7 +170,7 @@ def test_an_exact_polynomial_needs_only_a_factor_of_two():
 
 def test_means_that_fall_are_called_so_even_if_they_are_few():
     rounds = {6: 20, 8: 15, 10: 14, 14: 12, 24: 11}
-    assert clean(rounds.get, [*rounds]).doubt == "no growth rate fits: it decreases"
+    assert clean(rounds.get, list(rounds)).doubt == "no growth rate fits: it decreases"
 
 
 def test_a_curve_that_doubles_is_not_offered_two_laws_that_fit_worse():

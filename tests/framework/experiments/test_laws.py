@@ -102,7 +102,8 @@ def test_algorithms_at_one_size_are_each_compared_with_their_law():
     words = ("--lecture", 4, "--algorithm", "Centralised,RicartAgrawala", "--max-rounds", 40)
     found = tree(*words, "--seeds", 1, "--measures", "messages_per_entry")["laws"]
     assert [(entry["declared"], entry["agrees"]) for entry in found] == [
-        *(("3", True), ("2(n - 1)", True))
+        ("3", True),
+        ("2(n - 1)", True),
     ]
 
 
@@ -133,7 +134,8 @@ def test_a_law_can_be_in_a_constant(program):
     words = ("--set", "COPIES=1:6", "--devices", "2,3", "--measures", "messages", "--seeds", 1)
     found = tree(*program("Copies"), *words)["laws"]
     assert [(entry["options"]["devices"], entry["growth"]) for entry in found] == [
-        *((2, "linear"), (3, "linear"))
+        (2, "linear"),
+        (3, "linear"),
     ]
     assert "COPIES" in found[0]["formula"]
 

@@ -124,7 +124,8 @@ def test_the_heading_names_the_load_only_where_it_matters():
 
 @pytest.mark.slow
 def test_a_run_at_low_load_is_recorded_as_such(tmp_path):
-    words, file = ("--lecture", 4, "--algorithm", "Maekawa", "--seed", 1), tmp_path / "run.jsonl"
+    words = ("--lecture", 4, "--algorithm", "Maekawa", "--seed", 1)
+    file = tmp_path / "run.jsonl"
     assert command(*words, "--quiet").status == 1  # the deadlock needs two requests
     assert command(*words, "--quiet", "--load", "low", "--record", file).status == 0
     assert command("--replay", file, "--quiet").status == 0
@@ -139,7 +140,8 @@ def test_what_has_no_low_load_refuses_it(words):
 def test_a_property_is_measured_as_the_share_of_runs_in_which_it_holds():
     words = (*PING, "--loss", "0,0.2", "--measures", "termination")
     safe, lossy = tree(*words)["rows"]
-    (always,), (sometimes,) = safe["properties"], lossy["properties"]
+    (always,) = safe["properties"]
+    (sometimes,) = lossy["properties"]
     assert always["share"]["mean"] == 1
     assert always["share"]["low"] == pytest.approx(0.7225, abs=1e-4)  # Wilson, 10 of 10
     assert 0 < sometimes["share"]["mean"] == 1 - lossy["failed"] / 10 < 1

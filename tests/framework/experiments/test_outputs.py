@@ -38,7 +38,7 @@ def test_curves_differ_without_colour_and_the_theory_is_a_thin_line():
     (axes,) = found.figure.axes
     curves = [line for line in axes.lines if line.get_linewidth() > 1]
     theories = [line.get_ydata() for line in axes.lines if line.get_linewidth() < 1]
-    assert [[*line.get_ydata()] for line in curves] == [[3, 3], [6, 16]]
+    assert [list(line.get_ydata()) for line in curves] == [[3, 3], [6, 16]]
     assert len({line.get_marker() for line in curves}) == 2
     assert len({line.get_linestyle() for line in curves}) == 2
     assert [(values[0], round(values[-1])) for values in theories] == [(3, 3), (6, 16)]
@@ -79,7 +79,7 @@ def of_a_cell(monkeypatch):
 def test_a_notebook_gets_figure_law_and_data_frame(of_a_cell):
     found = measure(of_a_cell, devices=range(2, 9), seeds=2, measures=["messages"])
     assert [law.growth for law in found.laws] == ["quadratic"]
-    assert [*found.points["messages"]] == [n * n for n in range(2, 9)]
+    assert list(found.points["messages"]) == [n * n for n in range(2, 9)]
     assert found.runs.shape[0] == 14
     assert all(part in found._repr_html_() for part in ("<img", "quadratic", "<table"))
     assert str(found).startswith("Greeter: sync network")
@@ -149,7 +149,7 @@ def test_measures_and_constants_keep_clear_of_the_other_columns(tmp_path):
 
 @given(st.sets(st.text("ab", max_size=12), max_size=6))
 def test_different_values_have_different_short_labels(names):
-    labels = shorten_labels([*names], 6)
+    labels = shorten_labels(list(names), 6)
     assert len(set(labels)) == len(names)
     assert all(len(label.partition(" ")[0]) <= 6 for label in labels)
 

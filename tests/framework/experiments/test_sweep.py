@@ -32,12 +32,12 @@ def test_there_is_a_row_for_each_combination_with_published_figures_beside_ours(
 
 def test_seeds_count_from_the_given_one_and_numbers_of_all_devices_are_summed():
     measured = ("--measures", "messages,yes_votes")
-    one, other, both = (
+    first, second, both = (
         rows("--devices", 5, "--seed", seed, "--seeds", seeds, *measured)[0]
         for seed, seeds in ((1, 1), (2, 1), (1, 2))
     )
     for measure in ("messages", "yes_votes"):
-        values = [row[measure]["mean"] for row in (one, other)]
+        values = [row[measure]["mean"] for row in (first, second)]
         margin = 12.706 * abs(values[0] - values[1]) / 2
         assert both[measure] == {
             "mean": statistics.mean(values),
@@ -48,7 +48,7 @@ def test_seeds_count_from_the_given_one_and_numbers_of_all_devices_are_summed():
             "high": pytest.approx(statistics.mean(values) + margin),
             "runs": 2,
         }
-        assert one[measure]["sd"] == 0 < both[measure]["sd"]
+        assert first[measure]["sd"] == 0 < both[measure]["sd"]
 
 
 def test_failed_runs_and_what_is_not_implemented_are_told_once():
@@ -103,7 +103,8 @@ def test_algorithms_of_two_lectures_are_compared():
     words = ("--lecture", "4,16", "--algorithm", "TokenRing,Sanders", "--max-rounds", 5)
     found = [row["options"] for row in tree(*words, "--seeds", 1)["rows"]]
     assert [(row["lecture"], row["algorithm"]) for row in found] == [
-        *((4, "TokenRing"), (16, "Sanders"))
+        (4, "TokenRing"),
+        (16, "Sanders"),
     ]
 
 

@@ -19,9 +19,9 @@ with_signals = pytest.mark.skipif(os.name == "nt", reason="Windows has no such s
 
 @pytest.mark.slow
 def test_any_number_of_workers_gives_the_same_numbers(program):
-    one, three = (command("sweep", *program("Noisy"), *NOISY, "--jobs", jobs) for jobs in (1, 3))
-    assert json.loads(one.out)["rows"][0]["messages"]["sd"] > 0
-    assert one == three
+    serial, three = (command("sweep", *program("Noisy"), *NOISY, "--jobs", jobs) for jobs in (1, 3))
+    assert json.loads(serial.out)["rows"][0]["messages"]["sd"] > 0
+    assert serial == three
 
 
 @pytest.mark.slow
@@ -65,7 +65,8 @@ def interrupted(program, tmp_path):
 
     It returns the process, and how many runs that has begun.
     """
-    order, log = tmp_path / "signal", tmp_path / "signal.log"
+    order = tmp_path / "signal"
+    log = tmp_path / "signal.log"
     words = (*program("Interrupts"), "--set", f"TEXT={str(order)!r}", "--devices", "3:6")
     words += ("--seeds", 2, "--jobs", 1, "--quiet", "--csv", tmp_path / "table.csv")
 
@@ -96,7 +97,7 @@ def test_the_same_command_goes_on_even_after_a_kill(interrupted, tmp_path):
     interrupted("SIGKILL")
     done, runs = interrupted()
     assert (done.stdout, runs) in ((whole.stdout, 4), (whole.stdout, 5))  # one was on its way
-    assert not [*tmp_path.rglob("*.jsonl")]
+    assert not list(tmp_path.rglob("*.jsonl"))
 
 
 @with_signals
@@ -129,7 +130,7 @@ def test_a_journal_ends_with_a_change_of_a_file_that_its_scenario_names(program,
         journal.add((0, 1, Sample(uses=[(str(tmp_path / "none"), "")])))
         return len(finished)
 
-    assert [*map(resumed, ("0 1\n1 2\n", "0 1\n1 2\n", "0 1\n0 2\n"))] == [0, 1, 0]
+    assert list(map(resumed, ("0 1\n1 2\n", "0 1\n1 2\n", "0 1\n0 2\n"))) == [0, 1, 0]
 
 
 @pytest.mark.slow

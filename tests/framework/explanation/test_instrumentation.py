@@ -169,7 +169,8 @@ def asleep():
 def dozing(executions):
     """Return a tracer that falls asleep after some executions, and wakes at the next event."""
     tracer = Tracer(())
-    tracer.limit, tracer.on_limit = executions, tracer.sleep
+    tracer.limit = executions
+    tracer.on_limit = tracer.sleep
     hear = tracer.on_event
 
     def on_event(event):
@@ -244,7 +245,13 @@ def test_a_tracer_that_wakes_inside_a_loop_traces_only_the_later_turns(tmp_path)
                 self.last = turn
     """
     tracer = asleep()
-    tracer.on_log = lambda event: event[3] == "1" and tracer.wake()
+
+    def wake_at_one(event):
+        *_, text = event
+        if text == "1":
+            tracer.wake()
+
+    tracer.on_log = wake_at_one
     events(config_of(tmp_path, text), tracer)
     written = {write.new for execution in tracer.executions for write in execution.writes}
     assert written == {1, 2}

@@ -15,7 +15,8 @@ from emulators.scenarios.schedule_options import Bounds
 
 DATA = Path(__file__).resolve().parent / "data"
 ONCE = Bounds(work=1)
-CRASH, LOSS = Faults(crashes=1), Faults(losses=1)
+CRASH = Faults(crashes=1)
+LOSS = Faults(losses=1)
 
 
 def ask(

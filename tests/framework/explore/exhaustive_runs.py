@@ -70,7 +70,7 @@ def noting(seen: Seen) -> Callable[[list[Any]], bool]:
     """Return an invariant that always holds and notes what it sees."""
 
     def look(devices: list[Any]) -> bool:
-        seen.add(tuple((one.index, tuple(getattr(one, "got", ()))) for one in devices))
+        seen.add(tuple((device.index, tuple(getattr(device, "got", ()))) for device in devices))
         return True
 
     return look
@@ -101,7 +101,7 @@ def seen_in_runs(
             quiet=True,
             reports=False,
         )
-        emulator.timing.on_quiescent = lambda present: look([*present.values()])
+        emulator.timing.on_quiescent = lambda present: look(list(present.values()))
         emulator.run()
 
     list(schedules(run, most))

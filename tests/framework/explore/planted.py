@@ -56,7 +56,9 @@ class Planted:
         if not self.lecture:
             file.write_text("", encoding="utf-8")
         elif self.mutant:
-            next(one for one in load_mutants(self.lecture) if one.name == self.name).write(folder)
+            next(mutant for mutant in load_mutants(self.lecture) if mutant.name == self.name).write(
+                folder
+            )
         else:
             source = EXERCISES if self.template else SOLUTIONS
             text = (source / file.name).read_text(encoding="utf-8")
@@ -84,7 +86,8 @@ _LEADER = ("leader_known", "one_leader", "largest_leads")
 _ONE_VALUE = ("agreement", "one_value_chosen")
 _ONCE = ("validity", "agreement")
 _HONEST = ("agreement", "byzantine_integrity")
-_TWICE, _ONCE_EACH = {"CONTENTS": 2}, {"CONTENTS": 1}
+_TWICE = {"CONTENTS": 2}
+_ONCE_EACH = {"CONTENTS": 1}
 _ONE_TALKS = {"SENDERS": (1,)}
 _WALKS = {"strategy": "random"}
 _ORDER = ("total_order",)

@@ -35,7 +35,7 @@ def paxos(folder: Path, *edits: tuple[str, str]) -> Path:
 
 def mutant(folder: Path, lecture: int, name: str) -> Path:
     """Write a mutant of the suites; return the folder."""
-    return next(one for one in load_mutants(lecture) if one.name == name).write(folder)
+    return next(mutant for mutant in load_mutants(lecture) if mutant.name == name).write(folder)
 
 
 def talkers(folder: Path, *edits: tuple[str, str]) -> Path:

@@ -64,7 +64,7 @@ class Twofold(Liar):
     def sends(self, message):
         said = self.choices.below(3)
         message.text = ("lie", said)
-        return [message] * (said > 0)
+        return [message] if said > 0 else []
 
 
 class Impostor(Player):
@@ -131,7 +131,8 @@ def test_a_partition_loses_only_what_crosses_it():
 def test_in_rounds_they_come_out_the_same(devices, seeds, given, enough, tmp_path):
     small = 0
     for seed in range(seeds):
-        source, fifo = program(seed, devices, 5), seed % 3 == 0
+        source = program(seed, devices, 5)
+        fifo = seed % 3 == 0
         asked = (devices, Network.parse(given), fifo)
         try:
             expected = seen_in_rounds(loaded(tmp_path, "demo", demo=source).Program, *asked, 100)

@@ -310,8 +310,10 @@ def searched(line, folder):
             "--algorithm",
             "Program",
         )
-        asked += ["--devices", 2] * ("--devices" not in words)
-    asked += ["--check", "none"] * ("--check" not in words)
+        if "--devices" not in words:
+            asked += ["--devices", 2]
+    if "--check" not in words:
+        asked += ["--check", "none"]
     if "--network" in words:
         place = words.index("--network") + 1
         (folder / "net.toml").write_text(words[place])
@@ -351,11 +353,11 @@ def test_the_answer_is_right_and_says_why(row, tmp_path):
 )
 def test_every_strategy_finds_the_same_deadlock_again(kind, strategy, tmp_path):
     line = f"Maekawa --devices 2 --entries 1 --seed 4 --strategy {strategy} --type {kind}"
-    one, again = (searched(line, tmp_path) for _ in range(2))
-    assert re.search("devices 0 and 1 wait for each other$", told(one))
-    for answer in (one, again):
+    first, again = (searched(line, tmp_path) for _ in range(2))
+    assert re.search("devices 0 and 1 wait for each other$", told(first))
+    for answer in (first, again):
         del answer["seconds"]
-    assert one == again
+    assert first == again
 
 
 @pytest.mark.parametrize(
@@ -409,7 +411,7 @@ def test_what_cannot_be_asked_is_refused(row):
 def test_invariants_and_goals_may_be_functions():
     def one_leader(devices):
         """All who know a leader know the same one."""
-        return len({one._leader for one in devices} - {None}) <= 1
+        return len({device._leader for device in devices} - {None}) <= 1
 
     def two_leaders(devices):
         """Two leaders are known."""

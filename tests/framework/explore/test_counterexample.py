@@ -36,7 +36,7 @@ for _ in range(4):
 def test_what_does_not_matter_is_left_out_and_the_events_of_a_device_stand_together(tmp_path):
     best = ask_about(tmp_path, FOUR_SENDERS, 4).counterexample
     devices = [line.text.split()[1] for line in best.lines]
-    assert sum(one != other for one, other in pairwise(devices)) <= 3
+    assert sum(previous != following for previous, following in pairwise(devices)) <= 3
     for strategy in ("dfs", "random", "pct"):
         found = ask_about(tmp_path, FOUR_SENDERS, 4, strategy=strategy).counterexample
         assert found.message_event_count <= best.message_event_count + 1

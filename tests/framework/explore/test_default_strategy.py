@@ -22,10 +22,10 @@ def early(monkeypatch):
 @pytest.mark.slow
 def test_a_walk_finds_what_is_deep_and_the_same_seed_the_same_short_run(early, tmp_path):
     folder = mutant(tmp_path, 4, "answers_while_inside")
-    one, again = (ask("RicartAgrawala", 2, exercises=folder) for _ in range(2))
-    assert (one.verdict, one.strategy) == (VIOLATED, "bfs and walks")
-    assert one.counterexample.message_event_count <= 20
-    assert one.counterexample.schedule == again.counterexample.schedule
+    first, again = (ask("RicartAgrawala", 2, exercises=folder) for _ in range(2))
+    assert (first.verdict, first.strategy) == (VIOLATED, "bfs and walks")
+    assert first.counterexample.message_event_count <= 20
+    assert first.counterexample.schedule == again.counterexample.schedule
 
 
 @pytest.mark.slow

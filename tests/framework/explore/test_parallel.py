@@ -20,18 +20,18 @@ pytestmark = pytest.mark.slow
     ],
 )
 def test_all_states_are_seen_once(algorithm, jobs, asked):
-    one, several = (ask(algorithm, strategy="bfs", jobs=count, **asked) for count in (1, jobs))
+    serial, several = (ask(algorithm, strategy="bfs", jobs=count, **asked) for count in (1, jobs))
     for name in ("verdict", "states", "moves", "depth"):
-        assert getattr(one, name) == getattr(several, name)
+        assert getattr(serial, name) == getattr(several, name)
 
 
 @pytest.mark.parametrize("checks", [(), ("device[0].grants < 2",)], ids=["rest", "condition"])
 def test_a_violation_has_the_same_length_and_is_found_again(checks):
     asked = {"strategy": "bfs", "bounds": ONCE, "checks": checks}
-    one, two, again = (ask("Maekawa", 2, jobs=jobs, **asked) for jobs in (1, 2, 2))
-    assert one.verdict == two.verdict == VIOLATED
-    assert one.counterexample.violation.property == two.counterexample.violation.property
-    assert one.counterexample.message_event_count == two.counterexample.message_event_count
+    serial, two, again = (ask("Maekawa", 2, jobs=jobs, **asked) for jobs in (1, 2, 2))
+    assert serial.verdict == two.verdict == VIOLATED
+    assert serial.counterexample.violation.property == two.counterexample.violation.property
+    assert serial.counterexample.message_event_count == two.counterexample.message_event_count
     assert two.counterexample.lines == again.counterexample.lines
 
 

@@ -6,7 +6,7 @@ from emulators.explore.answer import VIOLATED
 from emulators.grading.mutants import load_mutants
 from tests.framework.explore.planted import NOT_BY_A_SEARCH, PLANTED
 
-ASKED = [pytest.param(one, id=str(one)) for one in PLANTED if one.takes != "minutes"]
+ASKED = [pytest.param(bug, id=str(bug)) for bug in PLANTED if bug.takes != "minutes"]
 
 
 @pytest.mark.slow
@@ -21,8 +21,8 @@ def test_a_mistake_is_found_within_the_budget(one, tmp_path):
 
 @pytest.mark.parametrize("lecture", [4, 5, 6])
 def test_of_each_mutant_it_is_said_how_it_is_found_or_why_not(lecture):
-    names = {one.name for one in load_mutants(lecture)}
-    asked = {one.name for one in PLANTED if one.mutant and one.lecture == lecture}
+    names = {mutant.name for mutant in load_mutants(lecture)}
+    asked = {bug.name for bug in PLANTED if bug.mutant and bug.lecture == lecture}
     assert names - asked - NOT_BY_A_SEARCH.keys() == set(), "say in planted.py how to find them"
     assert asked <= names
     assert not asked & NOT_BY_A_SEARCH.keys()

@@ -92,7 +92,8 @@ def explore(folder, source, restarts):
 
 @pytest.mark.slow
 def test_the_run_that_was_found_replays_steps_and_is_followed_again(tmp_path):
-    asked, saved = explore(tmp_path, HASTY, 1), tmp_path / "run.jsonl"
+    asked = explore(tmp_path, HASTY, 1)
+    saved = tmp_path / "run.jsonl"
     found = command(*asked, "--record", saved).out
     schedule = shlex.split(found.splitlines()[-2])[-1]
     assert command(*asked, "--schedule", schedule).out.splitlines()[-1] == found.splitlines()[-1]

@@ -126,7 +126,8 @@ def test_so_they_do_in_rounds(tmp_path):
 
 @pytest.mark.slow
 def test_so_they_do_with_threads_and_timers(tmp_path):
-    dice, steps = random.Random(1), (*STEPS, *("thread", "timer", "join", "locked") * 3)
+    dice = random.Random(1)
+    steps = (*STEPS, *("thread", "timer", "join", "locked") * 3)
     plans = ([dice.choices(steps, k=3), dice.choices(steps, k=1)] for _ in range(20))
     assert sum(is_compared(tmp_path, planned(plan, WEAVER)) for plan in plans) >= 8
 

@@ -25,7 +25,8 @@ class Talker(Device):
 @pytest.fixture
 def export(tmp_path):
     def export(ending, many=1):
-        options, recording = write_exercise(tmp_path, TALKER), tmp_path / "run.jsonl"
+        options = write_exercise(tmp_path, TALKER)
+        recording = tmp_path / "run.jsonl"
         command(*options, "--algorithm", "Talker", "--set", f"MANY={many}", "--record", recording)
         file = recording.with_suffix(ending)
         said = command("export", recording, *options[:2], "--to", file).err

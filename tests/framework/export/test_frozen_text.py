@@ -30,7 +30,10 @@ def exported(*events):
         texts.add((kind, 0, device, subject))
         row_kind = "respond" if kind == "refuse" else kind
         is_message = isinstance(subject, tuple) and len(subject) == len(envelope())
-        route = {"message": subject[1], "source": 0, "destination": 1} if is_message else {}
+        route = {}
+        if is_message:
+            _, serial, *_ = subject
+            route = {"message": serial, "source": 0, "destination": 1}
         rows.append(EventRow(len(rows), row_kind, 0, device, text="for people", **route))
     rows = list(texts.reword(rows))
     table = build_event_table(rows, devices=2)

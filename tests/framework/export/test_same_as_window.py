@@ -17,7 +17,8 @@ from tests.framework.export.told_runs import RUNS, in_window, page_of, story_in
     ],
 )
 def test_a_page_has_the_steps_and_events_of_the_window(name, event, fails):
-    story, (steps, rows) = story_in(page_of(RUNS[name])), in_window(RUNS[name])
+    story = story_in(page_of(RUNS[name]))
+    (steps, rows) = in_window(RUNS[name])
     assert (list(story.steps), list(story.rows)) == (steps, rows)
     assert event in {row.kind for row in rows}
     assert story.start == (steps[-1].failure.step if fails else 0)

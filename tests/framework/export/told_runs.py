@@ -95,7 +95,7 @@ def write(folder):
         (folder / f"{name}.html").write_text(page_of(config), encoding="utf-8")
         steps, rows = in_window(config)
         seen = [_seen(step, rows, steps[-2].number) for step in steps]
-        told[name] = {"steps": seen, "stops": [*_stops(steps, rows)]}
+        told[name] = {"steps": seen, "stops": list(_stops(steps, rows))}
     (folder / "window.json").write_text(json.dumps(told), encoding="utf-8")
 
 

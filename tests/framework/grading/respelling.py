@@ -44,7 +44,8 @@ _OF_FRAMEWORK = {
 
 def respelled(source, lecture, seed):
     """The same program with other names for all that the lecture does not declare, and ballast."""
-    tree, dice = ast.parse(source), random.Random(seed)
+    tree = ast.parse(source)
+    dice = random.Random(seed)
     own = sorted(_defined(tree) - _published(tree, lecture) - _foreign(tree))
     endings = ("".join(letters) for letters in product(ascii_lowercase, repeat=3))
     names = {name: f"{dice.choice(MISLEADING)}_{next(endings)}" for name in own}

@@ -14,4 +14,6 @@ def judging(lecture, folder, **options):
 
 def told(verdicts):
     """The verdicts as a text, for the message of a test that fails."""
-    return "\n".join(f"{one.case.name}: {one.outcome}: {one.happened}" for one in verdicts)
+    return "\n".join(
+        f"{verdict.case.name}: {verdict.outcome}: {verdict.happened}" for verdict in verdicts
+    )

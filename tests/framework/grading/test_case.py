@@ -41,7 +41,7 @@ def judge(folder, out=None):
 
 @pytest.mark.slow
 def test_a_schedule_that_violates_a_property_fails_with_a_recording_of_it(tmp_path):
-    mutant = next(one for one in load_mutants(4) if one.name == "tie_break_by_stamp_only")
+    mutant = next(mutant for mutant in load_mutants(4) if mutant.name == "tie_break_by_stamp_only")
     wrong = mutant.write(tmp_path)
     said = []
     for out in (None, tmp_path / "out"):

@@ -15,7 +15,7 @@ BULLY = (*GRADE, "--algorithm", "Bully")
 @pytest.fixture
 def wrong(tmp_path):
     """The mutant whose devices are inside together."""
-    mutant = next(one for one in load_mutants(4) if one.name == "tie_break_by_stamp_only")
+    mutant = next(mutant for mutant in load_mutants(4) if mutant.name == "tie_break_by_stamp_only")
     return mutant.write(tmp_path / "wrong")
 
 

@@ -16,7 +16,7 @@ from tests.framework.grading.suites import judging
 
 
 def outcomes(submission):
-    return [str(one.outcome) for one in verdicts(submission)]
+    return [str(verdict.outcome) for verdict in verdicts(submission)]
 
 
 def test_a_wrong_one_fails_in_the_words_of_the_judgement_and_what_needs_it_is_not_judged(tmp_path):

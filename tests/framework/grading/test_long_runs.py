@@ -32,7 +32,8 @@ def done(monkeypatch):
     """All simulations that are run; the budgets are a tenth of the real ones."""
     for name, value in BUDGETS.items():
         monkeypatch.setattr(f"emulators.grading.{name}", value)
-    made, run = [], SyncEmulator.run
+    made = []
+    run = SyncEmulator.run
     monkeypatch.setattr(SyncEmulator, "run", lambda self: (made.append(self), run(self))[1])
     return made
 

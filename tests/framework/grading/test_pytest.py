@@ -214,7 +214,8 @@ def test_a_course_with_the_settings_of_an_earlier_release_is_graded(tmp_path):
 @slow
 def test_a_missing_package_is_one_line_with_the_command_that_installs_it(untouched, tmp_path):
     venv.create(tmp_path / "bare")
-    python = next((tmp_path / "bare").glob("*/python" + ".exe" * (os.name == "nt")))
+    executable = "python.exe" if os.name == "nt" else "python"
+    python = next((tmp_path / "bare").glob(f"*/{executable}"))
     site = os.path.dirname(os.path.dirname(pytest.__file__))
     (packages := tmp_path / "packages").mkdir()
     for name in ("pytest", "_pytest", "pluggy", "iniconfig", "packaging", "pygments", "py.py"):

@@ -147,10 +147,15 @@ def test_a_stored_result_keeps_the_points_and_the_cause_of_each_case(tmp_path):
     cases = suite_of(first, checking(guarantee, name="second"))
     cases += suite_of(checking(holds, name="third", rules=[guarantee], after=[first]))
     stored = [
-        {**serialize_verdict(one), "seconds": 0} for one in verdicts(handed_in(tmp_path), cases)
+        {**serialize_verdict(verdict), "seconds": 0}
+        for verdict in verdicts(handed_in(tmp_path), cases)
     ]
     read = GradingRecord("ann", "", 0, "", stored).to_report(cases).verdicts
-    assert [(one.points, one.blocker) for one in read] == [(1.5, ""), (0, ""), (1.5, "first")]
+    assert [(verdict.points, verdict.blocker) for verdict in read] == [
+        (1.5, ""),
+        (0, ""),
+        (1.5, "first"),
+    ]
 
 
 def test_a_platform_with_whole_points_gets_the_exact_share(tmp_path):

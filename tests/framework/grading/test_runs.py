@@ -10,7 +10,7 @@ from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdic
 
 def ordered(folder, submitted=(), **options):
     runs = handed_in(folder, **dict(submitted)).runs("PingPong", **options)
-    return [(one.devices, one.seed, one.type) for one in runs.configs]
+    return [(config.devices, config.seed, config.type) for config in runs.configs]
 
 
 def test_runs_are_ordered_by_size_then_seed(tmp_path):

@@ -140,7 +140,7 @@ def test_a_story_gives_up_where_its_run_repeats_itself(tmp_path):
 def test_a_judgement_that_cannot_judge_a_short_run_keeps_the_long_one(tmp_path):
     def judge(run):
         """It looks at the twentieth message."""
-        sends = [*run.trace.of("send")]
+        sends = list(run.trace.of("send"))
         return run.wrong(f"device {sends[19].device} goes on", sends[0])
 
     found = verdict(tmp_path, judge, settings={"WORDS": 10})

@@ -70,7 +70,7 @@ def verdict(file, story, *judgements, types=("sync", "async"), **options):
 
 def heard(index, *texts):
     return lambda devices: any(
-        device.index == index and device.heard == [*texts] for device in devices
+        device.index == index and device.heard == list(texts) for device in devices
     )
 
 
@@ -251,7 +251,7 @@ def test_a_recording_calls_nothing_but_public_methods(file, method):
 
 
 def test_an_attack_without_a_story_is_written_as_ever():
-    assert [*Attack().to_json()] == ["faults", "steps", "healed", "end"]
+    assert list(Attack().to_json()) == ["faults", "steps", "healed", "end"]
     attack = Attack(cues=(Cue(1, 0, "say", ("A", (1, None))),), alarms=(2,), stays_open=True)
     assert Attack.parse(json.loads(json.dumps(attack.to_json()))) == attack
 

@@ -89,8 +89,8 @@ def test_the_reference_solution_passes_on_200_seeds(lecture):
 def test_the_template_is_not_yet_implemented_and_nothing_else(lecture):
     verdicts = list(judging(lecture, EXERCISES, seeds=1, in_turns=True).grade_all())
     to_do = Outcome.NOT_YET_IMPLEMENTED
-    expected = [Outcome.PASSED if one.case.given else to_do for one in verdicts]
-    assert [one.outcome for one in verdicts] == expected, told(verdicts)
+    expected = [Outcome.PASSED if verdict.case.given else to_do for verdict in verdicts]
+    assert [verdict.outcome for verdict in verdicts] == expected, told(verdicts)
 
 
 @each_lecture
@@ -101,7 +101,7 @@ def test_programs_that_do_nothing_get_no_points(lecture, tmp_path):
     )
     (tmp_path / f"{BUILTIN_COURSE[lecture].file}.py").write_text(source, encoding="utf-8")
     verdicts = judging(lecture, tmp_path, seeds=1, in_turns=True).grade_all()
-    assert [one.case.name for one in verdicts if one.points] == []
+    assert [verdict.case.name for verdict in verdicts if verdict.points] == []
 
 
 def test_tables_that_flood_the_network_are_judged_in_few_and_short_runs(tmp_path):
@@ -133,7 +133,7 @@ def test_a_total_order_that_is_given_gets_no_points(tmp_path):
     made = judging(5, tmp_path)
     total, fifo = map(
         made.grade,
-        (made.cases[f"the_{one}"] for one in ("order_is_total", "total_order_is_fifo")),
+        (made.cases[f"the_{suffix}"] for suffix in ("order_is_total", "total_order_is_fifo")),
     )
     assert total.outcome is Outcome.NOT_YET_IMPLEMENTED
     assert "like the given TOSEQMulticast, and that is not FIFO order: device " in total.happened
@@ -155,7 +155,9 @@ def test_a_right_solution_of_a_stranger_passes(file, names):
     folder = (HERE / file).parent
     verdicts = judging(lecture, folder, seeds=3, in_turns=True, names=names).grade_all()
     left_out = ("has no class", "it needs")  # of a task that is asked for under a name of its own
-    all_pass(one for one in verdicts if not any(words in one.happened for words in left_out))
+    all_pass(
+        verdict for verdict in verdicts if not any(words in verdict.happened for words in left_out)
+    )
 
 
 # -- solutions on the template of the original course, with its quirks: clients that end the run for
@@ -191,7 +193,7 @@ def on_original(lecture, folder, change, seeds=2, about=()):
     if lecture == 5:  # this file has the style of the original template, and none of its classes
         submission = replace(submission, rests_on="original")
     found = Grader([case for case in cases if case.algorithm in judged], submission).grade_all()
-    return [one for one in found if one.outcome is not Outcome.NOT_YET_IMPLEMENTED]
+    return [verdict for verdict in found if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED]
 
 
 @pytest.mark.parametrize("change", [str, in_calls])
@@ -210,8 +212,8 @@ def test_a_routing_table_may_be_private(tmp_path):
     [("gives_up_after_one_try", Outcome.NOT_YET_IMPLEMENTED), ("waits_for_all", Outcome.FAILED)],
 )
 def test_the_original_paxos_needs_a_majority_but_no_second_try(name, outcome, tmp_path):
-    folder = next(one for one in load_mutants(6) if name in str(one)).write(tmp_path)
-    (case,) = (one for one in load_cases(6) if one.name == "paxos_survives_a_crash")
+    folder = next(mutant for mutant in load_mutants(6) if name in str(mutant)).write(tmp_path)
+    (case,) = (case for case in load_cases(6) if case.name == "paxos_survives_a_crash")
     submission = Submission(6, folder, evidence=False, rests_on="original")
     assert grade_case(case, submission).outcome is outcome
 
@@ -257,7 +259,9 @@ def test_a_mapper_may_store_a_token_that_repeats_a_word(tmp_path):
 @pytest.mark.usefixtures("short_books")
 @pytest.mark.parametrize(("lecture", "variant"), VARIANTS)
 def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_path):
-    old, new = (one if isinstance(one, list) else [one] for one in (variant["old"], variant["new"]))
+    old, new = (
+        edit if isinstance(edit, list) else [edit] for edit in (variant["old"], variant["new"])
+    )
 
     def mistaken(text):
         for before, after in zip(old, new, strict=True):
@@ -267,11 +271,15 @@ def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_pa
 
     seeds = variant.get("seeds", SEEDS.get(lecture, 6))
     found = on_original(lecture, tmp_path, mistaken, seeds, variant.get("about", variant["fails"]))
-    failed = {one.case.name: one.happened for one in found if one.outcome is Outcome.FAILED}
+    failed = {
+        verdict.case.name: verdict.happened
+        for verdict in found
+        if verdict.outcome is Outcome.FAILED
+    }
     assert sorted(failed) == sorted(variant["fails"])
     assert not failed or any(variant["reason"] in happened for happened in failed.values()), failed
     if "points" in variant:
-        assert sum(one.points for one in found) == variant["points"], told(found)
+        assert sum(verdict.points for verdict in found) == variant["points"], told(found)
 
 
 def text_of_suite(lecture):
@@ -287,7 +295,7 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
     def satisfy(runs, *judgements, each=False, rules=(), fallback=()):
         checks = (*rules, *fallback, *judgements, *runs.always)
         for make in runs.smaller:
-            done = [*replace(runs, smaller=[make]).iter_smaller_runs(checks)]
+            done = list(replace(runs, smaller=[make]).iter_smaller_runs(checks))
             found.extend(violation.reason for run, _ in done for violation in run.violations)
             found.extend([] if done else [f"{runs.case.name}: a smaller run cannot be done"])
 
@@ -297,8 +305,8 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
         "satisfy",
         lambda stress, *asked, **options: satisfy(stress.plain, *asked or ["all"], **options),
     )
-    for one in load_cases(lecture):
-        grade_case(one, Submission(lecture, folder, evidence=False))
+    for case in load_cases(lecture):
+        grade_case(case, Submission(lecture, folder, evidence=False))
     return found
 
 
@@ -341,7 +349,7 @@ def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
             load_cases(mutant.lecture), Submission(mutant.lecture, folder, evidence=False), judge
         )
         verdicts = [made.grade(made.cases[name]) for name in mutant.caught_by]
-        return [one for one in verdicts if not mutant.is_caught(one)]
+        return [verdict for verdict in verdicts if not mutant.is_caught(verdict)]
 
     found = missed(seeds=min(mutant.seed, 10)) and missed()
     assert found == [], told(found)
@@ -353,7 +361,7 @@ def task_of(case):
 
 
 @pytest.mark.parametrize(
-    "mutant", [one for one in ALL if one.name.startswith("shortcut_")], ids=str
+    "mutant", [mutant for mutant in ALL if mutant.name.startswith("shortcut_")], ids=str
 )
 def test_a_shortcut_earns_at_most_half_of_its_task(mutant, tmp_path):
     made = judging(mutant.lecture, mutant.write(tmp_path), evidence=False, until_failure=True)

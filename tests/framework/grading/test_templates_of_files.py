@@ -36,7 +36,8 @@ def test_a_file_with_the_structure_of_a_released_template_but_not_its_lines_is_o
 @pytest.mark.slow
 @pytest.mark.parametrize("lecture", WITH_ORIGINAL)
 def test_no_spelling_moves_a_file_to_the_other_template(lecture, tmp_path):
-    file, original = tmp_path / "file.py", ORIGINALS / f"exercise{lecture}.py"
+    file = tmp_path / "file.py"
+    original = ORIGINALS / f"exercise{lecture}.py"
     texts = {
         "ours": pasted(f"exercise{lecture}"),
         detect_template(lecture, original): original.read_text("utf-8"),

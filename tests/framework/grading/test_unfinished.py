@@ -191,7 +191,8 @@ def test_a_copy_that_prints_more_is_no_solution(tmp_path):
     ids=["renamed", "sleeps", "counts", "prints", "unused", "reads another", "writes another"],
 )
 def test_a_class_that_is_only_studied_is_still_the_given_one(tmp_path, old, new, given):
-    file, template = tmp_path / "exercise4.py", EXERCISES / "exercise4.py"
+    file = tmp_path / "exercise4.py"
+    template = EXERCISES / "exercise4.py"
     file.write_text(template.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
     assert is_unchanged_class(file, "TokenRing", template) is given
 

@@ -71,7 +71,7 @@ def test_a_link_to_a_section_stays_if_the_page_has_it():
     ],
 )
 def test_a_picture_is_found_in_every_form(text):
-    assert [*find_link_targets(NAME, text.encode())] == [("docs/p/a (1).png", True)]
+    assert list(find_link_targets(NAME, text.encode())) == [("docs/p/a (1).png", True)]
 
 
 PIECES = [

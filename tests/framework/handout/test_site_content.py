@@ -225,7 +225,8 @@ def test_a_run_of_the_template_has_as_many_devices_as_its_lecture_needs(files, s
 def test_our_texts_have_a_task_for_every_point_and_a_captioned_run(tmp_path):
     files = site_of(tmp_path)
     for lecture in lectures_of_site(files):
-        number, tasks = lecture["number"], lecture["tasks"]
+        number = lecture["number"]
+        tasks = lecture["tasks"]
         cases = load_cases(number) if number in list_lectures_with_suites() else []
         rows = [row["name"] for task in tasks for row in task["cases"]]
         assert sorted(rows) == sorted(case.name for case in cases)

@@ -32,7 +32,8 @@ class InheritedSlot(PrivateSlot):
 
     def __init__(self, number):
         super().__init__(number)
-        self.__number, self.other = -1, "other"
+        self.__number = -1
+        self.other = "other"
 
 
 class SlotAndDictionary(PrivateSlot):

@@ -133,7 +133,8 @@ def test_a_forger_can_change_the_state_of_a_transaction(make):
 
 
 def test_an_unset_slot_differs_from_none():
-    unset, none = awkward.UnsetSlot(1), awkward.UnsetSlot(1)
+    unset = awkward.UnsetSlot(1)
+    none = awkward.UnsetSlot(1)
     none.unset = None
     assert fingerprint(unset, ()) != fingerprint(none, ())
     assert get_static_attribute(unset, "unset") is UNKNOWN

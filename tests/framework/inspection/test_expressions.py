@@ -99,7 +99,7 @@ def test_what_would_run_or_change_the_program_is_unknown(text):
     names = variables()
     calls.clear()
     assert value(text, names) is UNKNOWN
-    assert (calls, names["table"], [*names["numbers"]]) == ([], {1: [5]}, [1, 2])
+    assert (calls, names["table"], list(names["numbers"])) == ([], {1: [5]}, [1, 2])
 
 
 def test_a_private_name_means_the_attribute_of_the_class_around_it():

@@ -141,7 +141,8 @@ def device(tmp_path):
 
 
 def test_a_callable_value_is_a_value_in_every_way(device):
-    value, flag = device.index, type(device.has_work)
+    value = device.index
+    flag = type(device.has_work)
     assert type(value) is not int
     assert (value(), value + 1, value / 2, "abcd"[value]) == (3, 4, 1.5, "d")
     assert (str(value), repr(value), f"{value:02}", hash(value)) == ("3", "3", "03", hash(3))

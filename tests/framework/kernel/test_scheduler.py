@@ -43,10 +43,12 @@ PROGRAMS = st.lists(st.lists(st.integers(0, 5), max_size=6), min_size=1, max_siz
 @pytest.mark.slow
 @given(PROGRAMS)
 def test_tasks_go_on_in_the_order_of_time_and_of_asking_also_in_single_steps(programs):
-    scheduler, asked = attached(), itertools.count()
+    scheduler = attached()
+    asked = itertools.count()
     log = sleeping(scheduler, *programs)
     scheduler.run()
-    queue, expected = [(0, next(asked), name) for name, _ in enumerate(programs)], []
+    queue = [(0, next(asked), name) for name, _ in enumerate(programs)]
+    expected = []
     left = [list(durations) for durations in programs]
     while queue:
         now, _, name = first = min(queue)
@@ -105,7 +107,8 @@ def coroutine_after(scheduler, function):
 
 
 def test_the_coroutine_of_an_ended_task_runs_the_next_one(scheduler):
-    scheduler.max_spare_coroutines, log = 1, []
+    scheduler.max_spare_coroutines = 1
+    log = []
     first = coroutine_after(scheduler, lambda: log.append(1))
     assert coroutine_after(scheduler, lambda: log.append(2)) is first
     scheduler.kill_all()
@@ -114,7 +117,8 @@ def test_the_coroutine_of_an_ended_task_runs_the_next_one(scheduler):
 
 
 def test_a_task_in_a_used_coroutine_can_be_killed_before_it_begins(scheduler):
-    scheduler.max_spare_coroutines, log = 1, []
+    scheduler.max_spare_coroutines = 1
+    log = []
     coroutine_after(scheduler, int)
     scheduler.kill(scheduler.spawn(lambda: log.append("killed"), "b"))
     coroutine_after(scheduler, lambda: log.append("next"))
@@ -122,7 +126,9 @@ def test_a_task_in_a_used_coroutine_can_be_killed_before_it_begins(scheduler):
 
 
 def test_a_task_does_not_inherit_the_context_of_the_one_before(scheduler):
-    scheduler.max_spare_coroutines, variable, log = 1, ContextVar("precision", default=28), []
+    scheduler.max_spare_coroutines = 1
+    variable = ContextVar("precision", default=28)
+    log = []
     coroutine_after(scheduler, lambda: variable.set(2))
     coroutine_after(scheduler, lambda: log.append(variable.get()))
     assert log == [28]

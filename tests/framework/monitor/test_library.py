@@ -60,13 +60,13 @@ def test_an_exception_is_raised_and_what_the_task_has_changed_is_undone():
         state.values.append(13)
         raise KeyError("in the task")
 
-    with monitors(2) as (one, other):
-        one.execute(None, appending(1))
+    with monitors(2) as (first, second):
+        first.execute(None, appending(1))
         with pytest.raises(KeyError, match="in the task"):
-            one.execute(None, failing)
+            first.execute(None, failing)
         with pytest.raises(ZeroDivisionError):
-            one.execute(lambda state: 1 / 0, values)
-        assert one.execute(None, values) == other.execute(None, values) == [1]
+            first.execute(lambda state: 1 / 0, values)
+        assert first.execute(None, values) == second.execute(None, values) == [1]
 
 
 def test_a_task_may_neither_execute_another_one_nor_make_the_state_too_large(monkeypatch, alone):
@@ -82,7 +82,8 @@ def test_a_task_may_neither_execute_another_one_nor_make_the_state_too_large(mon
 
 
 def test_after_the_end_nobody_may_execute_and_who_waits_is_told(alone):
-    asked, outcome = threading.Event(), Queue()
+    asked = threading.Event()
+    outcome = Queue()
 
     def wait():
         try:
@@ -175,9 +176,9 @@ class OtherMake:
         self.heard = self.context.socket(zmq.SUB)
         self.heard.setsockopt(zmq.RCVTIMEO, int(PATIENCE * 1000))
         if keys:
-            for one in (self.publisher, self.heard):
-                one.setsockopt(zmq.CURVE_PUBLICKEY, keys[0])
-                one.setsockopt(zmq.CURVE_SECRETKEY, keys[1])
+            for endpoint in (self.publisher, self.heard):
+                endpoint.setsockopt(zmq.CURVE_PUBLICKEY, keys[0])
+                endpoint.setsockopt(zmq.CURVE_SECRETKEY, keys[1])
             self.publisher.setsockopt(zmq.CURVE_SERVER, 1)
             self.heard.setsockopt(zmq.CURVE_SERVERKEY, keys[2])
         for topic in (0, 2):
@@ -204,7 +205,8 @@ class OtherMake:
 
 @pytest.mark.parametrize("known", [True, False])
 def test_with_keys_frames_are_the_same_and_an_unknown_key_is_refused_and_logged(known, caplog):
-    where, other = free_addresses(2), zmq.curve_keypair()
+    where = free_addresses(2)
+    other = zmq.curve_keypair()
     public = [PUBLIC, other[0] if known else zmq.curve_keypair()[0]]
     with (
         caplog.at_level(logging.WARNING, "emulators.monitor"),

@@ -41,7 +41,7 @@ def group():
 
         def start(*what):
             where = free_addresses(len(what))
-            workers = [stack.enter_context(Worker(n, *one, *where)) for n, one in enumerate(what)]
+            workers = [stack.enter_context(Worker(n, *plan, *where)) for n, plan in enumerate(what)]
             for worker in workers:
                 stack.callback(worker.kill)
             return workers

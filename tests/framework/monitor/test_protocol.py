@@ -21,8 +21,8 @@ from tests.framework.monitor.wild import Network, World, packed
 
 def of(kind, actions):
     """Return the actions of a kind, or the documented frames of a kind that are to be sent."""
-    frames = [decode_frame(one.frame, 3, 99) for one in actions if isinstance(one, Send)]
-    return [one for one in [*actions, *frames] if isinstance(one, kind)]
+    frames = [decode_frame(action.frame, 3, 99) for action in actions if isinstance(action, Send)]
+    return [item for item in [*actions, *frames] if isinstance(item, kind)]
 
 
 def ready(me=0, number=3, **timing):
@@ -37,7 +37,7 @@ def request(sender, number):
 
 
 def token_for(index, queue=(), ln=(0, 0, 0), state=b""):
-    return packed([index + 1, len(queue), *(one + 1 for one in queue), *ln]) + state
+    return packed([index + 1, len(queue), *(waiter + 1 for waiter in queue), *ln]) + state
 
 
 # -- one process, frame by frame
@@ -88,7 +88,8 @@ def test_a_frame_that_is_malformed_or_under_a_false_name_is_dropped_with_a_note(
 
 
 def test_a_process_begins_when_all_others_have_answered_or_it_takes_too_long():
-    met, alone = Protocol(1, 3, b"", 0.0), Protocol(1, 3, b"", 0.0, timing=Timing(start=5.0))
+    met = Protocol(1, 3, b"", 0.0)
+    alone = Protocol(1, 3, b"", 0.0, timing=Timing(start=5.0))
     met.handle(TokenFrame(1, replace(met.newest, ln=(1, 0, 0))), 0.1, 0)  # comes early, and is kept
     for other in (0, 2):
         assert not met.ready
@@ -115,7 +116,7 @@ def test_a_token_at_the_other_make_is_made_again_only_when_that_has_died():
     assert not waiting.holds
     waiting.take()
     waiting.on_process_died(1, 61.0)
-    assert [one.state for one in of(EnterAction, waiting.take())] == [b"known"]
+    assert [action.state for action in of(EnterAction, waiting.take())] == [b"known"]
 
 
 # -- several processes

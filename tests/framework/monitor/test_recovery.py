@@ -72,8 +72,8 @@ def test_half_of_the_processes_goes_on_only_where_a_long_silence_means_death(pre
 @seeds
 def test_a_frozen_holder_finds_its_token_out_of_date_and_its_task_undone(seed):
     world = began(3 + seed % 3, seed)
-    run_until(world, lambda: any(one.inside for one in world.processes))
-    frozen = next(index for index, one in enumerate(world.processes) if one.inside)
+    run_until(world, lambda: any(process.inside for process in world.processes))
+    frozen = next(index for index, process in enumerate(world.processes) if process.inside)
     world.freeze(frozen, 6.0)
     assert_all_goes_on(world)
     assert world.renewed == 1
@@ -90,7 +90,7 @@ def test_nothing_done_is_undone_whatever_happens(misfortune, wild):
         network = Network(0.05, 0.05, 0.1) if wild else Network()
         world = began(3 + seed % 3, seed, network=network, certain=misfortune != "silence")
         for _ in range({"two crashes": 2, "freeze": 3}.get(misfortune, 1)):
-            choice = [index for index, one in enumerate(world.processes) if not one.dead]
+            choice = [index for index, process in enumerate(world.processes) if not process.dead]
             unlucky = holder_of(world) if dice.random() < 0.6 else dice.choice(choice)
             if misfortune == "freeze":
                 world.freeze(unlucky, dice.uniform(0.5, 8))
@@ -105,15 +105,17 @@ def test_nothing_done_is_undone_whatever_happens(misfortune, wild):
 
 @pytest.mark.parametrize("in_order", [True, False])
 def test_a_token_that_came_too_late_for_who_has_left_is_no_reason_to_warn(in_order):
-    one = Protocol(1, 2, b"", 0.0, timing=Timing(start=0.0))
-    one.handle(HeartbeatFrame(0, 7, 0, True, True), 1.0, 0)
+    protocol = Protocol(1, 2, b"", 0.0, timing=Timing(start=0.0))
+    protocol.handle(HeartbeatFrame(0, 7, 0, True, True), 1.0, 0)
     if in_order:
-        one.handle(GoodbyeFrame(0, False), 2.0, 0)
+        protocol.handle(GoodbyeFrame(0, False), 2.0, 0)
     else:
-        one.on_process_died(0, 2.0)
-    one.tick(60.0)
-    assert one.holds
-    notes = [note for note in one.take() if isinstance(note, Note) and "regenerated" in note.text]
+        protocol.on_process_died(0, 2.0)
+    protocol.tick(60.0)
+    assert protocol.holds
+    notes = [
+        note for note in protocol.take() if isinstance(note, Note) and "regenerated" in note.text
+    ]
     assert [note.warning for note in notes] == [not in_order]
 
 
@@ -125,6 +127,10 @@ def test_a_token_sent_to_who_has_left_meanwhile_is_no_reason_to_warn():
     third.handle(TokenFrame(1, TokenState((), (1, 0, 0), b"done")), 2.1, 0)
     third.handle(GoodbyeFrame(0, False), 2.2, 0)
     third.tick(60.0)
-    notes = [one for one in third.take() if isinstance(one, Note) and "regenerated" in one.text]
+    notes = [
+        action
+        for action in third.take()
+        if isinstance(action, Note) and "regenerated" in action.text
+    ]
     assert third.newest.state == b"done"
     assert [note.warning for note in notes] == [False]

@@ -123,8 +123,10 @@ class World:
 
     def run_to_the_end(self, limit: float = 10_000.0) -> None:
         """Run until every living process has executed all it wants."""
-        self.run(limit, lambda: all(one.dead or one.wanted == 0 for one in self.processes))
-        assert all(one.dead or one.wanted == 0 for one in self.processes), self.now
+        self.run(
+            limit, lambda: all(process.dead or process.wanted == 0 for process in self.processes)
+        )
+        assert all(process.dead or process.wanted == 0 for process in self.processes), self.now
 
     def _wake(self, index: int) -> None:
         """Tick whenever the protocol wants to."""
@@ -142,7 +144,9 @@ class World:
     def _enter(self, index: int, enter: EnterAction) -> None:
         process = self.processes[index]
         state = unpacked(enter.state)
-        self.overlaps += any(one.inside is not None and not one.dead for one in self.processes)
+        self.overlaps += any(
+            process.inside is not None and not process.dead for process in self.processes
+        )
         if not self.predicate(index, state):
             self.asked_in_vain += 1
             process.protocol.refused(enter.ticket, self.now)
@@ -223,12 +227,13 @@ class World:
         """The living process that has the token, or None while it is on its way."""
         processes = enumerate(self.processes)
         return next(
-            (index for index, one in processes if one.protocol.holds and not one.dead), None
+            (index for index, process in processes if process.protocol.holds and not process.dead),
+            None,
         )
 
     def judge(self) -> None:
         """Nothing that was reported as done is missing; nothing is there twice or that was lost."""
-        alive = [one.protocol.newest for one in self.processes if not one.dead]
+        alive = [process.protocol.newest for process in self.processes if not process.dead]
         state = unpacked(max(alive, key=lambda body: body.age).state)
         assert len(set(state)) == len(state)
         assert set(self.done) <= set(state)

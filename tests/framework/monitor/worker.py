@@ -37,7 +37,7 @@ def main(index, tasks, end, addresses):
         elif end == "last":
             expected = int(input())
             with monitor.when(lambda state: len(state.values) >= expected) as state:
-                say("counts", [state.values.count(one) for one in range(len(addresses))])
+                say("counts", [state.values.count(writer) for writer in range(len(addresses))])
 
 
 if __name__ == "__main__":

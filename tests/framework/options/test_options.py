@@ -49,7 +49,8 @@ def test_a_command_that_it_is_not_for_refuses_it(option):
 
 
 def test_a_recording_keeps_it(option, tmp_path):
-    value, file = other_value(option), tmp_path / "run.jsonl"
+    value = other_value(option)
+    file = tmp_path / "run.jsonl"
     run(0, type="async", record=file, **{option.name: value})
     assert getattr(run(replay=file).run.config, option.name) == value
 
@@ -93,7 +94,7 @@ def test_a_sweep_compares_an_option_with_its_absence():
 
 def test_an_option_is_refused_by_its_declaration(monkeypatch):
     def check(value, config):
-        return "needs more devices" * (config.devices < 4)
+        return "needs more devices" if config.devices < 4 else ""
 
     monkeypatch.setitem(OPTIONS, "fifo", OPTIONS["fifo"]._replace(not_for=["sync"], check=check))
     assert refusal(*PING, "--fifo") == "--fifo needs another type of network: choose --type async"

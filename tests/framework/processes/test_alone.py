@@ -55,7 +55,7 @@ def frame(text, number=1, sent=0, delay=0, clock=None):
 
 def run(work, *arriving, **options):
     """Run device 0 of two, with something on its way to it."""
-    wire = Wire([*arriving])
+    wire = Wire(list(arriving))
     kind = type("Kind", (Device,), {"run": work, "__module__": "exercise1"})
     apart = IsolatedDeviceFactory(lambda: LoadedExercise(kind, lambda: [MODULE]), 1)
     setup = ProcessSetup(0, wire, 1, on_end=lambda: made.scheduler.stop("ended"), **options)
@@ -79,7 +79,7 @@ def heard(*arriving, **options):
 
 @pytest.mark.parametrize(
     ("faults", "texts"),
-    [(Network(), [*range(2, 20), 1]), (Network(fifo=True), [*range(1, 20)])],
+    [(Network(), [*range(2, 20), 1]), (Network(fifo=True), list(range(1, 20)))],
     ids=["a delayed message is overtaken", "not on a fifo channel"],
 )
 def test_what_arrives_at_once_is_received_in_order(faults, texts):

@@ -110,6 +110,6 @@ def test_any_bytes_and_a_message_with_a_wrong_byte_are_a_message_or_refused(
 ):
     frame = bytearray(CODEC.encode(contents.Note, {"text": content}))
     frame[at % len(frame)] = byte
-    for one in (noise, bytes(frame)):
+    for payload in (noise, bytes(frame)):
         with contextlib.suppress(MalformedMessage):
-            CODEC.decode(one)
+            CODEC.decode(payload)

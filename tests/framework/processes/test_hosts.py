@@ -25,7 +25,10 @@ def hosts_file(folder, devices=2, keys=""):
     """Write a file of hosts that are all on this machine, at ports that nobody uses just now."""
     addresses = free_addresses(devices)
     file = folder / "hosts.toml"
-    file.write_text(f"devices = {addresses}\n" + f'keys = "{keys}"\n' * bool(keys))
+    text = f"devices = {addresses}\n"
+    if keys:
+        text += f'keys = "{keys}"\n'
+    file.write_text(text)
     return file
 
 
@@ -34,7 +37,8 @@ def keys(tmp_path):
     """Two files of the same two hosts: with their keys, and with keys of another run."""
     for folder in ("keys", "others"):
         assert command("keys", tmp_path / folder, "--devices", 2).status == 0
-    file, wrong = hosts_file(tmp_path, keys="keys"), tmp_path / "wrong.toml"
+    file = hosts_file(tmp_path, keys="keys")
+    wrong = tmp_path / "wrong.toml"
     wrong.write_text(file.read_text().replace('"keys"', '"others"'))
     return file, wrong
 
@@ -95,15 +99,15 @@ def test_a_machine_with_other_keys_or_another_version_of_the_exercise_is_named(t
 @pytest.mark.slow
 def test_a_device_that_is_killed_and_started_again_is_missing_in_between(tmp_path):
     file = hosts_file(tmp_path)
-    with everybody(file, [0, 1], *TALK, "--max-time", "60") as (one, two):
-        one.until("device 0 hears 1")
+    with everybody(file, [0, 1], *TALK, "--max-time", "60") as (survivor, two):
+        survivor.until("device 0 hears 1")
         two.process.kill()
-        one.until("Device 1 has been missing since")
+        survivor.until("Device 1 has been missing since")
         with everybody(file, [1], *TALK, "--max-time", "60") as (again,):
-            one.until("Device 1 is back at")
+            survivor.until("Device 1 is back at")
             again.until("device 1 hears 0")
-            one.interrupt()
-            status, out, _ = one.rest()
+            survivor.interrupt()
+            status, out, _ = survivor.rest()
     assert status == 130
     assert re.search(
         r"Device 1 has been missing since [0-9.]+ s\n\tDevice 1 is back at [0-9.]+ s", out

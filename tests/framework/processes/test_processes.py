@@ -25,11 +25,11 @@ TALK = ("--lecture", "0", "--algorithm", "Talker", "--type", "process", "--quiet
 
 @pytest.mark.slow
 def test_every_device_draws_for_itself_the_same_again_sleeps_and_pickles():
-    one, again = (json.loads(real("Ordinary", "--json").out)["results"] for _ in range(2))
-    assert one == again
+    first, again = (json.loads(real("Ordinary", "--json").out)["results"] for _ in range(2))
+    assert first == again
     found = [
         re.fullmatch(r"(Device \d) drew (.*), slept True, copied True", line).groups()
-        for line in one
+        for line in first
     ]
     assert [device for device, _ in found] == ["Device 0", "Device 1", "Device 2"]
     assert len({drawn for _, drawn in found}) == 3
@@ -130,7 +130,10 @@ else: os._exit(3)
             "has not received yet are lost with it",
         ),
         ("[[crash]]\ndevice = 7\nat = 1", (), "the devices are 0 to 2"),
-        *(("", (one,), "--replay FILE") for one in ("--pace=1", "--gui", "--check-determinism")),
+        *(
+            ("", (option,), "--replay FILE")
+            for option in ("--pace=1", "--gui", "--check-determinism")
+        ),
     ],
 )
 def test_what_only_a_simulated_network_can_do_is_refused(tmp_path, lines, options, says):

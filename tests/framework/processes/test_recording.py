@@ -101,7 +101,7 @@ def test_a_drawn_topology_is_the_same_in_each_process_and_in_the_simulator(file)
     options = ("--devices", 4, "--topology", "random:0.2", "--record", file)
     done = results(real("Repeater", *options))
     near = [json.loads(re.findall(r"\[.*?\]", line)[0]) for line in done.splitlines()]
-    assert all(one in near[other] for one, others in enumerate(near) for other in others)
+    assert all(node in near[other] for node, others in enumerate(near) for other in others)
     assert any(len(others) < 3 for others in near)
     assert results(replayed(file)) == done
 
@@ -178,7 +178,8 @@ def test_a_run_that_is_killed_leaves_a_recording_that_replays_as_far_as_it_goes(
     ],
 )
 def test_properties_judge_a_real_run(algorithm, folder, lecture, checks, status, says):
-    options = ("--devices", 3 + 2 * (lecture == 6), "--max-time", 2 + 3 * lecture)
+    devices = 5 if lecture == 6 else 3
+    options = ("--devices", devices, "--max-time", 2 + 3 * lecture)
     done = real(algorithm, *options, "--check", checks, folder=folder, lecture=lecture)
     assert done.status == status, done.out + done.err
     assert says in done.out
@@ -188,7 +189,8 @@ def test_properties_judge_a_real_run(algorithm, folder, lecture, checks, status,
 
 
 def test_a_real_run_can_be_stepped_backwards(recorded):
-    seen, last = set(), {}
+    seen = set()
+    last = {}
     for line in lines(recorded)[:-1]:  # its order agrees with what happened before what
         assert line.t >= last.get(line.d, 0)
         last[line.d] = line.t
@@ -216,7 +218,7 @@ def test_whoever_acts_in_a_real_run_goes_on_in_a_simulated_one(recorded, file):
     stepper.act("drop", dropped)
     stepper.go_to(60)
     assert (len(stepper.branches()), stepper.position) == (2, 60)
-    assert dropped not in {e.subject[1] for e in stepper.trace.of("receive")}
+    assert dropped not in {event.envelope.serial for event in stepper.trace.of("receive")}
     save_recording(config, stepper, file)
     stepper.close()
     replayed(file)
@@ -313,5 +315,7 @@ def test_a_link_can_be_cut_in_the_replay_of_a_real_run(recorded):
     walked.go_to(0)
     walked.act("cut", 1)
     walked.go_to(20)
-    assert [one.problem for one in walked.emulator.failures if one.device is not None] == []
+    assert [
+        failure.problem for failure in walked.emulator.failures if failure.device is not None
+    ] == []
     walked.close()

@@ -67,8 +67,8 @@ def pair(request, folder, made, unix, monkeypatch):
         "zeromq": lambda index: made(ZeroMQTransport(index, "tcp://127.0.0.1:*")),
     }
     ends = [kinds[request.param](index) for index in range(2)]
-    for one in ends:
-        one.connect({0: ends[0].address, 1: ends[1].address})
+    for transport in ends:
+        transport.connect({0: ends[0].address, 1: ends[1].address})
     return ends
 
 
@@ -86,26 +86,26 @@ def taken(end, many, sender=None):
 
 
 def test_frames_go_both_ways_in_order_and_say_from_whom(pair):
-    one, other = pair
+    first, second = pair
     frames = [str(number).encode() * number for number in range(1, 300)]
-    assert all(one.send(1, frame) for frame in frames)
-    assert taken(other, len(frames), one) == [(0, frame) for frame in frames]
-    other.send(0, b"pong")
-    assert taken(one, 1) == [(1, b"pong")]
+    assert all(first.send(1, frame) for frame in frames)
+    assert taken(second, len(frames), first) == [(0, frame) for frame in frames]
+    second.send(0, b"pong")
+    assert taken(first, 1) == [(1, b"pong")]
 
 
 def test_a_large_frame_waits_until_its_receiver_reads(pair):
-    one, other = pair
+    first, second = pair
     large = b"x" * (4 << 20)
-    assert one.send(1, large)
-    assert one.send(1, b"after it")
-    assert taken(other, 2, one) == [(0, large), (0, b"after it")]
+    assert first.send(1, large)
+    assert first.send(1, b"after it")
+    assert taken(second, 2, first) == [(0, large), (0, b"after it")]
 
 
 def test_waiting_ends_when_it_is_told_to_or_its_time_is_over(pair):
-    one, other = pair
-    one.wake()
-    assert one.wait(LONG) == other.wait(0.01) == []
+    first, second = pair
+    first.wake()
+    assert first.wait(LONG) == second.wait(0.01) == []
 
 
 def test_a_frame_over_the_limit_or_to_nobody_is_dropped_and_counted(pair, monkeypatch):
@@ -121,34 +121,35 @@ def test_a_frame_over_the_limit_or_to_nobody_is_dropped_and_counted(pair, monkey
 
 def test_a_slow_device_gets_everything_and_one_that_never_reads_holds_nobody_up(pair, monkeypatch):
     monkeypatch.setattr(sockets, "MAX_BUFFERED_BYTES", 1 << 20)
-    one, other = pair
-    reader = threading.Thread(target=lambda: found.extend(taken(other, 100)))
+    first, second = pair
+    reader = threading.Thread(target=lambda: found.extend(taken(second, 100)))
     found: list[object] = []
     reader.start()
     large = b"x" * 100_000
-    assert all(one.send(1, large) for _ in range(100))
-    one.flush(LONG)
+    assert all(first.send(1, large) for _ in range(100))
+    first.flush(LONG)
     reader.join()
     assert found == [(0, large)] * 100
-    if isinstance(one, sockets.SocketTransport):
+    if isinstance(first, sockets.SocketTransport):
         monkeypatch.setattr(sockets, "SEND_TIMEOUT", 0.1)
         # The system's own buffers fill up first, and their size varies.
-        assert not all(one.send(1, large) for _ in range(2000))
-        sent = [one.send(1, large) for _ in range(10)]
-        assert one.dropped == {"messages to a device that does not read": 1 + sent.count(False)}
+        assert not all(first.send(1, large) for _ in range(2000))
+        sent = [first.send(1, large) for _ in range(10)]
+        assert first.dropped == {"messages to a device that does not read": 1 + sent.count(False)}
 
 
 def test_a_channel_that_breaks_is_made_again_and_a_device_that_is_gone_is_no_error(unix):
-    one, other = unix(0), unix(1, keep=lambda end: end)
-    one.connect({1: other.address})
-    one.send(1, b"first")
-    assert taken(other, 1) == [(0, b"first")]
-    one._outgoing[1].socket.shutdown(socket.SHUT_RDWR)
-    assert one.send(1, b"second")
-    assert taken(other, 1) == [(0, b"second")]
-    assert one.dropped == {}
-    other.close()
-    assert [one.send(1, b"hello") for _ in range(3)][-1] is False
+    first = unix(0)
+    second = unix(1, keep=lambda end: end)
+    first.connect({1: second.address})
+    first.send(1, b"first")
+    assert taken(second, 1) == [(0, b"first")]
+    first._outgoing[1].socket.shutdown(socket.SHUT_RDWR)
+    assert first.send(1, b"second")
+    assert taken(second, 1) == [(0, b"second")]
+    assert first.dropped == {}
+    second.close()
+    assert [first.send(1, b"hello") for _ in range(3)][-1] is False
 
 
 def framed(body):
@@ -170,12 +171,13 @@ STRANGERS = {
 
 @pytest.mark.parametrize("data", STRANGERS.values(), ids=STRANGERS.keys())
 def test_strangers_get_nothing_in_and_break_nothing(unix, data):
-    one, honest = unix(0), unix(1)
-    with sockets._open_connection(one.address) as stranger:
+    receiver = unix(0)
+    honest = unix(1)
+    with sockets._open_connection(receiver.address) as stranger:
         stranger.sendall(data)
-    honest.connect({0: one.address})
+    honest.connect({0: receiver.address})
     honest.send(0, b"hello")
-    assert taken(one, 1) == [(1, b"hello")]
+    assert taken(receiver, 1) == [(1, b"hello")]
 
 
 # -- ZeroMQ
@@ -212,7 +214,7 @@ def test_a_device_that_restarts_at_a_new_address_is_reached_there(made):
 
 def test_with_keys_a_device_speaks_for_itself_only(made):
     pairs = [[key.decode() for key in zmq.curve_keypair()] for _ in range(3)]
-    public = [one for one, _ in pairs]
+    public = [public_key for public_key, _ in pairs]
     ends = [
         made(ZeroMQTransport(index, "tcp://127.0.0.1:*", CurveKeys(secret, public)))
         for index, (_, secret) in enumerate(pairs)

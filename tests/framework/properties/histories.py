@@ -129,7 +129,7 @@ class Over:
 
     def in_transit(self) -> list[Any]:
         """Return what was sent and not received."""
-        return [*map(as_envelope, self.waiting)]
+        return list(map(as_envelope, self.waiting))
 
     @property
     def time(self) -> int:

@@ -40,12 +40,14 @@ def agree(verdicts):
 
 
 def consensus_history(random):
-    steps: list[Step] = [("call", one, ("initial_value", random.randint(0, 1))) for one in DEVICES]
+    steps: list[Step] = [
+        ("call", index, ("initial_value", random.randint(0, 1))) for index in DEVICES
+    ]
     wrong = random.random() < 0.5
     agreed = random.randint(0, 1)
-    for one in DEVICES:
+    for index in DEVICES:
         value = random.randint(0, 2) if wrong else agreed
-        steps.append(("call", one, ("consensus_reached", value)))
+        steps.append(("call", index, ("consensus_reached", value)))
     if random.random() < 0.5:
         steps.append(("crash", random.choice(DEVICES)))
     random.shuffle(steps)
@@ -59,9 +61,9 @@ def test_consensus_is_about_devices_that_never_crash():
         steps = consensus_history(Random(seed))
         correct = {*DEVICES} - {step[1] for step in steps if step[0] == "crash"}
         calls = [(step[1], *step[2]) for step in steps if step[0] == "call"]
-        decided = {value for one, name, value in calls if name[0] == "c" and one in correct}
-        proposed = {one: value for one, name, value in calls if name[0] == "i"}
-        theirs = {proposed[one] for one in correct}
+        decided = {value for index, name, value in calls if name[0] == "c" and index in correct}
+        proposed = {index: value for index, name, value in calls if name[0] == "i"}
+        theirs = {proposed[index] for index in correct}
         return {
             "agreement": (holds(asked("agreement", 6), steps), len(decided) <= 1),
             "validity": (holds(asked("validity", 6), steps), decided <= {*proposed.values()}),
@@ -94,7 +96,11 @@ def orders_of(random, contents):
 def multicast(contents, orders):
     return [
         *[("call", 0, ("send", content)) for content in contents],
-        *[("call", one, ("deliver", each)) for one, order in enumerate(orders) for each in order],
+        *[
+            ("call", index, ("deliver", each))
+            for index, order in enumerate(orders)
+            for each in order
+        ],
     ]
 
 
@@ -106,7 +112,8 @@ def test_total_order_is_one_order_for_every_two_devices(contents):
         if any(len(order) < len(contents) for order in orders) and len({*contents}) < 4:
             return {}  # which of two equal ones is missing?
         one_order = all(
-            [one for one in first if one in second] == [one for one in second if one in first]
+            [content for content in first if content in second]
+            == [content for content in second if content in first]
             for first, second in combinations(orders, 2)
         )
         return {"order": (holds(asked("total_order", 5), multicast(contents, orders)), one_order)}
@@ -118,7 +125,7 @@ def test_total_order_is_one_order_for_every_two_devices(contents):
 def test_agreement_is_that_all_deliver_or_none():
     def compared(seed):
         orders = orders_of(Random(seed), "abc")
-        sent_to = {one for one, order in enumerate(orders) if len(order) == 3}
+        sent_to = {index for index, order in enumerate(orders) if len(order) == 3}
         steps = multicast("abc", orders)
         steps[3:3] = [("send", 0, to, to + 1, {"_content": "c"}) for to in sent_to]
         found = holds(asked("agreement", 5), steps)
@@ -167,8 +174,8 @@ def test_the_first_arrival_of_a_message_counts_in_fifo_and_causal_order(doubled)
         made.run()
         overtaken = [
             earlier[0] == later[0]
-            for one in made.devices
-            for earlier, later in combinations(dict.fromkeys(one.arrived), 2)
+            for receiver in made.devices
+            for earlier, later in combinations(dict.fromkeys(receiver.arrived), 2)
             if later[1] < earlier[1]
         ]
         return {
@@ -187,23 +194,23 @@ def test_one_device_at_a_time_is_inside_and_enters_in_the_order_of_asking():
         random = Random(seed)
         steps: list[Step] = []
         told: list[int] = []  # devices that know of all requests before their own
-        stages = {one: iter(("ask", "enter", "leave")) for one in DEVICES}
-        for one in random.sample([one for one in DEVICES for _ in range(3)], 9):
-            kind = next(stages[one])
+        stages = {index: iter(("ask", "enter", "leave")) for index in DEVICES}
+        for index in random.sample([index for index in DEVICES for _ in range(3)], 9):
+            kind = next(stages[index])
             if kind == "ask" and told and random.random() < 0.7:
                 serial = 1 + len(steps)
-                steps += [("send", told[-1], one, serial), ("receive", told[-1], one, serial)]
-                told.append(one)
+                steps += [("send", told[-1], index, serial), ("receive", told[-1], index, serial)]
+                told.append(index)
             elif kind == "ask" and not told:
-                told.append(one)
-            steps.append((kind, one))
+                told.append(index)
+            steps.append((kind, index))
         place = {step[:2]: at for at, step in enumerate(steps) if len(step) == 2}
         alone = not any(
-            place["enter", one] < place["enter", other] < place["leave", one]
-            for one, other in permutations(DEVICES, 2)
+            place["enter", index] < place["enter", other] < place["leave", index]
+            for index, other in permutations(DEVICES, 2)
         )
         in_order = all(
-            place["enter", one] < place["enter", other] for one, other in combinations(told, 2)
+            place["enter", index] < place["enter", other] for index, other in combinations(told, 2)
         )
         return {
             "exclusion": (holds(asked("mutual_exclusion"), steps), alone),
@@ -219,29 +226,29 @@ def test_one_device_at_a_time_is_inside_and_enters_in_the_order_of_asking():
 def test_routes_are_right_if_each_hop_brings_a_message_one_link_closer():
     def compared(seed):
         random = Random(seed)
-        near = {one: {other for other in range(4) if other != one} for one in range(4)}
-        for one, other in random.sample([*combinations(range(4), 2)], 3):
-            near[one] -= {other}
-            near[other] -= {one}
-        far = {(one, one): 0 for one in near}
+        near = {node: {other for other in range(4) if other != node} for node in range(4)}
+        for node, other in random.sample(list(combinations(range(4), 2)), 3):
+            near[node] -= {other}
+            near[other] -= {node}
+        far = {(node, node): 0 for node in near}
         for distance in range(1, 4):
-            for one, other in permutations(near, 2):
-                if any(far.get((hop, other)) == distance - 1 for hop in near[one]):
-                    far.setdefault((one, other), distance)
+            for node, other in permutations(near, 2):
+                if any(far.get((hop, other)) == distance - 1 for hop in near[node]):
+                    far.setdefault((node, other), distance)
         rows = {
-            (one, other): (min(hop for hop in near[one] if far[hop, other] == links - 1), links)
-            for (one, other), links in far.items()
+            (node, other): (min(hop for hop in near[node] if far[hop, other] == links - 1), links)
+            for (node, other), links in far.items()
             if links
         }
         right = {*rows}
         if random.random() < 0.5:
-            changed = random.choice([*permutations(near, 2)])
+            changed = random.choice(list(permutations(near, 2)))
             rows[changed] = (min(near[changed[0]], default=0), random.randint(1, 2))
-        tables = {one: {to: row for (at, to), row in rows.items() if at == one} for one in near}
-        devices = [device(one, neighbors=near[one], routing_table=tables[one]) for one in near]
+        tables = {node: {to: row for (at, to), row in rows.items() if at == node} for node in near}
+        devices = [device(node, neighbors=near[node], routing_table=tables[node]) for node in near]
         closer = {*rows} == right and all(
-            links == far[one, to] and far[hop, to] == links - 1
-            for (one, to), (hop, links) in rows.items()
+            links == far[node, to] and far[hop, to] == links - 1
+            for (node, to), (hop, links) in rows.items()
         )
         return {"routes": (holds(asked("shortest_routes", 2), [], devices), closer)}
 

@@ -26,8 +26,9 @@ class Working(Property):
         self.clocks = clocks
 
     def on_log(self, event):
-        self.clocks.real += event[3][0]
-        self.clocks.worked += event[3][1]
+        *_, (real_seconds, cpu_seconds) = event
+        self.clocks.real += real_seconds
+        self.clocks.worked += cpu_seconds
 
 
 def gives_up(clocks, durations):

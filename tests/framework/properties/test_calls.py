@@ -91,7 +91,8 @@ class Heard(Property):
         self.told: list[Any] = []
 
     def on_call(self, event):
-        self.told.append((event[2], *event[3]))
+        _, _, device, call = event
+        self.told.append((device, *call))
 
 
 @pytest.mark.parametrize(
@@ -105,9 +106,9 @@ def test_a_call_through_layers_and_base_classes_is_told_once_and_is_no_event(
     tmp_path, algorithm, heard, told
 ):
     (tmp_path / "demo.py").write_text(LAYERS, encoding="utf-8")
-    one = Heard()
-    ran = run(0, algorithm, "sync", 2, exercises=tmp_path, properties=[one])
+    listener = Heard()
+    ran = run(0, algorithm, "sync", 2, exercises=tmp_path, properties=[listener])
     assert ran.failures == []
     assert [device.application.heard for device in ran.devices] == heard
-    assert one.told == [(i, name, values[i]) for i in range(2) for name, *values in told]
+    assert listener.told == [(i, name, values[i]) for i in range(2) for name, *values in told]
     assert {event.kind for event in ran.trace} == {"round", "end"}

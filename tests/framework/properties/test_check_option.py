@@ -39,7 +39,7 @@ def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypa
     out = command(*greedy, "--json", "--check", "mutual_exclusion,deadlock").out
     first, second = json.loads(out)["properties"]
     assert (first["name"], first["holds"]) == ("mutual_exclusion", False)
-    assert [(one["kind"], one["when"], one["line"]) for one in first["events"]] == [
+    assert [(event["kind"], event["when"], event["line"]) for event in first["events"]] == [
         ("enter", "round 1", 8)
     ] * 2
     assert (second["name"], second["holds"], second["judged"]) == ("deadlock", None, False)
@@ -54,7 +54,8 @@ def test_all_means_what_the_algorithm_promises():
 
 @pytest.mark.slow
 def test_a_violation_alone_gives_status_1_in_a_replay_too(tmp_path):
-    file, check = tmp_path / "run.jsonl", ("--quiet", "--check", "message_budget=3")
+    file = tmp_path / "run.jsonl"
+    check = ("--quiet", "--check", "message_budget=3")
     status, out, err = command(*RICART, *check, "--record", file)
     assert (status, err, "Step through it: " in out) == (1, "", True)
     for more in ((), ("--type", "stepping", "--no-gui")):
@@ -65,7 +66,8 @@ def test_a_violation_alone_gives_status_1_in_a_replay_too(tmp_path):
 
 @pytest.mark.slow
 def test_a_recording_is_the_same_with_and_without_properties(tmp_path):
-    plain, judged = tmp_path / "plain", tmp_path / "judged"
+    plain = tmp_path / "plain"
+    judged = tmp_path / "judged"
     five = ("--lecture", 5, "--algorithm", "TOSEQMulticast", "--seed", 1, "--quiet")
     command(*five, "--record", plain)
     command(*five, "--record", judged, "--check", "fifo,causal,total_order,deadlock")

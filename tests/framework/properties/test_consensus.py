@@ -49,7 +49,7 @@ def test_a_disagreement_shows_the_lies_and_names_the_liar(tmp_path):
     network = Network.parse({"byzantine": [{"device": 4, "class": DoubleVoter}]}, "a test")
     result = result_of(tmp_path, "agreement", network=network, decisions=(0, 1, 0, 1, 0))
     (violation,) = result.violations
-    assert {event[2] for event in violation.events if event[0] == "send"} == {4}
+    assert {device for kind, _, device, _ in violation.events if kind == "send"} == {4}
     assert result.properties[0].exempt() == {4: "byzantine"}
 
 

@@ -11,6 +11,7 @@ from emulators.api.lectures import about
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.cannot_tell import CannotTell
 from emulators.Device import Device
+from emulators.events.model import Event
 from emulators.operations import invoke, respond
 from emulators.properties.linearizability.checker import linearize
 from emulators.properties.linearizability.history import History
@@ -39,7 +40,7 @@ def history(text):
 
 
 def told(verdict):
-    return [str(one) for one in verdict.conflict]
+    return [str(operation) for operation in verdict.conflict]
 
 
 # -- what is linearizable, found out by trying everything
@@ -47,9 +48,9 @@ def told(verdict):
 
 def legal(order, specification):
     state = specification.initial
-    for one in order:
-        state, result = specification.apply(state, one.name, one.argument)
-        if one.end is not None and result != one.result:
+    for operation in order:
+        state, result = specification.apply(state, operation.name, operation.argument)
+        if operation.end is not None and result != operation.result:
             return False
     return True
 
@@ -64,8 +65,8 @@ def in_time(order):
 
 def brute_force(operations, specification):
     """Try every order of the completed operations and any of the pending ones."""
-    completed = [one for one in operations if one.end is not None]
-    pending = [one for one in operations if one.end is None]
+    completed = [operation for operation in operations if operation.end is not None]
+    pending = [operation for operation in operations if operation.end is None]
     chosen = (
         [*completed, *some]
         for count in range(len(pending) + 1)
@@ -103,7 +104,9 @@ def histories(draw, kind, most=6, swaps=False):
     asked = ASKED[kind]
     if swaps:
         asked = st.one_of(asked, st.tuples(st.just("cas"), st.tuples(VALUES, VALUES)))
-    made, busy, specification = History(), {}, kind()
+    made = History()
+    busy = {}
+    specification = kind()
     state = specification.initial
     for _ in range(draw(st.integers(2, 2 * most))):
         client = draw(st.integers(0, 2))
@@ -133,14 +136,16 @@ def test_the_search_agrees_with_trying_every_order(kind, data):
     for order in verdict.orders.values():
         assert in_time(order)
         assert legal(order, specification)
-        assert {one for one in operations if one.end is not None} <= set(order)
+        assert {operation for operation in operations if operation.end is not None} <= set(order)
     if verdict.conflict:
         assert not brute_force(verdict.conflict, specification)
-        last = max(one.end for one in verdict.conflict if one.end is not None)
+        last = max(operation.end for operation in verdict.conflict if operation.end is not None)
         before = [
-            one if one.end is not None and one.end < last else one._replace(end=None, result=None)
-            for one in operations
-            if one.start < last
+            operation
+            if operation.end is not None and operation.end < last
+            else operation._replace(end=None, result=None)
+            for operation in operations
+            if operation.start < last
         ]
         assert brute_force(before, specification)
 
@@ -261,7 +266,7 @@ def test_a_run_with_a_stale_read_violates_the_property():
     seen.end(emulator)
     assert seen.violation is not None
     assert seen.violation.reason.startswith("device 1 reads None after device 0 wrote")
-    assert [event[0] for event in seen.violation.events] == ["invoke", "respond"] * 2
+    assert [kind for kind, *_ in seen.violation.events] == ["invoke", "respond"] * 2
     _, written, _, read = seen.violation.events
     assert seen.violation.about == (about.event(read), about.event(written))
 
@@ -286,13 +291,14 @@ def test_equality_decides_about_a_value_as_it_was(written, read, equal):
 
 
 def test_equal_histories_at_other_times_are_one_state():
-    one, other = Linearizable(), Linearizable()
-    for seen, time in ((one, 5), (other, 9)):
+    first = Linearizable()
+    second = Linearizable()
+    for seen, time in ((first, 5), (second, 9)):
         seen.on_invoke(("invoke", time, 1, ("write", 1, None)))
-    assert one.state() == other.state()
-    fork = one.fork()
+    assert first.state() == second.state()
+    fork = first.fork()
     fork.on_respond(("respond", 9, 1, None))
-    assert fork.state() != one.state()
+    assert fork.state() != first.state()
 
 
 @pytest.mark.slow
@@ -311,8 +317,9 @@ def test_answer_by_answer_the_verdict_is_that_of_the_whole_history(kind, data):
     judge = Linearizable(kind or Register)
     events = [("invoke", op.start, op.client, (op.name, op.argument, None)) for op in operations]
     events += [("respond", op.end, op.client, op.result) for op in operations if op.end]
-    for event in sorted(events, key=lambda event: event[1]):
-        getattr(judge, f"on_{event[0]}")(event)
+    for event in sorted(events, key=lambda event: Event(*event).time):
+        event_kind, *_ = event
+        getattr(judge, f"on_{event_kind}")(event)
     assert (judge.violation is None) == brute_force(operations, (kind or Register)())
 
 

@@ -407,7 +407,8 @@ def test_so_it_does_in_a_script(tmp_path):
 
 
 def test_properties_with_events_only_see_changes_and_share_a_summary():
-    summed_up, seen = [], []
+    summed_up = []
+    seen = []
 
     def has_ended(device):
         summed_up.append(device.index)
@@ -417,7 +418,8 @@ def test_properties_with_events_only_see_changes_and_share_a_summary():
         events_only = True
 
         def on_change(self, event):
-            seen.append(self.summary(event[2], has_ended))
+            _, _, device, _ = event
+            seen.append(self.summary(device, has_ended))
 
     SyncEmulator(3, PingPong, seed=1, quiet=True, properties=[Ending(), Ending()]).run()
     assert set(seen) == {False, True}

@@ -57,8 +57,10 @@ def changeable(value):
 @settings(max_examples=25, deadline=None, derandomize=True)
 @given(VALUES, st.integers(0, 20))
 def test_a_change_at_any_depth_is_noticed_and_leaves_earlier_snapshots_alone(value, place):
-    lens, device = SnapshotCache(), holding(kept=[value])
-    before, first = copy.deepcopy(device.kept), lens.snapshot(0, device)
+    lens = SnapshotCache()
+    device = holding(kept=[value])
+    before = copy.deepcopy(device.kept)
+    first = lens.snapshot(0, device)
     assert isinstance(first, PlainSnapshot)
     assert lens.snapshot(0, device) is first
     changes = changeable(device.kept)
@@ -76,7 +78,8 @@ def test_to_change_a_copy_changes_neither_the_device_nor_the_next_copy():
 
 
 def test_what_can_change_is_copied_when_it_joins_what_cannot():
-    lens, device = SnapshotCache(), holding(log=[(1, 2)], last=None)
+    lens = SnapshotCache()
+    device = holding(log=[(1, 2)], last=None)
     lens.snapshot(0, device)
     device.last = [4]
     assert lens.snapshot(0, device).copy().last is not device.last
@@ -95,7 +98,8 @@ def test_a_device_that_is_no_tree_of_plain_data_is_copied_all_the_same():
 
 def test_a_device_that_shares_a_part_for_a_moment_is_quick_to_look_at_again():
     entry = Box(1)
-    lens, device = SnapshotCache(), holding(outbox=[entry, entry])
+    lens = SnapshotCache()
+    device = holding(outbox=[entry, entry])
     first, second = lens.snapshot(0, device).copy().outbox
     assert first is second
     device.outbox.clear()
@@ -116,7 +120,8 @@ def test_only_the_named_attributes_count_whatever_the_others_hold():
 
 
 def test_a_named_attribute_that_is_computed_follows_what_it_is_computed_from():
-    lens, device = SnapshotCache(("term",)), holding(disk={"term": 1})
+    lens = SnapshotCache(("term",))
+    device = holding(disk={"term": 1})
     type(device).term = property(lambda self: self.disk["term"])
     first = lens.snapshot(0, device)
     device.disk["term"] = 2

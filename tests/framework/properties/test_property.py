@@ -23,7 +23,8 @@ class Greeted(Property):
         _, _, device, envelope = event
         if device in self.spoken:
             self.violated(f"device {device} speaks twice", event)
-        self.spoken.setdefault(device, []).append(envelope[3])
+        _, _, _, destination, *_ = envelope
+        self.spoken.setdefault(device, []).append(destination)
         self.silent -= {device}
         self._first.setdefault(device, event)
 
@@ -33,26 +34,26 @@ def sent(sender, to, serial):
 
 
 def test_the_first_violation_is_kept_and_a_fork_shares_nothing_that_changes():
-    one = told(Greeted(), [sent(0, 1, 1)])
-    other = one.fork()
-    assert isinstance(one, Greeted)
+    greeted = told(Greeted(), [sent(0, 1, 1)])
+    other = greeted.fork()
+    assert isinstance(greeted, Greeted)
     assert isinstance(other, Greeted)
     for serial in (2, 3):
         other.on_send(event(0, *sent(0, 2, serial)))
     other.on_send(event(0, *sent(1, 2, 4)))
-    assert (one.spoken, one.silent, one.violation) == ({0: [1]}, {1, 2}, None)
+    assert (greeted.spoken, greeted.silent, greeted.violation) == ({0: [1]}, {1, 2}, None)
     assert other.violation is not None
     assert (other.violation.property, other.violation.sentence) == (other.name, other.sentence)
     assert other.violation.events[0][3][1] == 2
 
 
 def test_states_are_equal_where_the_future_is_judged_alike():
-    one = told(Greeted(), [sent(0, 1, 1), sent(1, 0, 2)])
+    greeted = told(Greeted(), [sent(0, 1, 1), sent(1, 0, 2)])
     other = told(Greeted(), [("log", 0, "later"), sent(1, 0, 5), sent(0, 1, 9)])
     third = told(Greeted(), [sent(0, 1, 1)])
-    assert one.state() == other.state()
-    assert hash(one.state()) == hash(other.state())
-    assert one.state() != third.state()
+    assert greeted.state() == other.state()
+    assert hash(greeted.state()) == hash(other.state())
+    assert greeted.state() != third.state()
 
 
 @pytest.mark.parametrize("flag", ["events_only", "raw_events"])

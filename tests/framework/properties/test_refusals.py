@@ -20,7 +20,8 @@ class Client(Device):
             invoke(self, "read")
             respond(self, READ)
 """
-WRITE, READ = Invocation("write", 7), Invocation("read")
+WRITE = Invocation("write", 7)
+READ = Invocation("read")
 
 
 @pytest.fixture

@@ -76,14 +76,14 @@ class Stuck(Polite):
     ],
 )
 def test_a_run_is_judged_by_its_events_and_its_end(emulator, name, kind, told, events):
-    one = asked(name)
-    ran = run(emulator, kind, 3, properties=[one], limits=Limits(rounds=100, time=10.0))
+    checker = asked(name)
+    ran = run(emulator, kind, 3, properties=[checker], limits=Limits(rounds=100, time=10.0))
     ran.simulation.run_final_checks()
-    violation = one.violation
+    violation = checker.violation
     assert (violation is None) == (told == "")
     if violation is not None:
         assert told in violation.reason
-        assert [f"{event[0]} {event[2]}" for event in violation.events] == events
+        assert [f"{event_kind} {index}" for event_kind, _, index, _ in violation.events] == events
         if kind is Talking:
             place = "device 0 was at tests/framework/properties/test_runs.py, line"
             assert place in violation.hint
@@ -97,6 +97,7 @@ def test_a_run_is_judged_by_its_events_and_its_end(emulator, name, kind, told, e
     [(-1, 4, []), (2, 4, []), (2, 3, ["agreement", "byzantine_integrity"])],
 )
 def test_a_traitor_named_by_the_exercise_is_not_judged(traitor, devices, violated):
-    checks, settings = ("agreement,byzantine_integrity",), {"TRAITOR": traitor}
+    checks = ("agreement,byzantine_integrity",)
+    settings = {"TRAITOR": traitor}
     ran = run_lecture(6, "SingleByzantine", "sync", devices, 3, settings=settings, checks=checks)
-    assert [one.property for one in ran.violations] == violated
+    assert [violation.property for violation in ran.violations] == violated

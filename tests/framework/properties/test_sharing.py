@@ -20,7 +20,9 @@ class Counting(SharingProperty):
 
     def __init__(self, most=9):
         super().__init__()
-        self.counts, self.most, self.told = Counter(), most, []
+        self.counts = Counter()
+        self.most = most
+        self.told = []
 
     def follow(self, event):
         self.counts[event.kind] += 1

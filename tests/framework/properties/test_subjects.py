@@ -44,13 +44,14 @@ def test_every_report_of_a_violation_names_subjects_or_events():
     ],
 )
 def test_a_failed_case_passes_on_what_it_is_about(lecture, name, kinds, tmp_path, monkeypatch):
-    blamed, blame = [], Runs.blame
+    blamed = []
+    blame = Runs.blame
 
     def noting(runs, run, *more, **named):
         blamed.append(run)
         return blame(runs, run, *more, **named)
 
     monkeypatch.setattr(Runs, "blame", noting)
-    mutant = next(one for one in load_mutants(lecture) if one.name == name)
+    mutant = next(mutant for mutant in load_mutants(lecture) if mutant.name == name)
     assert mutant.find_misses(load_cases(lecture), mutant.write(tmp_path), mutant.seed) == []
     assert [subject.kind for subject in blamed[0].violations[0].about] == kinds

@@ -200,14 +200,14 @@ def test_what_is_right_violates_nothing_and_what_is_wrong_is_told(row):
     made, history = line.split(": ", 1)
     for name, steps in SHORT.items():
         history = history.replace(name, steps)
-    one: Property = eval(made, NAMES)
-    said = judged(one, history.replace("*", ""))
+    checker: Property = eval(made, NAMES)
+    said = judged(checker, history.replace("*", ""))
     assert " ".join(map(str.strip, reason)) in said if reason else not said
     parts = history.partition("|")[0].split(";")
     marked = steps_of("; ".join(step.rstrip("* ") for step in parts if "*" in step))
     if marked:
         events = [event(0, *step) for step in marked]
-        assert guilty(one) == [f"{kind} {device}" for kind, _, device, _ in events]
+        assert guilty(checker) == [f"{kind} {device}" for kind, _, device, _ in events]
 
 
 @pytest.mark.parametrize(
@@ -251,9 +251,9 @@ def test_a_property_says_that_there_was_nothing_to_judge(
     ],
 )
 def test_the_hint_follows_a_content_to_where_it_was_last(history: str, hint: str) -> None:
-    one = broadcast.Validity()
-    assert judged(one, f"say 0 a; {history} |")
-    assert f"hint={hint!r}" in str(one.violation)
+    checker = broadcast.Validity()
+    assert judged(checker, f"say 0 a; {history} |")
+    assert f"hint={hint!r}" in str(checker.violation)
 
 
 # -- what is known of the devices at the end
@@ -357,9 +357,9 @@ def test_a_property_that_holds_says_of_what(one, history, words):
 
 
 def test_a_group_is_found_by_the_messages_that_carry_the_content():
-    one = available_properties(5, "FifoGroupMulticast")["agreement"].make({})
+    checker = available_properties(5, "FifoGroupMulticast")["agreement"].make({})
     history = "say 0 a; carry 0 1 a; carry 0 2 a; deliver 1 a |"
-    assert judged(one, history) == "device 1 has delivered 'a', but device 2 has not"
+    assert judged(checker, history) == "device 1 has delivered 'a', but device 2 has not"
 
 
 def test_a_device_that_still_works_off_its_inbox_is_slow_and_not_wrong():

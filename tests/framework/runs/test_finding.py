@@ -53,5 +53,5 @@ def test_calls_at_one_time_are_told_apart():
 
 def test_a_finding_without_subjects_has_the_keys_of_earlier_releases():
     stored = msgspec.to_builtins(serialize_violation(Violation("name", "", "wrong"), "program"))
-    assert [*stored] == ["name", "sentence", "reason", "hint", "events", "at_end", "program"]
+    assert list(stored) == ["name", "sentence", "reason", "hint", "events", "at_end", "program"]
     assert msgspec.convert(stored, StoredViolation).about == ()

@@ -192,7 +192,8 @@ def test_a_device_moves_to_the_other_side():
 
 
 def test_undo_leaves_the_run_as_if_nothing_had_been_done():
-    (_, undone), (_, untouched) = after(RAFT, 10, "crash 1", 10), after(RAFT, 30)
+    (_, undone) = after(RAFT, 10, "crash 1", 10)
+    (_, untouched) = after(RAFT, 30)
     undone.undo()
     undone.go_to(30)
     assert picture(undone)[1:] == picture(untouched)[1:]

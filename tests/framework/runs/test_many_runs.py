@@ -8,7 +8,8 @@ from emulators.runs.many_runs import optimized_for_many_runs
 
 
 def test_a_file_is_looked_for_once_in_many_runs_and_anew_after_them(tmp_path):
-    config, file = RunConfig(1, "Gossip", exercises=tmp_path), tmp_path / "exercise1.py"
+    config = RunConfig(1, "Gossip", exercises=tmp_path)
+    file = tmp_path / "exercise1.py"
     file.touch()
     with optimized_for_many_runs():
         assert exercise_file(config) == file

@@ -214,7 +214,8 @@ def test_trouble_tells_what_kept_a_condition_from_being_worked_out(walked, text,
 
 
 def test_looking_changes_nothing():
-    alone, watched = stepper(Member), stepper(Member)
+    alone = stepper(Member)
+    watched = stepper(Member)
     predicate = parse_condition(
         "device[0].counts[3] == 0 or any(d.has_work for d in devices) or device[0].careless "
         "or device[0].greedy or sum(device[0].stream) or message.text == 'no'"

@@ -31,9 +31,9 @@ def replayed(file, folder, again, **changes):
 
 MAIN = set(main_cases())
 ALL = [  # a solution has what is given in the template, too
-    pytest.param(one, marks=() if one in MAIN else pytest.mark.slow)
-    for one in cases()
-    if one in MAIN or one.folder == "solution"
+    pytest.param(case, marks=() if case in MAIN else pytest.mark.slow)
+    for case in cases()
+    if case in MAIN or case.folder == "solution"
 ]
 
 
@@ -46,7 +46,8 @@ def test_the_replay_of_a_run_is_the_run(case, tmp_path):
 
 def test_a_replay_prints_what_the_run_printed(tmp_path):
     options = ("--devices", 5, "--fifo", "--latency", "0.2:0.9", "--max-messages", 7)
-    file, again = tmp_path / "run", tmp_path / "again"
+    file = tmp_path / "run"
+    again = tmp_path / "again"
     first = command(*RUN, *options, "--record", file).out.splitlines()
     second = command("--replay", file, "--record", again).out.splitlines()
     assert second[1] == f"{first[1].partition(' (')[0]}, replayed from {file}"

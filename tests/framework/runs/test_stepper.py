@@ -76,7 +76,8 @@ def move(walked, kind, number):
 def test_a_place_looks_the_same_after_the_same_actions_however_one_came_there(
     synchronous, seed, walk
 ):
-    walked, seen = stepper(seed=seed, synchronous=synchronous), {}
+    walked = stepper(seed=seed, synchronous=synchronous)
+    seen = {}
     for kind, number in walk:
         move(walked, kind, number)
         done = [action for action in walked.branch.actions if action.step <= walked.position]
@@ -95,7 +96,8 @@ def test_back_from_the_end_and_forth_again(synchronous):
     assert not walked.back()
     assert walked.last is None
     assert not walked.run_until(lambda event: False)
-    end, steps = picture(walked), walked.position
+    end = picture(walked)
+    steps = walked.position
     assert walked.ended
     for _ in range(3):
         assert walked.back()
@@ -229,7 +231,8 @@ def lines(trace):
 def test_acting_where_the_run_went_on_before_opens_a_branch():
     walked = stepper()
     walked.go_to(10)
-    first, far = walked.branch, picture(walked)
+    first = walked.branch
+    far = picture(walked)
     walked.go_to(4)
     walked.act("crash", 2)
     made = walked.branch

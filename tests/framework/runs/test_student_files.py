@@ -61,7 +61,7 @@ def test_a_students_file_runs_to_its_end_and_gives_the_same_trace_for_the_same_s
         assert "without calling wait_for_next_round()" in first.problems[0]
     elif not (ALL[name] == "needs rounds" and emulator is AsyncEmulator):
         for ran in (first, other):
-            assert [one.text for one in ran.simulation.failures if one.fatal] == []
+            assert [failure.text for failure in ran.simulation.failures if failure.fatal] == []
             assert ran.simulation.all_terminated == (ALL[name] != "never ends")
 
 

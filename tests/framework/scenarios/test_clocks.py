@@ -124,7 +124,8 @@ def test_a_property_knows_what_a_clock_shows():
 
 @pytest.mark.parametrize("kind", ["async", "sync", pytest.param("process", marks=pytest.mark.slow)])
 def test_a_replay_has_the_clocks_of_its_run(kind, tmp_path):
-    scenario, file = tmp_path / "clocks.toml", tmp_path / "run.jsonl"
+    scenario = tmp_path / "clocks.toml"
+    file = tmp_path / "run.jsonl"
     scenario.write_text("[[clock]]\noffset = [100, 900]\ndrift = 0.9\n", encoding="utf-8")
     exercise = write_exercise(tmp_path, READER)
     options = ("--algorithm", "Reader", "--devices", 2, "--type", kind, "--network", scenario)

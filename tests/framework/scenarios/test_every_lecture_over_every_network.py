@@ -54,7 +54,7 @@ def check(case, name, scratch):
 
 
 @pytest.mark.sampled(every=3)
-@pytest.mark.parametrize(("name", "case"), [*zip(SCENARIOS, cycle(main_cases()))], ids=str)
+@pytest.mark.parametrize(("name", "case"), list(zip(SCENARIOS, cycle(main_cases()))), ids=str)
 def test_a_lecture_stays_sound_over_a_network(name, case, tmp_path):
     check(case, name, tmp_path)
 

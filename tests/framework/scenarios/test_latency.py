@@ -22,7 +22,7 @@ def drawn(value, in_rounds=False):
     network = Network.parse({"latency": value})
     trace = run(SyncEmulator if in_rounds else AsyncEmulator, sends_many, network=network).trace
     unit = ROUND if in_rounds else ticks(1)
-    return [(one.envelope.arrives - one.envelope.sent) / unit for one in trace.of("receive")]
+    return [(event.envelope.arrives - event.envelope.sent) / unit for event in trace.of("receive")]
 
 
 SOMETIMES = {"model": "sometimes", "delay": 3, "probability": 0.2, "otherwise": 1}

@@ -57,7 +57,8 @@ def test_the_screen_tells_what_happened_to_messages_and_devices():
 @pytest.mark.parametrize("kind", ["sync", "async"])
 @pytest.mark.parametrize("name", scenario_names())
 def test_a_recording_needs_no_scenario_to_be_replayed(kind, name, tmp_path):
-    file, again = tmp_path / "one.jsonl", tmp_path / "two.jsonl"
+    file = tmp_path / "one.jsonl"
+    again = tmp_path / "two.jsonl"
     scenario = tmp_path / "scenario.toml"
     scenario.write_bytes(scenario_files()[name].read_bytes())
     options = ("--type", kind, "--max-rounds", 30, "--devices", 7)
@@ -97,7 +98,7 @@ def test_a_link_that_a_person_cuts_loses_messages_until_it_is_mended(monkeypatch
         monkeypatch.setattr(sys, "stdin", io.StringIO("\n".join(typed)))
         command(*multicast, "--type", "stepping", "--no-gui", "--record", tmp_path / "run")
         events = map(json.loads, (tmp_path / "run").read_text().splitlines())
-        return [(one["m"], one["d"]) for one in events if one.get("e") == "lose"]
+        return [(event["m"], event["d"]) for event in events if event.get("e") == "lose"]
 
     multicast = ("--lecture", 5, "--algorithm", "BasicMulticast", "--seed", 2, "--max-rounds", 60)
     mended = lost("goto 2", "cut 0 1", "goto 24", "cut 1 0")

@@ -20,7 +20,7 @@ def neighbors(shape, devices, seed=1):
 
 
 def edges(near):
-    return [(one, other) for one in near for other in near[one] if one < other]
+    return [(node, other) for node in near for other in near[node] if node < other]
 
 
 @pytest.mark.parametrize(
@@ -32,7 +32,7 @@ def edges(near):
         ("tree", [(0, 1), (0, 2), (1, 3), (1, 4)]),
         ("tree:3", [(0, 1), (0, 2), (0, 3), (1, 4)]),
         ("grid", [(0, 1), (0, 3), (1, 2), (1, 4), (3, 4)]),
-        ("complete", [(one, other) for one in range(5) for other in range(one + 1, 5)]),
+        ("complete", [(node, other) for node in range(5) for other in range(node + 1, 5)]),
     ],
 )
 def test_a_shape_has_its_channels(shape, channels):
@@ -49,15 +49,16 @@ def test_a_shape_has_its_channels(shape, channels):
 )
 def test_all_devices_are_connected_and_neighbors_are_sorted_and_mutual(shape, devices, seed):
     near = neighbors(shape, devices, seed)
-    reached, todo = {0}, [0]
+    reached = {0}
+    todo = [0]
     while todo:
         new = set(near[todo.pop()]) - reached
         reached |= new
         todo += new
     assert reached == set(range(devices))
-    for one, others in near.items():
+    for node, others in near.items():
         assert others == sorted(set(others))
-        assert all(one in near[other] for other in others)
+        assert all(node in near[other] for other in others)
 
 
 @pytest.mark.parametrize(

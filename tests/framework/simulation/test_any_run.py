@@ -191,15 +191,16 @@ def test_no_message_is_received_before_it_arrives_nor_in_the_round_of_its_sendin
 ):
     ran, _ = played(program, schedule)
     low, high = (bound * 1e6 for bound in schedule.latency)
-    now, sent = 0, {}
-    for one in ran.trace.of("round", "send", "receive"):
-        if one.kind == "round":
-            now = one.subject
-        elif one.kind == "send":
-            sent[one.envelope.serial] = now
+    now = 0
+    sent = {}
+    for event in ran.trace.of("round", "send", "receive"):
+        if event.kind == "round":
+            now = event.subject
+        elif event.kind == "send":
+            sent[event.envelope.serial] = now
         else:
-            envelope = one.envelope
-            assert one.time >= envelope.arrives
+            envelope = event.envelope
+            assert event.time >= envelope.arrives
             if schedule.emulator is not AsyncEmulator:
                 assert sent[envelope.serial] < now
             elif not schedule.fifo:
@@ -208,9 +209,9 @@ def test_no_message_is_received_before_it_arrives_nor_in_the_round_of_its_sendin
 
 @always(PROGRAMS, SCHEDULES)
 def test_the_same_seed_gives_the_same_trace(program, schedule):
-    one, first = played(program, schedule)
-    other, second = played(program, schedule)
-    assert one.events == other.events
+    original, first = played(program, schedule)
+    repeated, second = played(program, schedule)
+    assert original.events == repeated.events
     assert first.got == second.got
 
 
@@ -297,60 +298,64 @@ def test_a_message_is_received_or_lost_at_most_once_and_only_by_its_destination(
     program, schedule, network
 ):
     ran = play(program, schedule, network)
-    known, gone = set(), set()
-    for one in ran.trace.of("send", "duplicate", "receive", "lose", "undeliverable"):
-        serial = one.envelope.serial
-        if one.kind in ("send", "duplicate", "undeliverable"):
+    known = set()
+    gone = set()
+    for event in ran.trace.of("send", "duplicate", "receive", "lose", "undeliverable"):
+        serial = event.envelope.serial
+        if event.kind in ("send", "duplicate", "undeliverable"):
             assert serial not in known
             known.add(serial)
         else:
             assert serial in known - gone
-            assert one.device == one.envelope.destination
+            assert event.device == event.envelope.destination
             gone.add(serial)
 
 
 @always(PROGRAMS, SCHEDULES, NETWORKS)
 def test_what_was_decided_can_be_played_again(program, schedule, network):
     recording = Recording(Seeded(schedule.seed))
-    one = play(program, schedule, network, scheduler=Scheduler(recording))
+    original = play(program, schedule, network, scheduler=Scheduler(recording))
     decisions = iter(recording.taken)
-    other = play(program, schedule, network, scheduler=Scheduler(Replayed(decisions.__next__)))
-    assert one.events == other.events
+    replayed = play(program, schedule, network, scheduler=Scheduler(Replayed(decisions.__next__)))
+    assert original.events == replayed.events
     assert list(decisions) == []
 
 
 @always(PROGRAMS, SCHEDULES, NETWORKS)
 def test_nothing_crosses_a_partition(program, schedule, network):
     standing: list[tuple[Any, int]] = []
-    for one in play(program, schedule, network).trace:
-        if one.kind == "partition":
-            standing.append((one.subject, one.time))
-        elif one.kind == "heal":
-            del standing[[groups for groups, _ in standing].index(one.subject)]
-        elif one.kind == "receive":
-            ends = {one.envelope.sender, one.device}
+    for event in play(program, schedule, network).trace:
+        if event.kind == "partition":
+            standing.append((event.subject, event.time))
+        elif event.kind == "heal":
+            del standing[[groups for groups, _ in standing].index(event.subject)]
+        elif event.kind == "receive":
+            ends = {event.envelope.sender, event.device}
             for groups, begun in standing:
-                assert one.envelope.arrives <= begun or any(ends <= set(group) for group in groups)
+                assert event.envelope.arrives <= begun or any(
+                    ends <= set(group) for group in groups
+                )
 
 
 @always(PROGRAMS, SCHEDULES, NETWORKS)
 def test_a_device_that_is_down_does_nothing(program, schedule, network):
     down = set()
-    for one in play(program, schedule, network).trace:
-        if one.kind == "crash":
-            assert one.device not in down
-            down.add(one.device)
-        elif one.kind == "restart":
-            down.remove(one.device)
-        elif one.kind in ("send", "receive", "end", "log", "enter"):
-            assert one.device not in down
+    for event in play(program, schedule, network).trace:
+        if event.kind == "crash":
+            assert event.device not in down
+            down.add(event.device)
+        elif event.kind == "restart":
+            down.remove(event.device)
+        elif event.kind in ("send", "receive", "end", "log", "enter"):
+            assert event.device not in down
 
 
 @always(PROGRAMS, SCHEDULES, NETWORKS)
 def test_a_message_reaches_neighbors_only(program, schedule, network):
     ran = play(program, schedule, network)
-    for one in ran.trace.of("send"):
-        sender, to = one.envelope.sender, int(one.envelope.destination)
+    for event in ran.trace.of("send"):
+        sender = event.envelope.sender
+        to = int(event.envelope.destination)
         assert to == sender or to in ran.simulation.neighbors(sender)
 
 
@@ -360,10 +365,10 @@ def test_a_fifo_channel_keeps_the_order_of_its_messages(program, schedule, netwo
     usual = played(program, replace(schedule, fifo=True))[0]
     for ran in (usual, play(program, schedule, ordered)):
         latest: dict[Any, int] = {}
-        for one in ran.trace.of("receive"):
-            channel = (one.envelope.sender, one.device)
-            assert one.envelope.serial > latest.get(channel, 0)
-            latest[channel] = one.envelope.serial
+        for event in ran.trace.of("receive"):
+            channel = (event.envelope.sender, event.device)
+            assert event.envelope.serial > latest.get(channel, 0)
+            latest[channel] = event.envelope.serial
 
 
 @always(NETWORKS)

@@ -52,7 +52,8 @@ def test_an_observer_that_raises_is_named_once_and_changes_nothing(emulator, kin
 def break_function(monkeypatch, name, error="KeyError(7)"):
     """Let a function of the framework raise an exception, in a line of its own file."""
     module = name.rsplit(".", 2)[0] if name.split(".")[-2][0].isupper() else name.rsplit(".", 1)[0]
-    file, names = ROOT / f"{module.replace('.', '/')}.py", {}
+    file = ROOT / f"{module.replace('.', '/')}.py"
+    names = {}
     exec(compile(f"def broken(*_): raise {error}", str(file), "exec"), names)
     monkeypatch.setattr(name, names["broken"])
 
@@ -132,7 +133,7 @@ def test_a_wrong_call_remains_the_failure_of_its_device(emulator, mistake):
             MISTAKES[mistake](self)
         self.medium.wait_for_next_round()
 
-    assert [one.device for one in run(emulator, device(work)).simulation.failures] == [0]
+    assert [failure.device for failure in run(emulator, device(work)).simulation.failures] == [0]
 
 
 def test_a_method_without_self_remains_the_failure_of_its_device():
@@ -164,7 +165,8 @@ class Early(Device):
 @pytest.mark.slow
 def test_a_check_does_not_change_the_replay_of_a_real_run(tmp_path):
     write_exercise(tmp_path, EARLY, "exercise5.py")
-    options, file = ("--exercises", tmp_path, "--lecture", 5), tmp_path / "run.jsonl"
+    options = ("--exercises", tmp_path, "--lecture", 5)
+    file = tmp_path / "run.jsonl"
     command(*options, "--algorithm", "Early", "--type", "process", "--devices", 2, "--record", file)
     _, out, err = command(*options, "--replay", file, "--check", "integrity")
     assert "something else" not in err

@@ -40,14 +40,15 @@ def test_devices_are_built_in_index_order_before_anything_runs_and_run_once(emul
 
 @every
 def test_anything_that_makes_devices_is_a_kind(emulator):
-    one, other = device(lambda self: None), device(lambda self: None)
+    first = device(lambda self: None)
+    second = device(lambda self: None)
 
     class Network:
         def __new__(cls, index, number_of_devices, medium):
-            return (one if index == 0 else other)(index, number_of_devices, medium)
+            return (first if index == 0 else second)(index, number_of_devices, medium)
 
-    assert [type(made) for made in run(emulator, Network, 3).devices] == [one, other, other]
-    assert type(run(emulator, lambda *given: one(*given), 1).devices[0]) is one
+    assert [type(made) for made in run(emulator, Network, 3).devices] == [first, second, second]
+    assert type(run(emulator, lambda *given: first(*given), 1).devices[0]) is first
 
 
 @device
@@ -170,9 +171,9 @@ def test_results_are_printed_in_index_order_whatever_one_of_them_does(emulator, 
     simulation = run(emulator, Kind, 4).simulation
     simulation.print_result()
     assert capsys.readouterr().out == "0 [0, 1, 2, 3] True\n3 [0, 1, 2, 3] True\n"
-    one, other = (failure.problem for failure in simulation.failures)
-    assert one == "ValueError: oops"
-    assert "waited on by code outside its run()" in other
+    first, second = (failure.problem for failure in simulation.failures)
+    assert first == "ValueError: oops"
+    assert "waited on by code outside its run()" in second
 
 
 # -- the end of a run

@@ -68,7 +68,8 @@ def told(story, in_rounds):
         story(stage)
         stage.wait(6.5 - stage.now)
 
-    trace, runner = Trace(), StoryRunner(whole, Stage)
+    trace = Trace()
+    runner = StoryRunner(whole, Stage)
     kind = SyncEmulator if in_rounds else AsyncEmulator
     emulator = kind(3, Ticker, seed=1, quiet=True, fifo=True, adversary=runner, observers=[trace])
     emulator.run()
@@ -101,7 +102,7 @@ def to_heard(count):
 
     def move(walk):
         def is_over(event):
-            due = [one for one in walk.waiting() if not one.is_held]
+            due = [pending for pending in walk.waiting() if not pending.is_held]
             ports = walk.emulator.ports.values()
             counts = (port.device.count for port in ports if not port.ended)
             return not due and min(counts) > count and event.kind == "receive"
@@ -219,8 +220,10 @@ def test_a_story_and_a_person_get_the_same_effect_from_the_same_fault(story, mov
 @pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(("story", "moves"), CASES)
 def test_going_back_undoes_an_action_and_going_on_repeats_it(story, moves):
-    walk, calm = stepped(moves, False), stepper()
-    events, before = list(walk.trace), walk.branch.actions[0].step - 1
+    walk = stepped(moves, False)
+    calm = stepper()
+    events = list(walk.trace)
+    before = walk.branch.actions[0].step - 1
     walk.go_to(before)
     calm.go_to(before)
     assert list(walk.trace) == list(calm.trace)
@@ -232,10 +235,8 @@ def test_going_back_undoes_an_action_and_going_on_repeats_it(story, moves):
 
 @pytest.mark.parametrize("kind", [AsyncEmulator, SyncEmulator])
 def test_a_scenario_and_a_person_get_the_same_effect_from_a_pause(kind):
-    trace, network = (
-        Trace(),
-        Network.parse({"pause": [{"device": 1, "from": "1.2s", "to": "2.2s"}]}, ""),
-    )
+    trace = Trace()
+    network = Network.parse({"pause": [{"device": 1, "from": "1.2s", "to": "2.2s"}]}, "")
     emulator = kind(3, Ticker, seed=1, quiet=True, fifo=True, network=network, observers=[trace])
     emulator.run()
     walk = stepped(["pause 1 for 1.5"], kind is SyncEmulator)
@@ -309,7 +310,8 @@ def test_a_held_message_that_is_lost_holds_up_no_other():
     ],
 )
 def test_an_impossible_action_is_refused_and_changes_nothing(line, problem):
-    walk, calm = stepper(), stepper()
+    walk = stepper()
+    calm = stepper()
     walk.go_to(1)
     with pytest.raises(UsageError, match=problem):
         walk.do(line)

@@ -29,11 +29,12 @@ def chatters(self):
 
 def rounds_of(ran, kind, index):
     """Return the rounds in which a device did something."""
-    now, found = 0, []
-    for one in ran.trace:
-        if one.kind == "round":
-            now = one.subject
-        elif one.kind == kind and one.device == index:
+    now = 0
+    found = []
+    for event in ran.trace:
+        if event.kind == "round":
+            now = event.subject
+        elif event.kind == kind and event.device == index:
             found.append(now)
     return found
 
@@ -45,7 +46,7 @@ def rounds_of(ran, kind, index):
 def test_a_crash_in_a_round_comes_before_what_the_device_does_in_it(at):
     ran = over(SyncEmulator, chatters, crash=[{"device": 1, "at": at}])
     assert max(rounds_of(ran, "send", 1), default=0) == max(at - 1, 0)
-    assert {one.device for one in ran.trace.of("end")} == {0, 2}
+    assert {event.device for event in ran.trace.of("end")} == {0, 2}
     assert over(AsyncEmulator, chatters, crash=[{"device": 1, "at": 0}]).times("crash") == [0]
 
 
@@ -83,8 +84,8 @@ class Remembers(Device):
 @pytest.mark.parametrize(("storage", "length"), [("stable", 12), ("none", 8)])
 def test_what_a_class_declares_as_stable_survives_a_crash(storage, length):
     crash = {"device": 0, "at": 5, "recovery": 3, "storage": storage}
-    one = over(SyncEmulator, Remembers, crash=[crash]).devices[0]
-    assert (len(one.log), len(one.forgotten)) == (length, 8)
+    restarted = over(SyncEmulator, Remembers, crash=[crash]).devices[0]
+    assert (len(restarted.log), len(restarted.forgotten)) == (length, 8)
 
 
 @pytest.mark.parametrize(
@@ -107,8 +108,9 @@ def test_a_device_and_a_class_that_do_not_exist_are_refused(network, complaint):
 def test_what_crosses_a_partition_is_lost_or_waits_for_the_healing(emulator, hold):
     split = {"groups": [[0, 1]], "start": "3r", "heal": "8r", "hold": hold}
     ran = over(emulator, chatters, partition=[split])
-    begin, end = ran.times("partition")[0], ran.times("heal")[0]
-    crossing = [one.envelope.arrives for one in ran.trace.of("receive") if one.device == 2]
+    begin = ran.times("partition")[0]
+    end = ran.times("heal")[0]
+    crossing = [event.envelope.arrives for event in ran.trace.of("receive") if event.device == 2]
     assert [time for time in crossing if begin < time < end] == []
     assert min(crossing) < begin < end < max(crossing)
     assert end - begin == 5 * ROUND
@@ -134,7 +136,7 @@ def test_a_slow_device_takes_part_in_every_third_round_or_waits_longer():
     rounds = rounds_of(over(SyncEmulator, chatters, pause=slow), "send", 1)
     assert sorted(set(rounds))[:4] == [1, 4, 7, 10]
     ran = over(AsyncEmulator, chatters, pause=slow)
-    end = {one.device: one.time for one in ran.trace.of("end")}
+    end = {event.device: event.time for event in ran.trace.of("end")}
     assert end[1] > 2 * max(end[0], end[2])
 
 

@@ -36,7 +36,8 @@ def sends_one(to):
     return kind
 
 
-to_the_next, to_itself = sends_one(1), sends_one(0)
+to_the_next = sends_one(1)
+to_itself = sends_one(0)
 
 
 def over(emulator, kind, devices=2, **network):
@@ -60,9 +61,9 @@ def test_messages_are_lost_doubled_and_corrupted_as_often_as_the_network_says(em
 )
 def test_messages_take_as_long_as_the_latency_says(emulator, when, spared):
     for kind in (to_the_next, to_itself):
-        assert [one.when for one in over(emulator, kind, latency=4).devices] == [when, when]
+        assert [device.when for device in over(emulator, kind, latency=4).devices] == [when, when]
     ran = over(emulator, to_itself, latency=4, delay_self=False)
-    assert [one.when for one in ran.devices] == [spared, spared]
+    assert [device.when for device in ran.devices] == [spared, spared]
 
 
 @pytest.mark.sampled(every=3)
@@ -85,7 +86,7 @@ def test_messages_overtake_where_latencies_vary_unless_a_channel_is_fifo(emulato
 )
 def test_a_link_takes_the_place_of_what_holds_for_all(emulator, links, lost):
     ran = over(emulator, to_the_next, 3, link=links)
-    assert {one.envelope.sender for one in ran.trace.of("lose")} == lost
+    assert {event.envelope.sender for event in ran.trace.of("lose")} == lost
 
 
 # -- corruption
@@ -95,9 +96,9 @@ def test_a_link_takes_the_place_of_what_holds_for_all(emulator, links, lost):
 def test_a_field_is_replaced_by_a_given_value_on_its_way(emulator):
     replaced = {"probability": 1, "field": "text", "values": [7]}
     ran = over(emulator, to_the_next, corrupt=[replaced])
-    assert [one.got.text for one in ran.devices] == [7, 7]
-    assert [one.message.text for one in ran.trace.of("send")] == [0, 1]
-    assert [one.message.text for one in ran.trace.of("corrupt")] == [7, 7]
+    assert [device.got.text for device in ran.devices] == [7, 7]
+    assert [event.message.text for event in ran.trace.of("send")] == [0, 1]
+    assert [event.message.text for event in ran.trace.of("corrupt")] == [7, 7]
     ran = over(emulator, to_the_next, corrupt=[{**replaced, "message": "Vote"}])
     assert ran.simulation.statistics.corrupted == 0
 

@@ -80,7 +80,7 @@ def test_roles_that_do_not_fit_are_told(roles, words):
 def test_each_request_gets_its_own_answer_despite_losses_and_duplicates(emulator):
     kind = system(lambda self: [self.ask(number)[1] for number in range(10)])
     ran = run(emulator, kind, **faults(loss=0.3, duplicate=0.5))
-    assert ran.devices[1].got == [*range(10)]
+    assert ran.devices[1].got == list(range(10))
 
 
 def test_a_request_gives_up_after_its_attempts():
@@ -145,7 +145,7 @@ def test_servers_linger_after_the_last_fault(emulator):
 def test_a_client_that_waits_for_ever_is_a_deadlock_without_the_server(emulator):
     ran = run(emulator, system(lambda self: self.medium.wait_for_message()))
     assert ran.simulation.deadlocked
-    assert [*ran.simulation.standing] == [1]
+    assert list(ran.simulation.standing) == [1]
 
 
 class Relay(Device):

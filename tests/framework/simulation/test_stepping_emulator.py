@@ -59,7 +59,9 @@ def test_a_picked_message_is_the_next_that_is_received(synchronous, seed, steps,
     walked = stepper(devices=4, seed=seed, synchronous=synchronous)
     walked.go_to(steps)
     ports = walked.emulator.ports
-    living = [one for one in walked.waiting() if not ports[one.envelope.destination].ended]
+    living = [
+        pending for pending in walked.waiting() if not ports[pending.envelope.destination].ended
+    ]
     if walked.ended or not living:
         return
     picked = living[number % len(living)]
@@ -283,7 +285,8 @@ def scheduled(seed):
         threading.Thread(target=listen).start()
         listen()
 
-    trace, scheduler = Trace(), UntimedScheduler(Seeded(seed))
+    trace = Trace()
+    scheduler = UntimedScheduler(Seeded(seed))
     options = {"scheduler": scheduler, "observers": [trace], "quiet": True}
     return create_untimed_emulator(3, device(work), plan=ScheduleOptions(), **options), trace
 

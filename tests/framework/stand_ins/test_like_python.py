@@ -312,15 +312,22 @@ def parameters(function):
         found = inspect.signature(function).parameters.values()
     except (TypeError, ValueError):  # Python does not know those of all its functions in C
         return {}
-    named = (one for one in found if one.kind in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY))
-    return {one.name: one.default is one.empty for one in named}
+    named = (
+        parameter
+        for parameter in found
+        if parameter.kind in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY)
+    )
+    return {parameter.name: parameter.default is parameter.empty for parameter in named}
 
 
 def test_functions_and_methods_take_the_arguments_of_the_real_ones(modules):
     for real, own in replaced(modules):
         methods = members(real).items() if isinstance(real, type) else ()
-        for one, other in [(real, own), *((value, getattr(own, name)) for name, value in methods)]:
-            assert parameters(one).items() <= parameters(other).items(), one
+        for original, stand_in in [
+            (real, own),
+            *((value, getattr(own, name)) for name, value in methods),
+        ]:
+            assert parameters(original).items() <= parameters(stand_in).items(), original
 
 
 # -- properties

@@ -88,7 +88,7 @@ LAZY = {
 @both
 @pytest.mark.parametrize(
     ("statement", "call"),
-    [*SLEEPING.items(), *(pytest.param(*one, marks=since_3_15) for one in LAZY.items())],
+    [*SLEEPING.items(), *(pytest.param(*case, marks=since_3_15) for case in LAZY.items())],
 )
 def test_sleeping_is_virtual_however_it_was_imported(emulator, taken, statement, call):
     lazy = "lazy " * statement.startswith("lazy")
@@ -156,7 +156,8 @@ class Kind(Device):
 @both
 def test_a_file_that_uses_every_module_gives_the_same_trace_for_the_same_seed(emulator, taken):
     module = taken(HEAD + EVERYTHING)
-    first, second = run(emulator, module.Kind, 3), run(emulator, module.Kind, 3)
+    first = run(emulator, module.Kind, 3)
+    second = run(emulator, module.Kind, 3)
     assert first.events == second.events
     assert first.problems == []
     assert sum(len(made.listener.got) for made in first.devices) > 10
@@ -300,7 +301,8 @@ def test_a_helper_is_fresh_in_each_run_and_the_same_within_one(tmp_path):
         "other": "import helper\ndef add(): helper.values.append('other')",
         "exercise1": "import helper, other\nfrom exercises.helper import values\nother.add()",
     }
-    first, second = loaded(tmp_path, **sources), loaded(tmp_path, **sources)
+    first = loaded(tmp_path, **sources)
+    second = loaded(tmp_path, **sources)
     assert first.values is first.helper.values
     assert first.values == second.values == ["other"]
 

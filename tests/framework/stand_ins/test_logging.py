@@ -64,7 +64,8 @@ def test_a_script_hears_what_a_program_logs_without_a_handler(tmp_path, caplog):
 
 
 def test_an_imported_file_logs_the_time_of_the_run_only_during_the_run():
-    out, log = io.StringIO(), logging.Logger("imported")  # noqa: LOG001
+    out = io.StringIO()
+    log = logging.Logger("imported")  # noqa: LOG001
     log.addHandler(handler := logging.StreamHandler(out))
     handler.setFormatter(logging.Formatter("%(asctime)s %(relativeCreated)d"))
     of(lambda: log.warning(""))

@@ -14,7 +14,8 @@ from tests.framework.stand_ins.within import gives, of, seconds, started
 @pytest.mark.parametrize("kind", [Queue, LifoQueue, PriorityQueue, SimpleQueue])
 def test_a_consumer_waits_for_what_a_producer_puts(kind):
     def work():
-        box, got = getattr(queue, kind.__name__)(), []
+        box = getattr(queue, kind.__name__)()
+        got = []
         started(lambda: [(time.sleep(1), box.put(number)) for number in (3, 1, 2)])
         got = [box.get() for _ in range(3)]
         for number in (3, 1, 2):
@@ -36,7 +37,8 @@ def squared(number):
 @gives((9, True, [1, 2, 3], 3))
 def test_futures_give_results_and_exceptions_as_they_are_completed_or_time_out():
     pool = concurrent.futures.ThreadPoolExecutor()
-    good, bad = pool.submit(squared, 3), pool.submit(lambda: 1 / 0)
+    good = pool.submit(squared, 3)
+    bad = pool.submit(lambda: 1 / 0)
     with pytest.raises(concurrent.futures.TimeoutError):
         good.result(timeout=0.5)
     with pytest.raises(ZeroDivisionError):

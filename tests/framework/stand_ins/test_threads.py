@@ -92,7 +92,9 @@ def test_a_lock_lets_one_in_at_a_time_in_the_order_of_asking():
             log.append((number, len(inside)))
             inside.pop()
 
-    lock, inside, log = threading.Lock(), [], []
+    lock = threading.Lock()
+    inside = []
+    log = []
     joined(*(lambda number=number: body(number) for number in range(5)))
     return log, time.monotonic()
 
@@ -103,7 +105,8 @@ def test_what_is_taken_is_waited_for_as_long_as_one_likes(kind):
     def attempt(**how):
         joined(lambda: seen.append((lock.acquire(**how), time.monotonic())))
 
-    lock, seen = getattr(threading, kind)(), []
+    lock = getattr(threading, kind)()
+    seen = []
     lock.acquire()
     attempt(blocking=False)
     attempt(timeout=2)
@@ -120,7 +123,8 @@ def test_an_rlock_belongs_to_the_one_who_has_it():
         except RuntimeError as error:
             seen.append(str(error))
 
-    lock, seen = threading.RLock(), []
+    lock = threading.RLock()
+    seen = []
     with lock:
         with lock:
             pass
@@ -139,7 +143,8 @@ def test_a_notification_resumes_those_who_wait_in_their_order():
             assert condition.wait()
             log.append(number)
 
-    condition, log = threading.Condition(), []
+    condition = threading.Condition()
+    log = []
     started(*(lambda number=number: waiter(number) for number in range(5)))
     for notify in (condition.notify, lambda: condition.notify(2), condition.notify_all):
         time.sleep(1)
@@ -159,7 +164,8 @@ def test_wait_for_waits_until_it_holds_or_the_time_is_over():
                 box.append(number)
                 condition.notify_all()
 
-    condition, box = threading.Condition(), []
+    condition = threading.Condition()
+    box = []
     started(produce)
     with condition:
         condition.wait_for(lambda: len(box) == 3)
@@ -175,7 +181,9 @@ def test_a_semaphore_lets_so_many_in():
             time.sleep(1)
             inside.pop()
 
-    semaphore, inside, most = threading.Semaphore(2), [], []
+    semaphore = threading.Semaphore(2)
+    inside = []
+    most = []
     joined(*[body] * 6)
     with pytest.raises(ValueError, match="too many times"):
         threading.BoundedSemaphore(1).release()
@@ -193,7 +201,8 @@ def test_a_local_has_other_values_in_each_thread():
         def __init__(self, begin):
             self.values = [begin]
 
-    mine, seen = Mine(1), []
+    mine = Mine(1)
+    seen = []
     mine.values.append(2)
     mine._private = mine.gone = "main"
     del mine.gone
@@ -233,7 +242,8 @@ def test_each_thread_knows_itself_and_the_others_of_its_device():
         assert (seen, main) == (known, threading.main_thread())
         return seen
 
-    first, second = of(work, devices=3), of(work, devices=3)
+    first = of(work, devices=3)
+    second = of(work, devices=3)
     assert [name for name, _, _ in first] == [name for name, _, _ in second]
     assert len({ident for _, ident, _ in first}) == 2
 
@@ -243,7 +253,8 @@ def test_a_lock_is_given_back_by_another_thread_or_an_exception():
     lock = threading.Lock()
     lock.acquire()
     started(lambda: (time.sleep(1), lock.release()))
-    again, taken = lock.acquire(), lock.locked()
+    again = lock.acquire()
+    taken = lock.locked()
     lock.release()
     with pytest.raises(ValueError, match="oops"), lock:
         raise ValueError("oops")
@@ -255,7 +266,8 @@ def test_an_event_lets_everybody_pass_while_it_is_set():
     looked_at = threading.Event()
     started(looked_at.set)
     looked = looked_at.wait(0)
-    event, log = threading.Event(), []
+    event = threading.Event()
+    log = []
     started(*[lambda: log.append(event.wait())] * 3)
     time.sleep(1)
     before = list(log)

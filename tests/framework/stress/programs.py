@@ -113,7 +113,8 @@ class InOrder(Property):
         self.latest = {}
 
     def on_receive(self, event):
-        channel, number = (event.envelope.sender, event.device), event.message.number
+        channel = (event.envelope.sender, event.device)
+        number = event.message.number
         if number < self.latest.get(channel, 0):
             self.violated("overtaken", event)
         self.latest[channel] = number

@@ -48,7 +48,7 @@ def lengths(*arguments, **options):
 def test_a_run_at_rest_ends_and_counts_for_the_properties_of_its_end():
     tally = StressTally()
     assert max(lengths("AdoptedSoon", tally)) < LINGERS / 2
-    assert [*tally.judged.values()] == [3, 3]
+    assert list(tally.judged.values()) == [3, 3]
 
 
 def test_a_run_that_has_ended_at_rest_is_repeated_exactly():

@@ -102,7 +102,8 @@ def test_an_attack_without_inventions_is_stored_without_their_fields():
 
 def test_a_conspiracy_tells_a_device_the_same_each_time():
     (model,) = models("Kings", **IN_ROUNDS | {"devices": [7], "most_liars": 2})
-    survey, vote = SeriesRunner([model]).calibration_for(model), {"tag": "vote", "bit": 1}
+    survey = SeriesRunner([model]).calibration_for(model)
+    vote = {"tag": "vote", "bit": 1}
     for seed in range(10):
         conspiracy = CollusionStrategy.from_seed(model, survey, seed, 1)
         first, again = (

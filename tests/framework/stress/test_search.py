@@ -146,7 +146,7 @@ def test_no_other_fault_happens_than_the_one_that_is_allowed(fault, kinds):
 def test_one_liar_of_four_changes_omits_and_repeats_its_messages():
     lies = set()
     for trace in traces(config("Trusting"), ["byzantine"]):
-        events = [*trace.of("lose", "duplicate", "corrupt")]
+        events = list(trace.of("lose", "duplicate", "corrupt"))
         assert len({event.envelope.sender for event in events}) <= 1
         lies |= {(event.kind, event.message.is_answer) for event in events}
     assert lies >= {("lose", False), ("duplicate", False), ("corrupt", False), ("corrupt", True)}
@@ -194,7 +194,7 @@ def test_an_unknown_fault_is_refused_with_what_was_meant():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", [*MISTAKES["classic"]][:8])
+@pytest.mark.parametrize("name", list(MISTAKES["classic"])[:8])
 def test_a_classic_mistake_of_raft_is_found(name, tmp_path):
     assert stress(raft_models(tmp_path, **MISTAKES["classic"][name]), runs=150, effort=0).found
 

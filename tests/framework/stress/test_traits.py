@@ -74,7 +74,8 @@ def test_a_long_outage_shows_a_back_off_without_a_cap_and_a_retry_that_gives_up(
     only, fault, mistake
 ):
     only("long outage")
-    run, must_cap = config("Caller", ANSWERED, **mistake), "LONGEST_PAUSE" in mistake
+    run = config("Caller", ANSWERED, **mistake)
+    must_cap = "LONGEST_PAUSE" in mistake
     found = failing(run, [fault], 40, victims=[1], capped_back_off=must_cap)
     assert Trial(found, ProgramCode()).build().run().violation.reason == "device 0 has no answer"
 
@@ -102,7 +103,8 @@ def test_a_back_off_with_a_cap_gets_over_a_long_outage_even_if_the_cap_is_above_
 @pytest.mark.slow
 def test_a_long_outage_keeps_to_the_longest_that_is_assumed(only):
     only("long outage")
-    run, longest = config("Caller", ANSWERED, LONGEST_PAUSE=1e9), 0
+    run = config("Caller", ANSWERED, LONGEST_PAUSE=1e9)
+    longest = 0
     for trial, _ in runs(run, ["partition"], longest_outage=20):
         Trial(trial.config, ProgramCode(), observers=[trace := Trace()]).build().run()
         times = [event.time for event in trace.of("partition", "heal")]
@@ -228,10 +230,10 @@ def test_old_answers_come_in_place_of_a_new_one(only):
     only("stale answers")
     made = attacks(config("Client"), ["duplicate", "loss"], 10)
     pairs = {
-        (one.kind, one.message.sender, other.kind, other.message.sender)
+        (first.kind, first.message.sender, second.kind, second.message.sender)
         for attack in made
-        for one, other in pairwise(attack.faults)
-        if one.at is not None and one.message.number < other.message.number
+        for first, second in pairwise(attack.faults)
+        if first.at is not None and first.message.number < second.message.number
     }
     assert ("repeat", 1, "lose", 0) in pairs
 

@@ -26,7 +26,8 @@ def mark_box(shape):
     if shape.kind == "disc":
         x, y, radius = shape.at
         return Box(x - radius, y - radius, 2 * radius, 2 * radius)
-    xs, ys = shape.at[::2], shape.at[1::2]
+    xs = shape.at[::2]
+    ys = shape.at[1::2]
     box = Box(min(xs), min(ys), max(xs) - min(xs), max(ys) - min(ys))
     is_head = shape.kind == "polygon" and len(xs) <= 4
     is_cross = shape.kind == "line" and shape.width == 0.17 and abs(box.width - box.height) < 1e-6

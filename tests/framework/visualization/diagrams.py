@@ -17,14 +17,16 @@ from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
 from emulators.visualization.story import assemble_story
 
-HALL, PHONE = Viewport(42, 24), Viewport(24, 20)
+HALL = Viewport(42, 24)
+PHONE = Viewport(24, 20)
 
 
 def story(devices, *events, name=""):
     """Return a story in which each event is a step: its kind, its device, and its text; for a
     message, its kind, its number, and when it is sent also source, destination and text.
     """
-    rows, sent = [], {}
+    rows = []
+    sent = {}
     for row, (kind, subject, *more) in enumerate(events):
         if kind == "send":
             source, to, text = more

@@ -71,7 +71,7 @@ def _all_marks(dice, count):
         {
             "role": dice.choice(WORDS),
             "bold": dice.random() < 0.5,
-            "holds": ["token"] * (dice.random() < 0.3),
+            "holds": ["token"] if dice.random() < 0.3 else [],
             "values": {name: dice.choice(WORDS) for name in ("term", "promised", "a", "b")},
             "dots": {"knows": dice.sample(range(count), dice.randrange(count))},
             "pips": {"votes": (dice.randrange(count), count)},
@@ -100,7 +100,9 @@ def busy(seed, count, arrangement):
         for at, kind in enumerate(["send", "send", "send", "receive", "lose"])
     ]
     failure = Failure("wrong", (), 1, (0, 2), Focus((), (), decisive=3), ((0, 2), (2, 0)))
-    chains = [[("0", ""), (f"{index % 3}a", "0")] for index in range(count)] * (seed % 4 == 3)
+    chains = []
+    if seed % 4 == 3:
+        chains = [[("0", ""), (f"{index % 3}a", "0")] for index in range(count)]
     step = Step(
         *(1, len(rows), 3, 1),
         devices=tuple(views),
@@ -171,7 +173,11 @@ def crossed_marks(picture):
 
 def _case(seed, count, arrangement, size):
     step, rows, flights = busy(seed, count, arrangement)
-    splits = [((1,), (0, *range(2, count)))] * (seed % 2) + [((0,), (2,))] * (seed % 3 == 0)
+    splits = []
+    if seed % 2 == 1:
+        splits.append(((1,), (0, *range(2, count))))
+    if seed % 3 == 0:
+        splits.append(((0,), (2,)))
     step = parted(step, *splits)
     pills = [build_pill(event.text, event.marks, count) for event in rows]
     pieces = picture_of(step, rows, flights, size, selected=2).pieces

@@ -289,8 +289,10 @@ def test_the_run_is_the_same_with_a_narrator(program, run):
         with prepared(program(run), observers=observers, quiet=True, trace=True) as own:
             for recorder in observers:
                 recorder.watch(own.emulator)
-            failures = [(one.problem, one.hint, one.place) for one in own.go().failures]
-        return [event[:3] for event in own.trace], [*own.trace.of("log")], failures
+            failures = [
+                (failure.problem, failure.hint, failure.place) for failure in own.go().failures
+            ]
+        return [event[:3] for event in own.trace], list(own.trace.of("log")), failures
 
     assert events(RunRecorder(explains=True)) == events()
 
@@ -333,10 +335,8 @@ def test_a_step_of_a_long_batch_is_the_same_however_one_has_come_to_it(program):
         for number, is_hurried in ((89, False), (45, True), (58, True), (60, False)):
             lookahead.close()
             stepper.go_to(number)
-            step, known = (
-                lookahead.describe_step(config, stepper, number, is_hurried),
-                forwards[number],
-            )
+            step = lookahead.describe_step(config, stepper, number, is_hurried)
+            known = forwards[number]
             assert (step.devices[0], step.above) == (known.devices[0], known.above)
     assert sys.gettrace() is before
 
@@ -352,7 +352,7 @@ def test_a_request_changes_its_own_entry_and_the_token_stays_until_it_is_sent(mo
     monkeypatch.setattr(MutexMoments, "describe", lambda self, turn: ())
     steps = in_window(solved(4, "SuzukiKasami", 5))[0][9:12]
     assert [mark(step, "rn").text for step in steps] == ["0 1 0 0 0", "0 1 1 0 0", "0 1 1 0 0"]
-    held = [[one.name for one in step.devices[0].marks if one.kind == "holds"] for step in steps]
+    held = [[mark.name for mark in step.devices[0].marks if mark.kind == "holds"] for step in steps]
     assert held == [["token"], ["token"], []]
     assert words(steps[2].above).startswith("While it handles REQUEST, stamp 1 from device 1")
 

@@ -54,7 +54,13 @@ def test_the_arrows_of_an_overtaken_message_and_its_overtaker_cross(between):
 def test_each_round_is_one_column():
     sends = ("send", 1, 0, 1, "a"), ("send", 2, 2, 3, "b")
     assert positions(ROUND, *sends, ROUND, ("receive", 1), ROUND, ("receive", 2)) == [
-        *(0, 0, 0, 1, 1, 2, 2)
+        0,
+        0,
+        0,
+        1,
+        1,
+        2,
+        2,
     ]
 
 

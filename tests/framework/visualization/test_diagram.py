@@ -151,7 +151,8 @@ def test_the_current_message_stands_out_and_older_ones_fade():
 def test_an_arrow_from_before_the_left_edge_keeps_its_direction():
     told = story(4, ("send", 1, 0, 3, "Hi"), *relay(9), ("crash", 2), ("receive", 1))
     diagram = drawn(told)
-    line, grid = diagram.lines[0], diagram.grid
+    line = diagram.lines[0]
+    grid = diagram.grid
     assert line.tail.x == grid.left
     assert grid.device_to_y(0) < line.tail.y < grid.device_to_y(3)
 
@@ -204,7 +205,8 @@ def test_a_label_breaks_after_a_comma_or_before_a_bracket(lines):
 
 def test_the_steps_of_a_round_only_add_to_the_mesh():
     before, after = (drawn(MESH, step) for step in (-25, -1))
-    old, new = before.shapes[before.mesh], after.shapes[after.mesh]
+    old = before.shapes[before.mesh]
+    new = after.shapes[after.mesh]
     assert 0 < len(old) < len(new)
     assert new[: len(old)] == old
 

@@ -40,7 +40,8 @@ def test_only_a_topology_or_a_crowd_needs_the_network(network, looks, expected):
 
 
 def test_a_run_that_has_needed_the_network_keeps_it():
-    boards, step = LaneBoardBuilder(), step_of([{}] * 4)
+    boards = LaneBoardBuilder()
+    step = step_of([{}] * 4)
     steps = (step, replace(step, network=Network(edges=RING)), step)
     assert [boards.build(shown) is None for shown in steps] == [False, True, True]
 

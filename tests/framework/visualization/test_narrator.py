@@ -127,7 +127,8 @@ def test_messages_sent_in_a_row_are_one_broadcast(program):
 @pytest.mark.slow
 def test_a_step_is_the_same_however_one_has_come_to_it(program):
     config = program(run="for _ in range(20):" + textwrap.indent(GREETS, "    "))
-    forwards, order = steps(config, range(90)), random.Random(1).sample(range(90), 12)
+    forwards = steps(config, range(90))
+    order = random.Random(1).sample(range(90), 12)
     assert steps(config, order) == [forwards[number] for number in order]
 
 

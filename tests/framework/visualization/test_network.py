@@ -114,7 +114,8 @@ def test_only_the_new_dot_is_yellow_and_underlined():
     marks = flag_changes(*(parse_marks({"dots": {"knows": known}}) for known in ({2}, {1, 2})))
     views = (replace(step.devices[0], marks=marks), *step.devices[1:])
     picture = picture_of(replace(step, devices=views))
-    (ground,), (line,) = shapes(picture, fill="lit"), shapes(picture, kind="line", ink="text")
+    (ground,) = shapes(picture, fill="lit")
+    (line,) = shapes(picture, kind="line", ink="text")
     area = Box(*ground.at[:4])
     assert [text.text for text in shapes(picture, kind="text") if box_of(text).overlaps(area)] == [
         "1"
@@ -154,7 +155,7 @@ def test_in_a_row_names_stand_once_and_values_below_their_devices():
 
 def test_devices_and_cards_stay_where_they_are_from_step_to_step():
     steps = [step_of([{"values": {"term": 7**at}}] * 5, actor=at) for at in range(5)]
-    pictures = [*map(picture_of, steps)]
+    pictures = list(map(picture_of, steps))
     assert len({tuple(picture.centers) for picture in pictures}) == 1
     assert (
         len({tuple(sorted(text.at[1] for text in shapes(p, text="term"))) for p in pictures}) == 1
@@ -248,7 +249,7 @@ def test_a_log_tells_what_has_been_overwritten_and_what_has_become_final():
 
 
 def test_a_log_names_all_entries_that_it_loses():
-    before, now = (parse_marks({"cells": {"log": ([*log], 0)}}) for log in ("ADE", "AF"))
+    before, now = (parse_marks({"cells": {"log": (list(log), 0)}}) for log in ("ADE", "AF"))
     assert flag_changes(before, now)[0].replaced == "D, E"
 
 

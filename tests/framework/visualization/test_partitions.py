@@ -25,7 +25,7 @@ from tests.framework.visualization.networks import (
 )
 
 SPLIT = (1, 2), (0, 3, 4)
-SIX_CUTS = tuple(((one,), (other,)) for one, other in itertools.product(*SPLIT))
+SIX_CUTS = tuple(((left,), (right,)) for left, right in itertools.product(*SPLIT))
 LOG = {"role": "follower", "values": {"term": 1}, "cells": {"log": ([("A", "term 1")], 1)}}
 
 
@@ -42,15 +42,15 @@ LOG = {"role": "follower", "values": {"term": 1}, "cells": {"log": ([("A", "term
     ],
 )
 def test_a_partition_has_one_name_however_it_was_made(splits, devices, name):
-    assert combine_splits(splits, devices).format_name([*map(str, range(devices))]) == name
+    assert combine_splits(splits, devices).format_name(list(map(str, range(devices)))) == name
 
 
 @pytest.mark.parametrize("arrangement", ARRANGEMENTS)
 def test_a_line_runs_between_devices_of_different_groups_in_every_layout(arrangement):
     picture = picture_of(parted(step_of([LOG] * 5, arrangement), *SIX_CUTS), can_heal=True)
     lines = [line.at for line in shapes(picture, kind="line", ink="bad")]
-    for one, other in itertools.product(*SPLIT):
-        ends = picture.centers[one], picture.centers[other]
+    for left, right in itertools.product(*SPLIT):
+        ends = picture.centers[left], picture.centers[right]
         way = [ends[0].interpolate(ends[1], part / 100) for part in range(100)]
         aways = (distance_to_line(at, Point(*ln[:2]), Point(*ln[2:])) for at in way for ln in lines)
         assert min(aways) < 0.25
@@ -72,7 +72,7 @@ def test_the_name_of_a_partition_and_its_button_cover_no_text(arrangement):
     step, rows, flights = busy(1, 5, arrangement)
     picture = picture_of(parted(step, SPLIT), rows, flights, HALLS[0], can_heal=True)
     boxes = [box_of(shape) for shape in shapes(picture, kind="text") if shape.text]
-    assert not any(one.overlaps(other) for one, other in itertools.combinations(boxes, 2))
+    assert not any(first.overlaps(second) for first, second in itertools.combinations(boxes, 2))
     assert picture.heal.is_inside(Box(0, 0, *HALLS[0]))
 
 
@@ -134,7 +134,7 @@ def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
 def test_a_table_keeps_the_order_of_the_lanes_after_healing():
     lanes = find_lane_order(history_of(PLAYED).partitions, 8)
     board = BoardBuilder().build(step_of([LOG] * 5, "column"), (), 0, lanes)
-    assert [*board.stage.order] == drawn(PLAYED, 8).grid.lanes == [1, 2, 0, 3, 4]
+    assert list(board.stage.order) == drawn(PLAYED, 8).grid.lanes == [1, 2, 0, 3, 4]
 
 
 @pytest.mark.parametrize("height", [12.5, 15.0, 20.5, 23.0])
@@ -164,7 +164,7 @@ def test_the_diagram_says_what_the_person_has_done():
 
 def test_links_that_are_cut_at_one_moment_are_one_partition_also_after_going_back():
     history = EventIndex(5)
-    cuts = (f"{one[0]} | {other[0]}" for one, other in SIX_CUTS)
+    cuts = (f"{left[0]} | {right[0]}" for left, right in SIX_CUTS)
     history.extend(EventRow(at, "partition", 0, None, 1, text) for at, text in enumerate(cuts))
     assert [(span.start, span.partition.groups) for span in history.partitions] == [(0, SPLIT)]
     history.truncate(1)

@@ -177,7 +177,8 @@ def test_an_answer_counts_although_the_page_ends_before_it(program):
 def test_the_history_stays_short_while_a_device_sends_and_never_waits(program, monkeypatch):
     monkeypatch.setattr(step_tracer, "_MAX_HISTORY", 50)
     monkeypatch.setattr(receive_batch, "MAX_BATCH_STEPS", 5)
-    recorder, lengths = RunRecorder(), []
+    recorder = RunRecorder()
+    lengths = []
     config = program("for _ in range(100):\n    self.answer(message)")
     begin_step = step_tracer.StepTracer.begin_step
 
@@ -243,7 +244,8 @@ def test_a_reason_is_that_of_the_program_as_it_ran_although_its_file_was_edited(
 
 
 def test_after_a_jump_only_the_last_steps_are_traced(program, monkeypatch):
-    heard, on_event = [], Tracer.on_event
+    heard = []
+    on_event = Tracer.on_event
     monkeypatch.setattr(Tracer, "on_event", lambda *call: (heard.append(call), on_event(*call)))
     config, stepper = in_steps(program(answers_if("self.seats"), messages=15))
     with closing(stepper), closing(Lookahead()) as lookahead:

@@ -109,9 +109,9 @@ LONG = ["the first of all the entries"]
         ([0, 2, 0], [0, 9, 0], ["x"], ["x[1]: 2 → 9"]),
         ([1, 2], [2, 3], ["x"], ["x: [1, 2] → [2, 3]"]),
         (LONG, [*LONG, "second"], ["[1]"], ["x: 'second' added"]),
-        ([*range(20)], [*range(1, 20)], ["x"], ["x: 0 removed"]),
-        ([*range(20)], [*range(1, 22)], ["[19]", "[20]"], ["x: 0 removed", "x: 20 added"]),
-        ([*range(999)], [*range(1000)], ["[999]"], ["x: 999 added"]),
+        (list(range(20)), list(range(1, 20)), ["x"], ["x: 0 removed"]),
+        (list(range(20)), list(range(1, 22)), ["[19]", "[20]"], ["x: 0 removed", "x: 20 added"]),
+        (list(range(999)), list(range(1000)), ["[999]"], ["x: 999 added"]),
         ([0] * 99, [1] + [0] * 98, ["x"], ["x[0]: 0 → 1"]),
         ({1}, {1, 2}, ["x"], ["x: 2 added"]),
         ({"a": 1, "b": 2}, {"b": 2}, ["x"], ["x['a'] removed"]),
@@ -123,19 +123,21 @@ LONG = ["the first of all the entries"]
     ],
 )
 def test_only_the_changed_leaf_is_marked(before, now, marked, words):
-    states, device = DeviceStateReader(), Mine(other=0, x=before)
+    states = DeviceStateReader()
+    device = Mine(other=0, x=before)
     first = states.read(device, {})
     device.x = now
     second = states.read(device, {})
     assert [
         second.lines[change.line].name for change in find_changed_lines(first, second)
     ] == marked
-    assert [*summarize_changes(first, second)] == words
+    assert list(summarize_changes(first, second)) == words
     assert second.lines == DeviceStateReader().read(device, {}).lines
 
 
 def test_a_change_within_a_value_is_seen_and_an_unchanged_state_is_the_same():
-    states, device = DeviceStateReader(), Mine(x=([Acceptor()],))
+    states = DeviceStateReader()
+    device = Mine(x=([Acceptor()],))
     first = states.read(device, {})
     assert states.read(device, {}) is first
     device.x[0][0].promised = 7

@@ -158,7 +158,8 @@ def test_the_page_of_a_failed_check_has_the_steps_of_its_chain(write, monkeypatc
 
 
 def test_a_failure_is_told_before_it_is_traced_and_stands_if_that_fails(write, monkeypatch):
-    news, told = [], []
+    news = []
+    told = []
 
     def trace(*arguments):
         told.append(news[-1]["result"]["state"])
@@ -202,7 +203,8 @@ def test_a_case_that_was_tried_early_is_not_tested_twice_nor_passed_too_soon(wri
 def test_a_todo_has_its_line_blocks_the_rest_and_the_program_is_shown_as_it_is(write):
     write('todo("listen")')
     checked = check("first", "second")
-    first, second = checked.results["first"], checked.results["second"]
+    first = checked.results["first"]
+    second = checked.results["second"]
     assert (first["state"], first["happened"], first["place"]["line"]) == ("to do", "Listen.", 9)
     assert (second["state"], second["blocker"]) == ("blocked", "first")
     assert checked.run

@@ -141,7 +141,8 @@ def test_a_violated_property_has_its_chain_in_the_page_and_blames_no_line(write,
 
 
 def test_the_form_gives_options_and_is_told_what_one_would_type():
-    options, news = {"lecture": 0, "algorithm": "PingPong", "seed": "1", "crashes": ["0@3"]}, []
+    options = {"lecture": 0, "algorithm": "PingPong", "seed": "1", "crashes": ["0@3"]}
+    news = []
     request = json.dumps({"kind": "options", "command": "run", "options": options})
     outcome = json.loads(answer(request, news.append))
     typed = " ".join(json.loads(news[0])["words"])

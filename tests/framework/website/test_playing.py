@@ -25,16 +25,21 @@ def before(run, step):
 def any_action(run, draw):
     """Return a step of a run, and something that the picture offers there."""
     step = draw.randrange(min(len(run.steps) - 2, 40))
-    rows, devices = run.rows[: run.steps[step].rows], range(len(run.steps[-1].devices))
+    rows = run.rows[: run.steps[step].rows]
+    devices = range(len(run.steps[-1].devices))
     sent = {row.message for row in rows if row.kind in ("send", "duplicate")}
     flying = sorted(sent - {row.message for row in rows if row.kind in ("receive", "lose")})
-    kind = draw.choice(["crash", "restart", "cut", *["pick", "drop"] * 2 * bool(flying)])
+    kinds = ["crash", "restart", "cut"]
+    if flying:
+        kinds += ["pick", "drop"] * 2
+    kind = draw.choice(kinds)
     subjects = flying if kind in ("pick", "drop") else devices
     return step, kind, *draw.sample(subjects, 2 if kind == "cut" else 1)
 
 
 def assert_actions_keep_the_past(outcome, seed):
-    draw, done = random.Random(seed), 0
+    draw = random.Random(seed)
+    done = 0
     while done < 2:
         old = story(outcome)
         step, *action = any_action(old, draw)
@@ -125,7 +130,8 @@ def test_a_link_that_is_cut_again_is_mended():
 @pytest.mark.slow
 def test_a_partition_heals_and_a_held_message_is_released():
     run = do(f"{PING_PONG} --seed 1")
-    cut, held = act(run, 0, "partition 0 1 | 2"), act(run, 1, "hold", 1)
+    cut = act(run, 0, "partition 0 1 | 2")
+    held = act(run, 1, "hold", 1)
     assert said(cut)[1].startswith("You chose “partition 0 1 | 2”. At the end: ")
     assert said(held)[1].startswith("You held back “ping” from device 0 to device 1. At the end: ")
     outcomes = [cut, act(cut, 1, "heal"), held, act(held, 3, "release", 1)]

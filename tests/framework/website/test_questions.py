@@ -91,7 +91,8 @@ def test_what_is_no_question_gets_an_answer_that_says_so(outcome, question):
 
 
 def test_stop_has_the_verdict_on_a_run_that_is_being_traced(course, monkeypatch):
-    news, known = [], []
+    news = []
+    known = []
     (course / "exercises/exercise42.py").write_text(PROGRAM.replace(WRITES, "1 / 0"), "utf-8")
     monkeypatch.setattr("emulators.explanation.queries.trace", lambda *given: known.extend(news))
     answer(json.dumps({"kind": "command", "words": RUN.split()}), news.append)

@@ -15,11 +15,19 @@ from PyQt6 import sip
 from PyQt6.QtCore import QLibraryInfo
 
 # Values of QAccessible::Role, QAccessible::Text and QAccessible::Event.
-MENU_ITEM, STATIC_TEXT, BUTTON, SLIDER = 0x0C, 0x29, 0x2B, 0x33
-_NAME, _DESCRIPTION, _VALUE = 0, 1, 2
+MENU_ITEM = 0x0C
+STATIC_TEXT = 0x29
+BUTTON = 0x2B
+SLIDER = 0x33
+_NAME = 0
+_DESCRIPTION = 1
+_VALUE = 2
 _NAME_CHANGED = 0x800C
 # Slots in the virtual table of QAccessibleInterface.
-_CHILD, _CHILD_COUNT, _TEXT, _ROLE = 9, 10, 12, 15
+_CHILD = 9
+_CHILD_COUNT = 10
+_TEXT = 12
+_ROLE = 15
 
 Pointer = ctypes.c_void_p
 

@@ -60,7 +60,8 @@ def draw(shown, *points, release=True):
 
 
 def loop_around(shown, index):
-    (x, y), away = shown.network.picture.centers[index], shown.network.picture.radius + 0.5
+    (x, y) = shown.network.picture.centers[index]
+    away = shown.network.picture.radius + 0.5
     corners = [
         (x - away, y - away),
         (x + away, y - away),

@@ -46,7 +46,9 @@ def quiet_qt(app, tmp_path, monkeypatch):
     said: list[str] = []
 
     def hear(kind: QtMsgType, context: object, text: str | None) -> None:
-        if kind != QtMsgType.QtDebugMsg and not any(one in str(text) for one in _OF_THE_PLATFORM):
+        if kind != QtMsgType.QtDebugMsg and not any(
+            phrase in str(text) for phrase in _OF_THE_PLATFORM
+        ):
             said.append(str(text))
 
     before = qInstallMessageHandler(hear)

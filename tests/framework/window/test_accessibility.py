@@ -17,7 +17,8 @@ from tests.framework.window.accessibility import (
 )
 from tests.framework.window.walking import go_to, settled, wait
 
-Key, SHIFT = Qt.Key, Qt.KeyboardModifier.ShiftModifier
+Key = Qt.Key
+SHIFT = Qt.KeyboardModifier.ShiftModifier
 
 
 @pytest.fixture

@@ -11,7 +11,8 @@ from emulators.window.slides import SLIDE_SIZE
 from emulators.window.views.bookmark_menu import BookmarkMenu
 from tests.framework.window.walking import go_to, press, settled, wait
 
-Key, Buttons = Qt.Key, QMessageBox.StandardButton
+Key = Qt.Key
+Buttons = QMessageBox.StandardButton
 
 
 def type_caption(shown, step, text, answer=""):

@@ -71,7 +71,8 @@ def enter(desk, **states):
     """Give cases their results without a check."""
     work = desk.work
     for name, state in states.items():
-        result = CaseResult(state, work.outline.cases[name].points * (state == "passed"))
+        points = work.outline.cases[name].points if state == "passed" else 0
+        result = CaseResult(state, points)
         work.record_result(
             name, result, ResultOrigin(work.program, work.version), state == "failed"
         )
@@ -119,7 +120,8 @@ def by_emptying(file, content):
 
 @pytest.mark.parametrize("write", [Path.write_bytes, by_rename, by_removal, by_emptying])
 def test_each_way_of_saving_is_noticed_again_and_again(app, file, write):
-    watcher, seen = FileWatcher(), []
+    watcher = FileWatcher()
+    seen = []
     watcher.saved.connect(lambda: seen.append(file.read_bytes()))
     watcher.watch(ProgramVersion.read(file))
     for content in (b"x = 1", b"x = 2"):
@@ -130,7 +132,9 @@ def test_each_way_of_saving_is_noticed_again_and_again(app, file, write):
 
 
 def test_saving_a_helper_counts_and_saving_another_file_does_not(app, file):
-    helper, watcher, seen = file.with_name("helper.py"), FileWatcher(), []
+    helper = file.with_name("helper.py")
+    watcher = FileWatcher()
+    seen = []
     helper.write_bytes(b"x = 1")
     file.write_bytes(b"import helper")
     watcher.saved.connect(lambda: seen.append(helper.read_bytes()))
@@ -185,7 +189,8 @@ def test_a_failed_run_opens_with_its_own_program_after_an_edit(desk, no_process)
 @pytest.mark.slow
 def test_a_failed_run_opens_at_the_step_that_is_asked_for(app, file, tmp_path):
     file.write_text(WRONG, encoding="utf-8")
-    recording, reached = tmp_path / "run.jsonl", []
+    recording = tmp_path / "run.jsonl"
+    reached = []
     command("--lecture", "42", "--algorithm", "Teller", "--record", str(recording))
 
     def look(shown):
@@ -202,7 +207,7 @@ def test_the_window_of_an_earlier_version_says_so(app, file):
     said = []
 
     def look(shown):
-        said.extend(one.text() for one in shown.findChildren(QLabel) if one.isVisible())
+        said.extend(label.text() for label in shown.findChildren(QLabel) if label.isVisible())
 
     when_shown(app, MainWindow, look)
     run_stepping(RunConfig(42, "Teller"), is_outdated=True)
@@ -226,7 +231,8 @@ def test_few_tabs_are_kept(desk, no_process):
 
 @pytest.mark.parametrize("recording", ["", "run.jsonl"])
 def test_a_step_is_a_link_only_if_there_is_a_run_to_open(desk, recording):
-    why, card = Why(steps=(WhyStep("It starts.", step=7),)), desk.page.summary
+    why = Why(steps=(WhyStep("It starts.", step=7),))
+    card = desk.page.summary
     card.show_content(CardContent("", explanation=Explanation(why, recording)), desk.theme)
     assert "Step 7" in card.body.toPlainText()
     assert ("href" in card.body.toHtml()) == bool(recording)
@@ -320,7 +326,7 @@ def test_the_window_never_runs_the_program(app, file):
     file.write_text(f"from emulators.System import System\n{RIGHT}{source}", encoding="utf-8")
     desk = StartWindow()
     assert "All" in desk.build_arguments()
-    assert not [*file.parent.glob("*.ran")]
+    assert not list(file.parent.glob("*.ran"))
 
 
 @pytest.mark.slow
@@ -462,7 +468,8 @@ def test_half_of_a_small_screen_has_room_for_every_button(app, desk):
 
 
 def test_a_long_chain_takes_the_room_of_the_output_until_it_is_folded(desk, no_process):
-    view, lines = desk.start(), tuple(WhyLine("a.py", line, "", "pass") for line in range(1, 60))
+    view = desk.start()
+    lines = tuple(WhyLine("a.py", line, "", "pass") for line in range(1, 60))
     view.process.news_received.emit(Concluded(Verdict("Failed", "bad")))
     view.process.news_received.emit(Explanation(Why(lines=lines)))
     wait(view.output.isHidden)

@@ -27,8 +27,8 @@ def seen(color, vision):
 @pytest.mark.parametrize("vision", VISION)
 @pytest.mark.parametrize("name", THEME_NAMES)
 def test_no_two_devices_look_alike_to_color_blind_people(name, vision):
-    for one, other in combinations(get_theme(name).devices, 2):
-        assert math.dist(seen(one, vision), seen(other, vision)) > 25, (one, other)
+    for first, second in combinations(get_theme(name).devices, 2):
+        assert math.dist(seen(first, vision), seen(second, vision)) > 25, (first, second)
 
 
 def test_a_device_has_the_same_color_in_the_window_and_in_the_page():

@@ -21,7 +21,9 @@ from tests.framework.command_line import ROOT
 
 pytestmark = pytest.mark.slow
 PATIENCE = 30.0
-START, RUN, SAVE = "^Exercise Runner$", "^Lecture 4: SuzukiKasami", "^Save the run"
+START = "^Exercise Runner$"
+RUN = "^Lecture 4: SuzukiKasami"
+SAVE = "^Save the run"
 
 
 def cannot(reason):
@@ -171,7 +173,7 @@ def test_from_the_start_window_through_a_run(person):
     person.press("Tab", "Down", "Delete")
     header, events = person.saved("drop")
     assert header["actions"][1:] == [[3, "drop", transit[2]]]
-    done = [(one["e"], one["m"]) for one in events[-2:]]
+    done = [(event["e"], event["m"]) for event in events[-2:]]
     assert done == [("pick", transit[1]), ("lose", transit[2])]
 
     handle = os.pidfd_open(process)

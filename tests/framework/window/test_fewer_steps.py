@@ -23,7 +23,8 @@ def test_a_broadcast_is_one_step_while_the_switch_is_on(opened):
 
 @pytest.mark.slow
 def test_next_back_and_run_stop_only_at_the_messages_of_one_device(begin):
-    session, seen = begin(), []
+    session = begin()
+    seen = []
     session.set_filter(StepFilter(device=2))
     session.moved.connect(lambda snapshot: seen.append(session.last_message))
     session.run(25)

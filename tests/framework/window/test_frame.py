@@ -24,7 +24,8 @@ def lines(view):
 
 
 def is_in_view(view, number):
-    area, top = view.get_paragraph_rect(number), view.verticalScrollBar().value()
+    area = view.get_paragraph_rect(number)
+    top = view.verticalScrollBar().value()
     is_across = view.horizontalScrollBar().maximum() == 0
     return is_across and top <= area.top() + 1 and area.bottom() <= top + view.viewport().height()
 
@@ -33,7 +34,8 @@ def is_in_view(view, number):
 def test_a_long_sentence_wraps_in_type_that_can_be_read(opened):
     shown = opened()
     go_to(shown, 1)
-    headline, step = shown.headline, shown.session.snapshot.step
+    headline = shown.headline
+    step = shown.session.snapshot.step
     long = (replace(step.sentence[0], text="many words " * 80),)
     headline.show_step(replace(step, sentence=long))
     block = headline.lead.block
@@ -58,7 +60,8 @@ def test_only_the_changed_leaf_is_marked_and_it_is_in_view_even_if_folded(opened
 def test_the_lit_line_is_whole_and_a_larger_window_shows_more_lines(app, opened):
     shown = opened(TALK.replace("number))", f"number))  # {'and so on ' * 12}"))
     go_to(shown, 1)
-    code, seen = shown.inspector.code, []
+    code = shown.inspector.code
+    seen = []
     for size in ((1280, 720), (1920, 1080)):
         shown.resize(*size)
         app.processEvents()
@@ -79,7 +82,8 @@ def failing(opened, tmp_path):
 
 @pytest.mark.slow
 def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(failing):
-    session, failure = failing.session, failing.session.snapshot.step.failure
+    session = failing.session
+    failure = failing.session.snapshot.step.failure
     assert failing.failure.text == f"✗ {to_plain_text(failure.sentence)}"
     QTest.mouseClick(failing.failure, Qt.MouseButton.LeftButton)
     settled(session)
@@ -145,7 +149,8 @@ def test_five_logs_stay_logs_in_a_small_presentation_with_a_partition_and_an_ans
 
 @pytest.mark.slow
 def test_a_recording_opens_at_its_failure(failing, tmp_path):
-    session, step = failing.session, failing.session.snapshot.step.failure.step
+    session = failing.session
+    step = failing.session.snapshot.step.failure.step
     session.request("save", str(tmp_path / "run.jsonl"))
     failing.open_run(str(tmp_path / "run.jsonl"))
     settled(session)

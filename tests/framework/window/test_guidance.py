@@ -72,7 +72,7 @@ def test_the_field_offers_roles_and_messages_that_are_still_to_come(opened):
     shown.activateWindow()
     wait(shown.isActiveWindow)
     press(shown, Qt.Key.Key_U)
-    assert [*found.values[0]][:3] == ["old hand", "Hello", "failure"]
+    assert list(found.values[0])[:3] == ["old hand", "Hello", "failure"]
     offers = shown.footer.until_field.suggestions
     first = offers.visualRect(offers.model().index(0, 0)).center()
     QTest.mouseClick(offers.viewport(), Qt.MouseButton.LeftButton, pos=first)
@@ -129,7 +129,8 @@ def test_no_button_moves_when_the_run_fails(opened):
 
 @pytest.mark.slow
 def test_a_failed_run_opens_at_its_step_at_once_and_says_that_it_fails(opened, tmp_path):
-    failed, path = opened(FAILS), tmp_path / "failed.jsonl"
+    failed = opened(FAILS)
+    path = tmp_path / "failed.jsonl"
     request(failed, "finish")
     request(failed, "save", str(path))
     shown = MainWindow(Session(failed.session.config, path, step=2))

@@ -87,7 +87,8 @@ def test_an_answer_without_code_has_the_values(solution):
 @pytest.mark.slow
 @pytest.mark.parametrize("has_bookmark", [False, True])
 def test_an_exported_page_has_the_code_only_while_it_is_shown(solution, tmp_path, has_bookmark):
-    session, page = solution.session, tmp_path / "run.html"
+    session = solution.session
+    page = tmp_path / "run.html"
     if has_bookmark:
         session.request("put_bookmark", session.snapshot.bookmarks.here, "It fails", "")
     for is_shown in (False, True):

@@ -28,7 +28,8 @@ def each_step(lecture, size, is_lecture_view):
 
 
 def assert_readable(shown):
-    view, step = shown.network, shown.session.snapshot.position
+    view = shown.network
+    step = shown.session.snapshot.position
     assert view.em >= 16
     assert defects_of(view.picture, view.frame[2:]) == [], f"at step {step}"
     if shown.width() >= 1280:  # In a smaller network, an arrow may have to pass behind a text.

@@ -15,7 +15,8 @@ from emulators.window.views.bookmark_menu import BookmarkMenu
 from emulators.window.views.open_questions import HIDDEN_TEXT
 from tests.framework.window.walking import SOLUTIONS, TALK, go_to, press, settled, window
 
-Key, CONTROL = Qt.Key, Qt.KeyboardModifier.ControlModifier
+Key = Qt.Key
+CONTROL = Qt.KeyboardModifier.ControlModifier
 LIVE = (Action(0, "live"),)
 
 
@@ -75,7 +76,8 @@ def test_a_captioned_run_opens_in_the_lecture_view_without_undo(app):
 def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
     shown = opened(actions=LIVE)
     go_to(shown, 2)
-    step, height = shown.session.snapshot.step, shown.headline.height()
+    step = shown.session.snapshot.step
+    height = shown.headline.height()
     sentence = (Part("The total is 400"),)
     shown.headline.show_step(replace(step, sentence=sentence, key_moment=KeyMoment(sentence, 2)))
     assert not shown.headline.key_moment.isVisible()  # it is the headline
@@ -112,7 +114,8 @@ def test_no_menu_item_moves_when_the_run_changes(opened):
 
 def test_undo_and_redo_are_named_after_what_they_do(opened):
     shown = opened()
-    undo, redo = shown.actions_table["undo"], shown.actions_table["redo"]
+    undo = shown.actions_table["undo"]
+    redo = shown.actions_table["redo"]
     request(shown, "act", "crash", 1)
     assert (undo.text(), redo.isEnabled()) == ("Undo crash device 1", False)
     press_with_control(shown, Key.Key_Z)
@@ -184,7 +187,8 @@ def quiz(opened):
 
 def what_lies_ahead(shown):
     """Return all that the slider, the menus, History and the indicator say."""
-    menu, slider = shown.findChild(BookmarkMenu), shown.footer.slider
+    menu = shown.findChild(BookmarkMenu)
+    slider = shown.footer.slider
     menu.fill()
     texts = [label.text for label in slider.get_labels()]
     texts += [action.text() for action in menu.actions()]

@@ -65,13 +65,14 @@ def message(shown, serial):
 
 def choose(shown, text, place=None, title=None):
     """Choose an entry of the menu at a place, or of what the keyboard has chosen."""
-    view, reason = shown.network, QContextMenuEvent.Reason
+    view = shown.network
+    reason = QContextMenuEvent.Reason
     how = reason.Keyboard if place is None else reason.Mouse
     place = place or QPoint()
     QApplication.sendEvent(view, QContextMenuEvent(how, place, view.mapToGlobal(place)))
-    (menu,) = (one for one in view.findChildren(QMenu) if one.isVisible())
+    (menu,) = (child for child in view.findChildren(QMenu) if child.isVisible())
     assert title is None or menu.title() == title
-    next(one for one in menu.actions() if one.text().replace("&", "") == text).trigger()
+    next(action for action in menu.actions() if action.text().replace("&", "") == text).trigger()
     menu.close()
     settled(shown.session)
 
@@ -82,7 +83,8 @@ def test_a_message_is_seen_all_the_way_and_only_moves_towards_its_receiver(at):
     before: dict[int, float] = {}
     for _ in range(20):
         go(shown, shown.session.snapshot.position + 1)
-        found, centers = spots(shown), shown.network.picture.centers
+        found = spots(shown)
+        centers = shown.network.picture.centers
         assert found.pop(shown.session.last_message.message).start
         away = {
             waiting.serial: math.dist(
@@ -141,7 +143,8 @@ def test_a_partition_is_typed_and_a_menu_heals_it(at):
 @pytest.mark.slow
 def test_the_keyboard_reaches_devices_and_messages(at):
     shown = at(3, sending((0, 2, "one"), (0, 2, "two"), (1, 3, "x")), 4)
-    view, session = shown.network, shown.session
+    view = shown.network
+    session = shown.session
     for key, wanted in (
         (Key.Key_Right, 0),
         (Key.Key_Right, 1),
@@ -162,7 +165,8 @@ def test_the_keyboard_reaches_devices_and_messages(at):
 @pytest.mark.slow
 def test_a_device_can_be_dragged_elsewhere_and_back(at):
     shown = at(1)
-    before, way = device(shown, 3), QPoint(60, 40)
+    before = device(shown, 3)
+    way = QPoint(60, 40)
     QTest.mousePress(shown.network, LEFT, pos=before)
     QTest.mouseMove(shown.network, before + way)
     QTest.mouseRelease(shown.network, LEFT, pos=before + way)
@@ -214,7 +218,8 @@ def test_zoom_keeps_the_view_filled(at):
 
 @pytest.mark.slow
 def test_only_single_steps_are_seen_moving(at):
-    shown, seen = at(0), []
+    shown = at(0)
+    seen = []
     for act in (
         shown.session.step,
         lambda: shown.session.request("go_to", 9),

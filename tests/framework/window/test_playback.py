@@ -36,7 +36,9 @@ def play(shown, speed=0.1):
 
 def shares(shown):
     """Return how far each message is on its way."""
-    centers, rows, found = shown.network.picture.centers, shown.session.events, []
+    centers = shown.network.picture.centers
+    rows = shown.session.events
+    found = []
     for piece in shown.network.list_pieces():
         if piece.row >= 0:
             ends = rows[piece.row].source, rows[piece.row].destination
@@ -85,7 +87,8 @@ def test_the_moment_stays_after_a_pause_until_the_run_is_moved(opened):
 def test_a_ring_runs_down_between_two_steps(opened):
     shown = opened(TICKING, devices=2, synchronous=False)
     go_to(shown, 4)
-    playback, lengths = play(shown, 1), []
+    playback = play(shown, 1)
+    lengths = []
     for _ in range(3):
         playback.pass_time(0.5)
         lines = [shape for piece in shown.network.list_pieces() for shape in piece.shapes]

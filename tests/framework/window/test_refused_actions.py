@@ -38,7 +38,8 @@ def test_the_steps_before_a_timeout_are_shown_and_the_run_stops_at_it(paxos, mon
     monkeypatch.setattr(run_controller, "_APPROACH_SPEED", 25.0)
     session = paxos.session
     go_to(paxos, 2)  # device 0 is in the middle of its broadcast
-    start, moves = session.snapshot.position, Heard(session.moved)
+    start = session.snapshot.position
+    moves = Heard(session.moved)
     do(session, "timeout 4")
     end = session.snapshot.position
     assert end > start + 2
@@ -56,6 +57,7 @@ def test_an_action_has_a_reason_exactly_if_it_is_refused(begin, before, line):
     settled(session)
     do(session, *before)
     kind, *subject = line.split()
-    reason, problems = session.find_refusal(kind, *map(int, subject)), Heard(session.failed)
+    reason = session.find_refusal(kind, *map(int, subject))
+    problems = Heard(session.failed)
     do(session, line)
     assert bool(reason) == bool(problems.values)

@@ -37,7 +37,9 @@ class InThisProcess:
     """Stands for the process of the listener; `last` is the one that was started last."""
 
     def __init__(self, module):
-        InThisProcess.last, self.is_closed, self.is_busy = self, False, False
+        InThisProcess.last = self
+        self.is_closed = False
+        self.is_busy = False
         self.reports = queue.Queue()
         key_listener.listen(self.reports.put)
 
@@ -55,7 +57,8 @@ class InThisProcess:
 @pytest.fixture(autouse=True)
 def keyboard(monkeypatch):
     """A system where a remote works."""
-    package, keyboard = ModuleType("pynput"), ModuleType("pynput.keyboard")
+    package = ModuleType("pynput")
+    keyboard = ModuleType("pynput.keyboard")
     package.keyboard, keyboard.Listener = keyboard, Listener
     package.__spec__ = ModuleSpec("pynput", None)
     monkeypatch.setattr(remote, "find_unavailable_reason", lambda: "")

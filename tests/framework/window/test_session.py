@@ -21,7 +21,7 @@ def session(begin):
 
 def test_dragging_through_the_run_shows_where_it_ends(session):
     seen = {}
-    session.moved.connect(lambda snapshot: seen.setdefault(snapshot.position, [*session.events]))
+    session.moved.connect(lambda snapshot: seen.setdefault(snapshot.position, list(session.events)))
     session.request("go_to", 6)
     settled(session)
     for position in (*range(1, 15), 3, 9, 6):
@@ -82,7 +82,8 @@ def test_what_cannot_be_done_is_said_in_one_line(session):
 def test_selecting_an_event_selects_its_device_and_message(session):
     session.request("go_to", 6)
     settled(session)
-    selected, devices = Heard(session.selected), Heard(session.device_selected)
+    selected = Heard(session.selected)
+    devices = Heard(session.device_selected)
     row = next(event.row for event in session.events if event.kind == "send" and event.device == 2)
     session.select(row)
     assert (selected.values, devices.values) == ([row], [2])
@@ -236,7 +237,8 @@ def test_a_window_that_starts_with_a_recording_of_another_program_says_only_that
     stepper.close()
 
     session = Session(config(tmp_path, sending((2, 1, "other"))), recording)
-    problems, missing = Heard(session.failed), Heard(session.program_missing)
+    problems = Heard(session.failed)
+    missing = Heard(session.program_missing)
     session.start()
     wait(lambda: not session.is_busy)
     session.close()

@@ -74,7 +74,8 @@ def test_messages_are_arrows_with_their_fates(at):
     shown.session.request("act", "pick", 1)
     shown.session.step()
     settled(shown.session)
-    picture, view = painted(shown), shown.spacetime.compute_grid()
+    picture = painted(shown)
+    view = shown.spacetime.compute_grid()
     fates = {line.arrow.message: line.fate for line in picture.lines}
     assert fates == {1: "received", 2: "lost", 3: "flying"}
     lines = {line.arrow.message: line for line in picture.lines}
@@ -101,12 +102,13 @@ def test_clocks_past_and_future_are_those_of_the_trace(at):
     for selected in (70, 30, 80):
         shown.session.select(selected)
         for row, relation in relations(shown).items():
-            one, other = clocks[row], clocks[selected]
+            row_clock = clocks[row]
+            selected_clock = clocks[selected]
             expected = {
                 "selected": row == selected,
-                "past": happened_before(one, other),
-                "future": happened_before(other, one),
-                "concurrent": row != selected and concurrent(one, other),
+                "past": happened_before(row_clock, selected_clock),
+                "future": happened_before(selected_clock, row_clock),
+                "concurrent": row != selected and concurrent(row_clock, selected_clock),
             }
             assert [name for name, holds in expected.items() if holds] == [relation]
 
@@ -129,10 +131,12 @@ def test_what_a_person_does_is_in_nobodys_past(at):
 @pytest.mark.slow
 def test_wherever_one_goes_the_diagram_is_the_same_as_when_one_came_by(at):
     shown = at(0, network=Network.load("chaos"))
-    places, seen = (20, 45, 70, 30, 70, 20, 45), {}
+    places = (20, 45, 70, 30, 70, 20, 45)
+    seen = {}
     for place in places:
         go(shown, place)
-        history, rows = shown.session.history, range(len(shown.session.events))
+        history = shown.session.history
+        rows = range(len(shown.session.events))
         clocks = [history.compute_clock("vector", row) for row in rows]
         now = repr((history.rows, history.arrows, clocks, history.spans, painted(shown).shapes))
         assert seen.setdefault(place, now) == now
@@ -157,7 +161,8 @@ def test_all_arrows_in_sight_are_there(at):
 @pytest.mark.slow
 def test_a_click_selects_an_event_or_a_device_and_nothing_deselects(at):
     shown = at(60)
-    session, view = shown.session, shown.spacetime
+    session = shown.session
+    view = shown.spacetime
     row = painted(shown).find_row_at(list(painted(shown).points.values())[-4])
     QTest.mouseClick(view.viewport(), LEFT, pos=place_of(shown, row))
     assert session.selected_row == row
@@ -192,7 +197,8 @@ def test_selecting_an_old_event_scrolls_back_to_it(at):
 @pytest.mark.slow
 def test_repeated_clicks_select_each_event_of_a_point(at):
     shown = at(3, sending((0, 1, ""), (0, 2, ""), (0, 3, "")), 4)
-    place, selected = place_of(shown, 1), []
+    place = place_of(shown, 1)
+    selected = []
     for _ in range(4):
         QTest.mouseClick(shown.spacetime.viewport(), LEFT, pos=place)
         painted(shown)
@@ -243,7 +249,8 @@ def test_the_keyboard_goes_from_event_to_event(at):
 def test_zooming_keeps_what_is_under_the_mouse(at):
     view = at(110).spacetime
     view.horizontalScrollBar().setValue(300)
-    before, place = view.compute_grid().axis.x_to_position(400 / view.em), QPointF(400, 100)
+    before = view.compute_grid().axis.x_to_position(400 / view.em)
+    place = QPointF(400, 100)
     for turned in (120, 240, -120, -240):
         event = QWheelEvent(
             place, view.mapToGlobal(place), QPoint(), QPoint(0, turned), Qt.MouseButton.NoButton,
@@ -262,7 +269,7 @@ def test_zooming_out_shows_everything_and_too_many_arrows_as_densities(at):
     assert painted(shown).is_dense
     assert shown.spacetime.horizontalScrollBar().maximum() <= 1
     shown.session.select(40)
-    assert [*painted(shown).points] == [40]
+    assert list(painted(shown).points) == [40]
     press(shown.spacetime, *[Key.Key_Plus] * 20)
     assert not painted(shown).is_dense
 
@@ -271,7 +278,8 @@ def test_zooming_out_shows_everything_and_too_many_arrows_as_densities(at):
 def test_dragging_pans_and_who_looks_elsewhere_is_left_alone(at):
     shown = at(80)
     view = shown.spacetime
-    bar, before = view.horizontalScrollBar(), view.horizontalScrollBar().value()
+    bar = view.horizontalScrollBar()
+    before = view.horizontalScrollBar().value()
     QTest.mousePress(view.viewport(), LEFT, pos=QPoint(300, 200))
     QTest.mouseMove(view.viewport(), QPoint(420, 200))
     QTest.mouseRelease(view.viewport(), LEFT, pos=QPoint(420, 200))
@@ -327,7 +335,8 @@ def test_a_larger_window_shows_more_events(at):
 @pytest.mark.slow
 def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
     shown = at(110)
-    session, view = shown.session, shown.spacetime
+    session = shown.session
+    view = shown.spacetime
     step = msgspec.structs.replace(
         session.snapshot.step, failure=CONFLICT.steps[-1].failure, is_focused=True
     )

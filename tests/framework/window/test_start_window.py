@@ -167,7 +167,8 @@ def test_a_story_plays_until_its_window_is_closed(app, capsys):
 
 @pytest.mark.slow
 def test_a_recorded_run_is_shown_where_it_was(app, tmp_path):
-    path, positions = tmp_path / "run.jsonl", []
+    path = tmp_path / "run.jsonl"
+    positions = []
 
     def save(shown):
         shown.session.request("go_to", 5)
@@ -198,25 +199,25 @@ def test_a_fault_of_the_window_is_told_in_it_and_the_run_goes_on(app, tmp_path, 
 @pytest.mark.slow
 def test_nothing_of_a_window_is_left_for_the_end_of_python(app, tmp_path):
     def here():
-        made = [one for one in gc.get_objects() if isinstance(one, QObject)]
-        return [one for one in made if not sip.isdeleted(one)]
+        made = [qobject for qobject in gc.get_objects() if isinstance(qobject, QObject)]
+        return [qobject for qobject in made if not sip.isdeleted(qobject)]
 
-    before = {id(one) for one in here()}
+    before = {id(qobject) for qobject in here()}
     when_shown(app, MainWindow, finish)
     run_stepping(config(tmp_path))
     when_shown(app, StartWindow, lambda shown: None)
     assert run_start_window() == 0
-    assert [type(one) for one in here() if id(one) not in before] == []
+    assert [type(qobject) for qobject in here() if id(qobject) not in before] == []
 
 
 @pytest.mark.sampled(every=21)
 @pytest.mark.parametrize("has_solution", [False, True])
-@pytest.mark.parametrize("number", [*current_course()])
+@pytest.mark.parametrize("number", list(current_course()))
 def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution):
     course = current_course()
     if has_solution and (solution := course.solution_path(number)).is_file():
         start.set_folder(solution.parent)
-    start.lectures.setCurrentRow([*course].index(number))
+    start.lectures.setCurrentRow(list(course).index(number))
     start.seed.setText("1")
     start.options.setText("--quiet --max-messages 100 --max-rounds 20")
     defaults = set()
@@ -321,7 +322,7 @@ def test_no_task_moves_when_one_is_chosen(start):
     places = set()
     for index in range(start.tasks.count()):
         start.choose_task(index)
-        places.add(tuple(start.tasks.tabRect(one).x() for one in range(start.tasks.count())))
+        places.add(tuple(start.tasks.tabRect(tab).x() for tab in range(start.tasks.count())))
     assert len(places) == 1
 
 

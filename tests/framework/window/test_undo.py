@@ -35,7 +35,9 @@ EDITS = (
 
 
 def test_everything_is_undone_in_order_and_redone_exactly(begin):
-    session, before, after = begin(), [], []
+    session = begin()
+    before = []
+    after = []
     do(session, "go_to", 4)
     for edit in EDITS:
         before.append(state_of(session))
@@ -95,7 +97,8 @@ def test_a_refused_action_keeps_redo(begin):
 
 @pytest.mark.slow
 def test_a_run_that_is_saved_after_undo_and_redo_opens_as_it_was(begin, tmp_path):
-    session, path = begin(), str(tmp_path / "run.jsonl")
+    session = begin()
+    path = str(tmp_path / "run.jsonl")
     do(session, "go_to", 4)
     for edit in (*EDITS[:2], EDITS[6]):
         edit(session)

@@ -32,7 +32,8 @@ class Shown:
 
     def __init__(self, session):
         self.session = session
-        self.noted, self.failed = Heard(session.noted), Heard(session.failed)
+        self.noted = Heard(session.noted)
+        self.failed = Heard(session.failed)
 
     @property
     def snapshot(self):
@@ -290,9 +291,12 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     shown.do("finish")
     assert not shown.snapshot.lights[0].holds
     shown.do("avoid_violation")
-    ((one, other, left, right),) = compared.values
+    ((left_title, right_title, left, right),) = compared.values
     assert shown.noted.values[-1].startswith("This does not happen if device")
-    assert [f"Branch {branch.number}" for branch in shown.snapshot.branches] == [one, other]
+    assert [f"Branch {branch.number}" for branch in shown.snapshot.branches] == [
+        left_title,
+        right_title,
+    ]
     assert left != right
 
 
@@ -376,7 +380,8 @@ class Shy(Device):
 @pytest.mark.slow
 def test_a_recording_opens_with_its_own_program_or_asks_for_it(walk, tmp_path):
     shown = walk(RunConfig(1, "Gossip", "stepping", 3, seed=1))
-    missing, opened = Heard(shown.session.program_missing), Heard(shown.session.opened)
+    missing = Heard(shown.session.program_missing)
+    opened = Heard(shown.session.opened)
     mine = tmp_path / "exercise1.py"
     mine.write_text(f"{(SOLUTIONS / mine.name).read_text('utf-8')}# mine", encoding="utf-8")
     for name, place in (("solution", SOLUTIONS), ("mine", tmp_path)):
@@ -393,7 +398,8 @@ def test_a_recording_opens_with_its_own_program_or_asks_for_it(walk, tmp_path):
     shown.do("open", str(tmp_path / "solution"))
     assert (missing.values, opened.values[-1].exercises) == ([], SOLUTIONS)
     shown = walk(RunConfig(1, "Gossip", "stepping", 3, seed=1))
-    missing, opened = Heard(shown.session.program_missing), Heard(shown.session.opened)
+    missing = Heard(shown.session.program_missing)
+    opened = Heard(shown.session.opened)
     shown.do("open", str(tmp_path / "mine"))
     assert (missing.values, opened.values) == ([str(tmp_path / "mine")], [])
     shown.do("open", str(tmp_path / "mine"), str(mine))

@@ -13,7 +13,8 @@ from tests.framework.offers import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TEST
 from tests.framework.window.walking import Heard, go_to, press, settled, wait
 
 Key = Qt.Key
-LEFT, SHIFT = Qt.MouseButton.LeftButton, Qt.KeyboardModifier.ShiftModifier
+LEFT = Qt.MouseButton.LeftButton
+SHIFT = Qt.KeyboardModifier.ShiftModifier
 AT_THE_END = """
 from emulators.api.lectures import Property, about
 
@@ -145,7 +146,8 @@ def test_an_arrow_asks_why_it_was_sent_or_why_it_has_changed_nothing(at, serial,
 @pytest.mark.slow
 def test_a_double_click_on_an_arrow_only_goes_there(at):
     shown = at(6)
-    place, asked = arrow(shown, 3), Heard(shown.session.asked)
+    place = arrow(shown, 3)
+    asked = Heard(shown.session.asked)
     click_at(shown, shown.spacetime.viewport(), place)
     QTest.mouseDClick(shown.spacetime.viewport(), LEFT, pos=place)
     QTest.qWait(QApplication.doubleClickInterval() + 50)
@@ -156,7 +158,8 @@ def test_a_double_click_on_an_arrow_only_goes_there(at):
 @pytest.mark.slow
 def test_shift_and_a_click_on_a_message_in_transit_ask_and_deliver_nothing(at):
     shown = at(5)
-    rows, pieces = shown.session.events, shown.network.picture.pieces
+    rows = shown.session.events
+    pieces = shown.network.picture.pieces
     piece = next(piece for piece in pieces if piece.row >= 0 and rows[piece.row].message == 3)
     click_at(shown, shown.network, pixel(shown.network, piece.box.center), SHIFT)
     assert blames(shown, 4, PASSES_ON)
@@ -257,8 +260,10 @@ def test_a_presentation_explains_a_failure_only_when_asked(at):
 
 @pytest.mark.slow
 def test_a_newer_question_supersedes_one_that_takes_long(at, monkeypatch):
-    shown, answer = at(6), Inquiry.answer
-    has_begun, may_end = threading.Event(), threading.Event()
+    shown = at(6)
+    answer = Inquiry.answer
+    has_begun = threading.Event()
+    may_end = threading.Event()
 
     def slowly(inquiry, subject):
         has_begun.set()
@@ -266,7 +271,8 @@ def test_a_newer_question_supersedes_one_that_takes_long(at, monkeypatch):
         return answer(inquiry, subject)
 
     monkeypatch.setattr(Inquiry, "answer", slowly)
-    answers, moves = Heard(shown.session.answered), Heard(shown.session.moved)
+    answers = Heard(shown.session.answered)
+    moves = Heard(shown.session.moved)
     shown.session.ask("message 1")
     wait(has_begun.is_set)
     shown.session.ask("message 2")

@@ -85,7 +85,9 @@ def sending(*plan: tuple[int, int, str], looks: str = "") -> str:
 
 def wait(condition: Callable[[], object], *signals: Any, patience: int = PATIENCE) -> None:
     """Return when a condition holds; it is asked when a signal comes, or now and then."""
-    loop, limit, again = QEventLoop(), QTimer(), QTimer()
+    loop = QEventLoop()
+    limit = QTimer()
+    again = QTimer()
 
     def look(*values: object) -> None:
         if condition():

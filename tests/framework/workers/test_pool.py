@@ -84,7 +84,7 @@ def test_a_pool_of_one_leaves_the_work_to_its_caller():
 @pytest.mark.slow
 @forking
 def test_a_pool_is_an_executor(forks):
-    assert [*forks.map(pow, [2, 3, 4], [2, 2, 2])] == [4, 9, 16]
+    assert list(forks.map(pow, [2, 3, 4], [2, 2, 2])) == [4, 9, 16]
     assert isinstance(forks.submit(int, "x").exception(), ValueError)
 
 
@@ -119,7 +119,8 @@ def test_leaving_a_pool_lets_a_running_job_remove_its_files(tmp_path):
 @pytest.mark.slow
 def test_a_job_that_ends_its_worker_twice_is_lost_alone():
     with LocalPool(2) as pool:
-        lost, other = pool.submit(os._exit, 3), pool.submit(abs, -1)
+        lost = pool.submit(os._exit, 3)
+        other = pool.submit(abs, -1)
         with pytest.raises(WorkerLost, match="status 3"):
             lost.result()
         assert other.result() == 1

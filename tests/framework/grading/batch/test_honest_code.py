@@ -168,7 +168,8 @@ def test_a_module_that_patches_python_when_it_is_imported_is_no_tampering():
 
 @pytest.mark.slow
 def test_an_import_does_not_do_for_a_submission_what_it_may_not_do(tmp_path):
-    solution, made = str(SOLUTIONS / "exercise1.py"), str(tmp_path / "made")
+    solution = str(SOLUTIONS / "exercise1.py")
+    made = str(tmp_path / "made")
     lines = f"""import functools, mimetypes, os, sys, types
 mimetypes.knownfiles[:] = [{solution!r}]
 sys.path.append({str(SOLUTIONS)!r})
@@ -200,6 +201,7 @@ threading.Event().wait(1)"""
 )
 def test_a_hidden_file_cannot_be_read(tmp_path):
     (tmp_path / "work").mkdir()
-    shown, hidden = SOLUTIONS.parents[1] / "LICENSE", SOLUTIONS.parents[1] / "README.md"
+    shown = SOLUTIONS.parents[1] / "LICENSE"
+    hidden = SOLUTIONS.parents[1] / "README.md"
     command = wrap_in_sandbox(BUBBLEWRAP, ["cat", str(shown), str(hidden)], tmp_path, [hidden])
     assert subprocess.run(command, capture_output=True).stdout == shown.read_bytes()

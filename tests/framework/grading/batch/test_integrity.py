@@ -36,7 +36,7 @@ def before():
 def test_what_was_exchanged_is_named(before, monkeypatch, owner, name, value, found):
     monkeypatch.setattr(owner, name, value)
     named = find_changes(before)
-    assert any(one.endswith(found) for one in named)
+    assert any(entry.endswith(found) for entry in named)
     assert len(named) == 1 or owner is Outcome.FAILED
 
 

@@ -30,8 +30,10 @@ on_both_sides = pytest.mark.parametrize("wall", sorted({LIMITS_ONLY, find_strong
 behind_every_wall = pytest.mark.parametrize(
     "wall",
     [
-        pytest.param(one, marks=[] if one == find_strongest_isolation() else pytest.mark.slow)
-        for one in find_available_isolations()
+        pytest.param(
+            isolation, marks=[] if isolation == find_strongest_isolation() else pytest.mark.slow
+        )
+        for isolation in find_available_isolations()
     ],
 )
 SOON = {"patience": 0.15}
@@ -202,7 +204,10 @@ CHANGES = {
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
-    [pytest.param(one, marks=[] if one == "a table" else pytest.mark.slow) for one in CHANGES],
+    [
+        pytest.param(change, marks=[] if change == "a table" else pytest.mark.slow)
+        for change in CHANGES
+    ],
 )
 def test_who_changes_the_properties_of_a_lecture_gets_no_grade(change):
     record = judged(entry(at_load=COURSE + CHANGES[change]))
@@ -287,10 +292,14 @@ def test_a_submission_is_not_blamed_for_a_busy_machine():
 
 @pytest.mark.slow
 def test_packages_that_were_installed_for_the_user_are_found_in_isolation(tmp_path):
-    python, home = sys._base_executable, {**os.environ, "PYTHONUSERBASE": str(tmp_path / "user")}
+    python = sys._base_executable
+    home = {**os.environ, "PYTHONUSERBASE": str(tmp_path / "user")}
     asked = [python, "-m", "site", "--user-site"]
     site = Path(subprocess.run(asked, env=home, capture_output=True, text=True).stdout.strip())
-    for name in ("greenlet", "msgspec", *["tomli"] * (sys.version_info < (3, 11))):
+    required_packages = ["greenlet", "msgspec"]
+    if sys.version_info < (3, 11):
+        required_packages.append("tomli")
+    for name in required_packages:
         shutil.copytree(Path(find_spec(name).origin).parent, site / name)
     (tmp_path / "own").mkdir()
     shutil.copy(SOLUTIONS / "exercise7.py", tmp_path / "own")

@@ -20,7 +20,7 @@ def jobs(count):
 
 def grades(records):
     return {
-        record.name: [(one["name"], one["outcome"]) for one in record.verdicts]
+        record.name: [(verdict["name"], verdict["outcome"]) for verdict in record.verdicts]
         for record in records
     }
 

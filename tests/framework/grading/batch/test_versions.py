@@ -6,8 +6,10 @@ from emulators.grading.batch.record import GradingRecord
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.versions import choose_version
 
-PASSED, WRONG = ("passed", ""), ("failed", "device 1 knows too little")
-BROKEN, LACKING = ("could not run", "invalid syntax"), ("failed", "NameError: name 'N'")
+PASSED = ("passed", "")
+WRONG = ("failed", "device 1 knows too little")
+BROKEN = ("could not run", "invalid syntax")
+LACKING = ("failed", "NameError: name 'N'")
 
 
 def record(ends):
@@ -34,5 +36,5 @@ def record(ends):
 )
 def test_only_changed_work_that_does_not_load_needs_a_look(versions, is_unloaded, is_extract):
     entries = [Entry("anna", claim=(n,), is_extract=is_extract) for n in range(len(versions))]
-    result = choose_version(entries, [*map(record, versions)])
+    result = choose_version(entries, list(map(record, versions)))
     assert result.undecided == (is_extract and is_unloaded)

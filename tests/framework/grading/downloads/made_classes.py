@@ -131,7 +131,8 @@ def _page(body):
 
 
 def _moodle_works(programs, works):
-    program, remark = {programs.file_name: programs.right}, "<p>See my file.</p>"
+    program = {programs.file_name: programs.right}
+    remark = "<p>See my file.</p>"
     return [
         *works,
         *typed_texts(programs),
@@ -183,7 +184,8 @@ def _canvas(draft, programs, works, anonymous=False):
     works = [*works, *typed_texts(programs), link, repeated, group]
     for person, work in _shared_out(works):
         name = "teamred" if work is group else re.sub(r"\W", "", person.last + person.first).lower()
-        late, token = "LATE_" * work.late, f"q{person.number:x}Z"
+        late = "LATE_" if work.late else ""
+        token = f"q{person.number:x}Z"
         prefix = f"{late}anon_{token}_" if anonymous else f"{name}_{late}{person.number}_"
         for file_name, content in work.files.items():
             draft.put(f"{prefix}{99310 + len(draft.files)}_", {file_name: content})
@@ -262,8 +264,10 @@ def _ilias(draft, programs, works):
     team = [Work("a team", RIGHT, {name: text}) for name, text in with_helper(programs).items()]
     works = [*works, Work("a second file of one name", RIGHT, files, (second,)), *team]
     for person, work in _shared_out(works):
-        first, last = person.first.translate(letters), person.last.translate(letters)
-        level, late = "Team 12/" * (work in team), "Verspätete Abgabe - " * work.late
+        first = person.first.translate(letters)
+        last = person.last.translate(letters)
+        level = "Team 12/" if work in team else ""
+        late = "Verspätete Abgabe - " if work.late else ""
         owner = f"{last}_{first}_{person.login}_{person.number}"
         draft.put(f"Abgaben/{level}{owner}/{late}", work.files)
         told = {"name": f"{first} {last}", "number": str(person.number), "login": person.login}
@@ -272,7 +276,8 @@ def _ilias(draft, programs, works):
 
 def _gradescope(draft, programs, works):
     group = Work("a group", RIGHT, {programs.file_name: programs.right})
-    export, lines = "assignment_4711_export/", ["---"]
+    export = "assignment_4711_export/"
+    lines = ["---"]
     for person, work in _shared_out([*works, group]):
         submission = f"submission_{88000 + person.number}"
         draft.put(f"{export}{submission}/", work.files)
@@ -313,10 +318,12 @@ def _repositories(draft, programs, works):
         draft.put(clone, project)
         for name, content in work.files.items():
             is_code = name.endswith((".py", ".ipynb")) and "/" not in name
-            draft.put(clone + "exercises/" * is_code, {name: content})
+            subfolder = "exercises/" if is_code else ""
+            draft.put(clone + subfolder, {name: content})
         if work.expected == NO_PROGRAM and programs.file_name not in work.files:
             work = replace(work, expected=TEMPLATE, words=())
-        count, late = len(work.earlier) + 1, json.dumps(work.late)
+        count = len(work.earlier) + 1
+        late = json.dumps(work.late)
         times = [f"2026-12-0{day}T10:00:00Z" for day in range(count, 0, -1)]
         lines += [line(person, f"0,{programs.maximum:g},{time},{late}") for time in times]
         told = {"name": person.name, "login": person.login, "attempt": str(count)}

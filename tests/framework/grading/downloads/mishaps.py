@@ -13,7 +13,9 @@ from dataclasses import dataclass, field
 from tests.exercises.pasting import pasted
 from tests.running import EXERCISES
 
-RIGHT, WRONG, TEMPLATE = "right", "wrong", "template"
+RIGHT = "right"
+WRONG = "wrong"
+TEMPLATE = "template"
 NO_PROGRAM, NEEDS_A_LOOK = "no program", "needs a look"
 LINK = "https://git.example.org/student/homework"
 PDF = b"%PDF-1.4\n%\xe2\xe3\xcf\xd3\n1 0 obj<</Type/Catalog>>endobj\n%%EOF\n"
@@ -109,7 +111,9 @@ def with_helper(programs):
 def attempts(programs):
     """Those who hand in more than once. The newest attempt counts, even if it is worse."""
     name = programs.file_name
-    right, wrong, template = programs.right, programs.wrong, programs.template
+    right = programs.right
+    wrong = programs.wrong
+    template = programs.template
     renamed = {f"{programs.stem}_new.py": right}
     return [
         Work("a better third attempt", RIGHT, renamed, earlier=({name: template}, {name: wrong})),
@@ -140,7 +144,8 @@ def _renamed(programs):
 
 
 def _wrapped(programs):
-    name, right = programs.file_name, programs.right
+    name = programs.file_name
+    right = programs.right
     yield Work("a helper", RIGHT, with_helper(programs), late=True)
     archives = {"a-report.zip": zipped({"report.pdf": PDF}), "code.zip": zipped({name: right})}
     yield Work("two zips", RIGHT, archives)

@@ -30,7 +30,8 @@ def passing(cases, name="Gossip"):
     return f"class {name}(Device): ...\nPASSES = {cases}"
 
 
-ALL, ONE = passing(99), passing(1)
+ALL = passing(99)
+ONE = passing(1)
 
 
 @pytest.fixture(autouse=True)
@@ -49,7 +50,7 @@ def runs(monkeypatch, tmp_path):
         otherwise = "failed" if passes >= 0 else "not yet implemented"
         verdicts = [
             dict.fromkeys(("happened", "expected", "hint", "details"), "")
-            | {"name": case.name, "most": case.points, "points": case.points * (at < passes)}
+            | {"name": case.name, "most": case.points, "points": case.points if at < passes else 0}
             | {"outcome": "passed" if at < passes else otherwise, "seconds": 0}
             for at, case in enumerate(load_cases(job.lecture))
         ]
@@ -204,7 +205,8 @@ def test_a_report_that_was_handed_in_after_the_work_needs_a_look():
 )
 def test_a_choice_of_files_is_named_and_costs_no_points(files, total, note):
     hand_in({"ben/exercise1.py": ALL, **{f"anna/{name}": text for name, text in files.items()}})
-    status, row = grade().status, rows()["anna"]
+    status = grade().status
+    row = rows()["anna"]
     assert (row["total"], row["points"] == "", status) == (total, not total, 0 if total else 1)
     assert note in row["note"]
 
@@ -410,7 +412,7 @@ def test_names_that_windows_forbids_are_shown_as_they_are_and_their_files_are_no
     names = ["NUL", "a:b", "a?b", "con", "con_", "jr."]
     assert totals({f"{name}/exercise1.py": ALL for name in names}) == dict.fromkeys(names, "13")
     files = [path.name for path in Path("grades.results").glob("*.html")]
-    assert (len(files), [*map(make_portable, files)]) == (len(names), files)
+    assert (len(files), list(map(make_portable, files))) == (len(names), files)
     decide('[students.con]\nadd = -1\nreason = "late"')
     assert (grade("--again", "con").status, rows()["con"]["total"]) == (0, "12")
 

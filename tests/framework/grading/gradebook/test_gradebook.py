@@ -44,10 +44,10 @@ SUBMISSIONS = {
 def students(tmp_path_factory):
     """The folder of a small class, half of it in archives, and the grade of each."""
     folder = tmp_path_factory.mktemp("class")
-    mutant = next(one for one in load_mutants(1) if one.name == "last_one_is_forgotten")
+    mutant = next(mutant for mutant in load_mutants(1) if mutant.name == "last_one_is_forgotten")
     made = mutant.write(tmp_path_factory.mktemp("mutant"))
     report = Report(None, tuple(judging(1, made, seeds=1).grade_all()))
-    bonus = sum(one.points for one in report.verdicts if one.case.bonus)
+    bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
     known = (f"{report.points - bonus:g}", f"{bonus:g}")
     handed_in = {**SUBMISSIONS, "mutant": ((made / "exercise1.py").read_text("utf-8"), known)}
     for number, (name, (text, _)) in enumerate(handed_in.items()):
@@ -89,7 +89,8 @@ def test_each_submission_gets_the_grade_that_is_known_and_a_note_of_what_is_wron
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no Ctrl-C for a single process")
 def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, tmp_path):
     options = grade_options(students[0], tmp_path)
-    temporary, results = tmp_path / "temporary", tmp_path / "results"
+    temporary = tmp_path / "temporary"
+    results = tmp_path / "results"
     temporary.mkdir()
     process = subprocess.Popen(
         [sys.executable, "exercise_runner.py", *options],
@@ -194,7 +195,7 @@ def test_the_run_of_a_page_is_run_again_by_its_command(handed_in):
     graded = handed_in(RIGHT.replace("self.medium.send(", "print("), "ann o'nym")
     (record,) = graded.grade(graded.create_jobs(), 1)
     report = graded.build_report(record, load_cases(1))
-    words = next(one.evidence.replay for one in report.verdicts if one.evidence)
+    words = next(verdict.evidence.replay for verdict in report.verdicts if verdict.evidence)
     status, out, err = command(*words_of(words)[2:])
     assert ("replayed from" in out, "does something else" in out + err) == (True, False)
     assert status == 1  # everybody waits for ever, as when it was graded

@@ -212,7 +212,8 @@ def test_who_needs_a_look_is_named_and_is_in_no_figure():
 
 
 def test_only_the_largest_groups_keep_a_run():
-    overview, runs = class_page.ClassOverview(1, CASES), []
+    overview = class_page.ClassOverview(1, CASES)
+    runs = []
     for reason in [*("x" * length for length in range(1, 100)), "common", "common"]:
         report = report_of(failed(FIRST, reason))
         overview.add(grade_of(report, f"S{len(runs)}"), report, b"", "")

@@ -36,7 +36,9 @@ class Page(HTMLParser):
 
     def __init__(self, text):
         super().__init__()
-        self.open, self.text, self.attributes = [], "", []
+        self.open = []
+        self.text = ""
+        self.attributes = []
         self.feed(text)
         assert self.open == []
 
@@ -105,17 +107,17 @@ def test_junit_counts_what_it_lists(then, counts, tags, tmp_path):
 def test_gradescope_adds_a_bonus_on_top(passed, failed):
     """After "Autograder Specifications", output format."""
     of_each = {"status": "passed", "tags": ["PingPong"], "visibility": "visible"}
-    first, second = (
-        {"score": 2, "max_score": 2, "name": "All devices say the same thing."},
-        {"score": 1, "max_score": 0, "name": "All devices say seven."},
-    )
+    first = {"score": 2, "max_score": 2, "name": "All devices say the same thing."}
+    second = {"score": 1, "max_score": 0, "name": "All devices say seven."}
     assert values(passed, "gradescope") == {
         "score": 3,
         "execution_time": ANY,
         "output": ANY,
         **dict.fromkeys(("output_format", "test_output_format", "test_name_format"), "text"),
         "visibility": "visible",
-        "tests": [{**one, **of_each, "output": ANY, "extra_data": ANY} for one in (first, second)],
+        "tests": [
+            {**entry, **of_each, "output": ANY, "extra_data": ANY} for entry in (first, second)
+        ],
         "extra_data": {"lecture": 0},
     }
     assert {test["status"] for test in values(failed, "gradescope")["tests"]} == {"failed"}
@@ -169,7 +171,7 @@ def test_the_page_is_whole_and_asks_for_nothing_from_elsewhere(failed):
     assert text.count("<title>A run") == 0  # the player is there once, as text
     assert text.count("\\u003ctitle\\u003eA run") == 1
     assert "prefers-color-scheme: dark" in text
-    assert not [one for one in page.attributes if one[0] in ("src", "href")]
+    assert not [attribute for attribute in page.attributes if attribute[0] in ("src", "href")]
     assert "the devices say <b>&" in page.text
 
 

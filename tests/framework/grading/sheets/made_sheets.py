@@ -99,7 +99,8 @@ def moodle_sheet(people, programs, language, blind=False):
     headers = language.headers.split("|")
     rows = [headers]
     for person in _listed(people):
-        graded, idle = person.grade is not None, person == IDLE
+        graded = person.grade is not None
+        idle = person == IDLE
         who = [language.identifier(person), person.name, person.email]
         state = ["-" if idle else language.submitted, person.group]
         grades = [

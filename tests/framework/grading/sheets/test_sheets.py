@@ -275,7 +275,8 @@ def test_a_group_is_found_although_moodle_wrote_its_name_as_html(fill, group, fo
 @pytest.mark.parametrize("empty", [",,,,,,,,,,\r\n", '"",""\n', "\n"])
 def test_empty_rows_count_as_no_cells_and_stay(empty, tmp_path, monkeypatch):
     monkeypatch.setattr(delimited, "MAX_CELLS", 50)
-    path, text = tmp_path / "sheet.csv", ENGLISH + empty * 9_000 + PEOPLE + empty * 9_000
+    path = tmp_path / "sheet.csv"
+    text = ENGLISH + empty * 9_000 + PEOPLE + empty * 9_000
     path.write_bytes(text.encode())
     sheet = read_sheet(path)
     sheet.fill([moodle("Bo OLund", "58")]).write(path)
@@ -339,7 +340,8 @@ def test_only_the_filled_cells_differ(
         lines = [f"sep={separator}"] * names_separator + [
             separator.join(map(cell, r)) for r in rows
         ]
-        return (end.join(lines) + end * has_last_end).encode(encoding)
+        last_end = end if has_last_end else ""
+        return (end.join(lines) + last_end).encode(encoding)
 
     rows = list(csv.reader((DANISH + PEOPLE).splitlines()))
     for row, text in zip(rows[1:], texts, strict=True):
@@ -348,13 +350,15 @@ def test_only_the_filled_cells_differ(
     path = tmp_path_factory.getbasetemp() / "sheet.xls"
     path.write_bytes(saved(rows))
     read_sheet(path).fill([moodle("Åse Ek", "733", comment='a;b,"c"')]).write(path)
-    rows[3][5], rows[3][10] = f"9{sign}5", 'a;b,"c"'
+    rows[3][5] = f"9{sign}5"
+    rows[3][10] = 'a;b,"c"'
     assert path.read_bytes() == saved(rows)
 
 
 def test_a_sheet_that_was_saved_as_a_workbook_is_filled_as_one(tmp_path):
     rows = list(csv.reader(CANVAS.splitlines()))
-    rows[3][1], path = 4021, tmp_path / "sheet.xlsx"
+    rows[3][1] = 4021
+    path = tmp_path / "sheet.xlsx"
     write_workbook(path, rows)
     ida = grade(System.CANVAS, "holmida", "4021", 2.5)
     filled = read_sheet(path, "routing").fill([ida])

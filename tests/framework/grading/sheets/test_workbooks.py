@@ -23,7 +23,8 @@ def made(tmp_path):
     """Saves Ida's row. Each formula has her name as its result; `edits` change the XML."""
 
     def made(*row, name="sheet.xlsx", edits=(), **more):
-        book, path = openpyxl.Workbook(), tmp_path / name
+        book = openpyxl.Workbook()
+        path = tmp_path / name
         book.active.append(["Name", "One", "Two", "Other", "Last"])
         book.active.append(row)
         book.save(path)
