@@ -91,7 +91,7 @@ def _accept_value_list(parser: CommandParser, option: Option) -> None:
             nargs="?",
             const="yes",
             metavar="yes",
-            help=f"{option.help}; `--fifo no,yes` compares runs with and without FIFO channels",
+            help=f"{option.help}; `{option.flag} no,yes` compares runs with and without it",
         )
     action = parser.actions_by_flag[option.flag]
     action.type = partial(_parse_value_list, option)

@@ -168,4 +168,4 @@ def test_a_duplicate_that_arrives_alone_is_a_hop_of_its_request():
     checker.on_send(as_event(sent))
     checker.on_duplicate(as_event(("duplicate", 0, 1, copy)))
     checker.on_receive(as_event(("receive", 1, 1, copy)))
-    assert checker.hops == {(1, ("PutMessage", 4)): 1}
+    assert checker.route_lengths == {(1, ("PutMessage", 4)): 1}
