@@ -10,7 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, Property, about, seconds, words
+from emulators.api.lectures import Event, Property, about, seconds
 from lectures.lecture20_eventual_consistency.base_properties import (
     CATCH_UP,
     EventualProperty,
@@ -47,6 +47,8 @@ class UpdateHistory(OperationObserver):
     read of its receiver shows them. The two bounds are then equal.
     """
 
+    events_only = True  # This is not inherited from a class in another file.
+
     def __init__(self, specification: Specification, is_exact: bool) -> None:
         super().__init__()
         self._specification = specification
@@ -76,6 +78,7 @@ class UpdateHistory(OperationObserver):
         if is_read and self.is_exact:
             self.possibly_seen[device] |= self.unread_updates.pop(device, frozenset())
             self.surely_seen[device] = self.possibly_seen[device]
+
         update = ReplicaUpdate(
             number=len(self.updates),
             device=device,
@@ -167,7 +170,8 @@ class UpdateHistory(OperationObserver):
 
     def looked_at(self) -> str:
         """Return how many updates there were."""
-        return words.plural(len(self.updates), "update")
+        count = len(self.updates)
+        return "1 update" if count == 1 else f"{count} updates"
 
 
 def _locate_update(update: ReplicaUpdate) -> about.Subject:
@@ -315,7 +319,7 @@ class Convergence(EventualUpdateHistory):
         """Report two responses that show different values for the same `updates`."""
         values = (earlier.subject, later.subject)
         writes = [update for update in updates if update.argument in values]
-        rival_writes = writes[-2:]
+        rival_writes = writes[-2:]  # In a register, these may have tied for the last write.
         hint = "rule 4: the same updates give the same value, whatever the order of the merges"
         if len(rival_writes) == 2:
             hint += "; what breaks the tie between these two?"
@@ -336,7 +340,7 @@ class Convergence(EventualUpdateHistory):
         )
 
     def end(self, run: RunView) -> None:
-        """Check the final values, unless there is a violation already, which must not be lifted."""
+        """Check the final values, unless that could withdraw a violation found during the run."""
         if self.violation is None:
             super().end(run)
 

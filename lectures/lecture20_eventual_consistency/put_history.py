@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 from typing import Any
 
-from emulators.api.lectures import Event, about, words
+from emulators.api.lectures import Event, about
 from lectures.lecture20_eventual_consistency.base_properties import OperationObserver
 
 
@@ -93,4 +93,5 @@ class PutHistory(OperationObserver):
 
     def looked_at(self) -> str:
         """Return how many puts there were."""
-        return words.plural(len(self.replaced_values), "put")
+        count = len(self.replaced_values)
+        return "1 put" if count == 1 else f"{count} puts"

@@ -6,8 +6,14 @@ from emulators.grading import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
 from emulators.grading.verdicts.single_case import grade_case
+from emulators.properties.guarded_calls import takes_raw_events
 from emulators.scenarios.network import Network
 from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
+from lectures.lecture20_eventual_consistency.properties import (
+    Convergence,
+    NoUpdateLost,
+    RightValues,
+)
 from lectures.lecture20_eventual_consistency.specifications import (
     AddWins,
     LastWrite,
@@ -107,3 +113,8 @@ def test_asking_the_stand_ins_at_once_breaks_only_a_rule(tmp_path):
         grade_case(case, submission) for case in load_cases(20) if case.algorithm == "Dynamo"
     ]
     assert [(verdict.only_rule, verdict.points) for verdict in verdicts] == [(True, 0.75)] * 3
+
+
+@pytest.mark.parametrize("property_class", [RightValues, Convergence, NoUpdateLost])
+def test_the_properties_of_values_take_events_without_copies(property_class):
+    assert takes_raw_events(property_class(Sum(), is_exact=True))
