@@ -153,7 +153,8 @@ class OldestFirst(VotingProperty):
         voter = receipt.device
         requester = receipt.envelope.sender
         timestamp = receipt.envelope.required("timestamp")
-        if timestamp <= self.newest_timestamps.get((voter, requester), _NO_TIME):
+        is_new = timestamp > self.newest_timestamps.get((voter, requester), _NO_TIME)
+        if not is_new:
             return
         self.newest_timestamps[voter, requester] = timestamp
         queue = self.open_requests.setdefault(voter, {})

@@ -98,7 +98,7 @@ class VoteRules(_TemplateRules):
         self._last_votes: dict[int, Event] = {}  # by voter
 
     def _classify_first_copy(self, event: Event) -> str:
-        """Return the kind of a message the first time that it is sent, and that it is received.
+        """Return the kind of a message if this event is its first sending or its first receipt.
 
         Returns an empty string for a further copy, an acknowledgment, or a message that is skipped.
         """
@@ -121,6 +121,9 @@ class VoteRules(_TemplateRules):
         kind = self._classify_first_copy(event)
         receiver = event.device
         sender = event.envelope.sender
+        # Searches tell a counter of 0 from a missing one, so any message creates these counters.
+        self.open_requests.setdefault((receiver, sender), 0)
+        self.lent_votes.setdefault(receiver, 0)
         if kind == "Request":
             self.open_requests[receiver, sender] += 1
         elif kind == "Yes":
@@ -268,8 +271,9 @@ class ChannelRules(_TemplateRules):
             self._check_send(event)
 
     def _note_ack(self, key: _ChannelKey) -> None:
-        """Note that a message is acknowledged. If that was not due, the design is another one."""
+        """Record that the receiver of a message has sent an acknowledgment for it."""
         if self._owed_acks[key] <= 0:
+            # It answers no copy, so this program gives its acknowledgments another meaning.
             self.follows_template = False
         self._owed_acks[key] -= 1
         self._receipts_since_ack.pop(key, None)
@@ -281,7 +285,7 @@ class ChannelRules(_TemplateRules):
         key = _identify_message(send.envelope)
         first_send = self._first_sends.setdefault(key, send)
         if not _is_same_message(first_send.envelope, send.envelope):
-            # Before the first acknowledgment, it may yet turn out to name more than the number.
+            # Only an acknowledgment shows that the program identifies messages by number alone.
             if self._acknowledged_keys:
                 self.violated(
                     f"device {key.sender} sends device {key.receiver} two messages with number "
