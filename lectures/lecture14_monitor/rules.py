@@ -67,17 +67,18 @@ class RequestRule(Property):
         device = send.device
         last_number = self.request_numbers.get(device, 0)
         next_number = last_number + 1
-        if number == next_number:
+        is_current = last_number != 0 and number == last_number
+        if is_current:
+            # The token may arrive before the device has asked everybody.
+            is_first_copy = send.envelope.destination in self.unasked_devices[device]
+            if is_first_copy or device in self.waiting_devices:
+                return
+            mistake = f"sends request {number} again, although it was served"
+        elif number == next_number:
             mistake = f"sends request {number} before it has received the token"
-        elif number != last_number or last_number == 0:
+        else:
             number_text = words.format_value(number)
             mistake = f"sends request {number_text}; its next number is {next_number}"
-        elif device in self.waiting_devices:
-            return
-        elif send.envelope.destination in self.unasked_devices[device]:
-            return  # The token has arrived before the device could ask everybody.
-        else:
-            mistake = f"sends request {number} again, although it was served"
         self._report(send, mistake, field="number")
 
     def _check_destinations(self, device: int) -> None:

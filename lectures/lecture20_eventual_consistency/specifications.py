@@ -197,7 +197,7 @@ def _select_updates(updates: Updates, method: str, element: Any) -> Updates:
 
 
 def _list_surviving_adds(element: Any, sure_updates: Updates, possible_updates: Updates) -> Updates:
-    """Return the adds of an element that a replica may have seen, and that may not be undone."""
+    """Return the adds of an element that a replica may have seen, unless it surely undid them."""
     sure_removes = _select_updates(sure_updates, "remove", element)
     undone_numbers = _collect_predecessors(sure_removes)
     adds = _select_updates(possible_updates, "add", element)

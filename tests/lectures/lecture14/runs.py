@@ -58,11 +58,15 @@ def require_demand_driven_token(submission, *checks):
 
 def require_concurrent_readers(runs):
     """Fail unless two devices read at the same time in at least one of the runs."""
+    last_run = None
     for run in runs:
         if has_concurrent_readers(run):
             return
+        last_run = run
     reason = "there is never more than one reader at a time"
-    raise runs.blame(run, violation=run.wrong(reason, about=about.call(1, "execute")))
+    first_reader = 1
+    violation = last_run.wrong(reason, about=about.call(first_reader, "execute"))
+    raise runs.blame(last_run, violation=violation)
 
 
 def require_message_driven_turns(submission):

@@ -91,7 +91,9 @@ def an_update_overtakes_the_answers(story):
     take_over_replicas(story)
     hold_rule = story.hold(lambda message: message.destination == 0, "the messages to replica 0")
     story.cue(0, "do_update", "add", "A")
-    story.reach(lambda _: hold_rule.events, 3, "a message to replica 0 is held back")
+    story.reach(
+        lambda _: hold_rule.events, within=3, situation="a message to replica 0 is held back"
+    )
     story.wait(2)
 
     story.lose(lambda message: message.source == 0, "the messages from replica 0")

@@ -78,7 +78,7 @@ def the_replicas_write_in_random_turns(story):
     replicas = list(range(len(story.devices)))
     writers = story.random.sample(replicas * MOST_UPDATES, k=RANDOM_WRITES)
     while writers:
-        concurrent_writes = story.random.choice((1, 1, 2))
+        concurrent_writes = story.random.choice((1, 1, 2))  # One turn in three has two writes.
         for writer in writers[:concurrent_writes]:
             story.cue(writer, "do_update", "write", story.random.choice("abcdef"))
         del writers[:concurrent_writes]

@@ -22,7 +22,7 @@ def a_put_overtakes_a_confirmation(story):
         match_messages(HOME, STAND_INS), "the messages from home nodes to stand-ins"
     )
     complete_call(story, client, "user_puts", "a1")
-    story.reach(lambda _: hold_rule.events, 3, "a home node answers a stand-in")
+    story.reach(lambda _: hold_rule.events, within=3, situation="a home node answers a stand-in")
     story.wait(1)
 
     story.lose(match_messages(STAND_INS, HOME), "the messages from stand-ins to home nodes")
@@ -41,7 +41,9 @@ def one_home_node_gets_the_handoff(story):
     story.cut([client], HOME)
     complete_call(story, client, "user_puts", "a1")
     story.reach(
-        lambda _: not any(read_nodes(story, STAND_INS)), CATCH_UP, "the stand-ins have handed off"
+        lambda _: not any(read_nodes(story, STAND_INS)),
+        within=CATCH_UP,
+        situation="the stand-ins have handed off",
     )
     story.heal()
     expect_only_at_home(story, ["a1"])
