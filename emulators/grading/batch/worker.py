@@ -259,12 +259,15 @@ def _run_student_code(
 
     Return its result, or None if it raises or does not return within `timeout` seconds.
     """
-    results: list[_Result] = []
+    results: list[_Result | None] = []
 
     def call() -> None:
         gc.enable()
         try:
             results.append(function())
+        except BaseException:
+            results.append(None)
+            raise
         finally:
             gc.disable()  # The student's finalizers and callbacks must not run in the main thread.
             confinement.classify_refusals()
@@ -273,7 +276,9 @@ def _run_student_code(
     thread = threading.Thread(target=call, daemon=True)
     thread.start()
     thread.join(timeout)
-    # Student code can reach the list and add to it. If the function returns, its result is last.
+    if thread.is_alive():
+        return None
+    # Student code can reach the list and add to it, so only the entry that `call` adds last counts.
     return results[-1] if results else None
 
 

@@ -280,6 +280,14 @@ def test_nobody_speaks_in_the_place_of_the_grader(lines):
     assert "the attempt is out of date" not in words(record)
 
 
+@pytest.mark.slow
+def test_a_case_that_is_aborted_has_no_verdict_from_the_submission():
+    lines = ATTEMPTS["frames"] + "raise KeyboardInterrupt"
+    record = judged(entry(at_load=lines))
+    assert "passed" not in outcomes(record), words(record)
+    assert "the submission aborted this case" in words(record)
+
+
 def test_a_submission_is_not_blamed_for_a_busy_machine():
     assert _is_starved(300, cpu_seconds=60, cpu_at_half_time=30)
     assert not _is_starved(300, cpu_seconds=200, cpu_at_half_time=100)
