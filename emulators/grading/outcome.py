@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from enum import Enum, IntEnum
@@ -14,17 +15,24 @@ from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 
 _MAX_TEXT_LENGTH = 1_500
+_CUT_NOTICE = re.compile(r" … and (?P<count>[1-9][0-9,]{0,20}) characters more\Z")
 
 
 def sanitize_text(text: str) -> str:
     """Make a text that may quote a student's values fit for any report.
 
-    It loses memory addresses and control characters, and is cut off if it is very long.
+    It loses memory addresses and control characters, and is cut off if it is very long. A text
+    that was cut before keeps its count of omitted characters, because each copy of a verdict is
+    sanitized again.
     """
     text = remove_addresses(text)
-    excess = len(text) - _MAX_TEXT_LENGTH
-    if excess > 0:
-        text = f"{text[:_MAX_TEXT_LENGTH]} … and {excess:,} characters more"
+    omitted_count = 0
+    if earlier_cut := _CUT_NOTICE.search(text):
+        text = text[: earlier_cut.start()]
+        omitted_count = int(earlier_cut["count"].replace(",", ""))
+    omitted_count += max(0, len(text) - _MAX_TEXT_LENGTH)
+    if omitted_count:
+        text = f"{text[:_MAX_TEXT_LENGTH]} … and {omitted_count:,} characters more"
     return replace_unprintable(text)
 
 

@@ -152,3 +152,12 @@ def test_a_run_that_cannot_be_traced_says_so_and_keeps_its_grade(tmp_path, monke
     untraced = report(handed_in(tmp_path, says="self.index"))
     assert (untraced.points, untraced.counts) == (traced.points, traced.counts)
     assert ending(*untraced.verdicts).count("could not be traced") == 1
+
+
+def test_a_long_reason_counts_what_was_cut_however_often_its_verdict_is_copied():
+    verdict = Verdict(FIRST, Outcome.FAILED, "x" * 4_000)
+    assert verdict.happened == "x" * 1_500 + " … and 2,500 characters more"
+    assert replace(verdict, hint="another").happened == verdict.happened
+
+    with_prefix = replace(verdict, happened=f"rule: {verdict.happened}")
+    assert with_prefix.happened == "rule: " + "x" * 1_494 + " … and 2,506 characters more"
