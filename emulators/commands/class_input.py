@@ -54,9 +54,9 @@ class ClassInput:
         self._tell = tell
         self._errors: list[str] = []
         self._suite = load_cases(options.lecture, warns=True)
-        self.places = choose_paths(options.lecture, self._suite, options.gradebook, options.results)
-        self.decisions_file: Path = options.decisions or self.places.decisions
-        self.written_files = WrittenFiles(self.places.results, self.places.overview)
+        self.paths = choose_paths(options.lecture, self._suite, options.gradebook, options.results)
+        self.decisions_file: Path = options.decisions or self.paths.decisions
+        self.written_files = WrittenFiles(self.paths.results, self.paths.overview)
         """Guards every write, so that a file that somebody has edited is backed up first."""
         self.instructor_files = self._list_instructor_files()
         self.download = read_download(options.download, opened, self.instructor_files)
@@ -79,7 +79,7 @@ class ClassInput:
     def _list_instructor_files(self) -> tuple[Path, ...]:
         """Return the instructor's files and their backups, which are never part of a submission."""
         request = self._request
-        files: list[Path] = list(vars(self.places).values())
+        files: list[Path] = list(vars(self.paths).values())
         if request.fill:
             files.append(request.fill)
         if request.to:
@@ -143,8 +143,8 @@ class ClassInput:
         outputs = {
             "--feedback": self._request.feedback,
             "--to": self.filled_sheet_path,
-            "--gradebook": self.places.gradebook,
-            "the class overview": self.places.overview,
+            "--gradebook": self.paths.gradebook,
+            "the class overview": self.paths.overview,
         }
         role_by_path: dict[Path, str] = {}
         for role, path in (inputs | outputs).items():
@@ -158,8 +158,8 @@ class ClassInput:
             role_by_path[real_path] = role
             if role in outputs and path.is_dir():
                 raise UsageError(f"{role}: {path} is a folder")
-        check_gradebook(self.places.gradebook)
-        if is_workbook(self.places.gradebook):
+        check_gradebook(self.paths.gradebook)
+        if is_workbook(self.paths.gradebook):
             find_spec("openpyxl")  # installs it now, and not after an hour of grading
 
     def _find_submissions_to_regrade(self) -> set[str]:

@@ -59,7 +59,7 @@ def write_output(
 def report_backups(class_input: ClassInput) -> None:
     """Say which files were backed up before being replaced, because a person had written them."""
     backups = class_input.written_files.copies
-    results_folder = class_input.places.results
+    results_folder = class_input.paths.results
     result_files = [file for file in backups if results_folder in file.parents]
     unlisted_files = result_files[_MAX_LISTED_BACKUPS:]
     for file, (backup, reason) in backups.items():
@@ -67,7 +67,7 @@ def report_backups(class_input: ClassInput) -> None:
             class_input.show(f"{file} {reason}: kept as {backup}")
     if unlisted_files:
         class_input.show(f"Copies were also kept of {len(unlisted_files)} more in {results_folder}")
-    if class_input.places.gradebook in backups or class_input.filled_sheet_path in backups:
+    if class_input.paths.gradebook in backups or class_input.filled_sheet_path in backups:
         class_input.show(
             "Grades entered by hand are not carried over: enter them in "
             f"{class_input.decisions_file}"
@@ -94,9 +94,9 @@ def summarize_grades(grades: Sequence[Grade], system: System) -> str:
 
 def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: int) -> None:
     """Write the gradebook, and report on it. The old one is backed up if it has other students."""
-    gradebook = class_input.places.gradebook
+    gradebook = class_input.paths.gradebook
     written_files = class_input.written_files
-    dropped_count = class_input.places.count_missing_students(
+    dropped_count = class_input.paths.count_missing_students(
         {grade.student.submission for grade in grades}
     )
     with written_files.replacing(gradebook, always_copy=dropped_count > 0):
@@ -121,7 +121,7 @@ def _report_grades(class_input: ClassInput, grades: Sequence[Grade], backup_note
     if unassigned_files := class_input.download.left_out:
         class_input.show(f"Not assigned to any student: {listed(unassigned_files)}")
     class_input.show(backup_note)
-    paths = class_input.places
+    paths = class_input.paths
     class_input.show(
         f"Grades: {paths.gradebook}; a report for each student: {paths.results}; class "
         f"overview: {paths.overview}"

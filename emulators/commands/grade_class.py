@@ -59,7 +59,7 @@ class ClassResult(CommandResult):
         report: Sequence[str],
     ) -> None:
         self.grades = grades
-        self.gradebook = class_input.places.gradebook
+        self.gradebook = class_input.paths.gradebook
         summary = summarize_grades(grades, class_input.download.system)
         rows = [_build_row(grade) for grade in grades]
         super().__init__(
@@ -104,7 +104,7 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
         try:
             grades = _GradingSession(request, class_input, store, listener).grade_all()
         except KeyboardInterrupt:
-            folder = class_input.places.results
+            folder = class_input.paths.results
             raise Interrupted(f"the same command resumes from the results in {folder}") from None
         with Progress("Writing the grades"):
             is_complete = write_output(request, class_input, grades, store.get_page_path)
@@ -118,7 +118,7 @@ def _open_result_store(request: ClassRequest, class_input: ClassInput) -> ClassG
     return ClassGrader(
         request.lecture,
         request.download,
-        class_input.places.results,
+        class_input.paths.results,
         request.seeds,
         request.limits,
         request.template,
@@ -156,8 +156,8 @@ class _GradingSession:
             job = self._store.create_job(hand_in)
             record = self._get_record(job, failed_records)
             grades.append(self._publish_grade(hand_in, job, record, overview))
-        with self._written_files.replacing(self._input.places.overview):
-            write_text(self._input.places.overview, overview.render())
+        with self._written_files.replacing(self._input.paths.overview):
+            write_text(self._input.paths.overview, overview.render())
         return grades
 
     def _find_pending_work(self) -> tuple[list[HandIn], list[Path]]:
@@ -265,7 +265,7 @@ class _GradingSession:
                 write_text(
                     page, render_student_page(report, grade, record.file, job.seeds, job.rests_on)
                 )
-            link = _make_relative_link(page, self._input.places.overview)
+            link = _make_relative_link(page, self._input.paths.overview)
         overview.add(grade, report, _get_graded_source(job, record), link)
         return grade
 

@@ -162,12 +162,17 @@ def _build_request(
             options = with_default_algorithm(options)
         request = request_class(**options, named=tuple(options))
 
-    script = caller_globals.get("__file__") or ""
-    program_file = options.get("file")
-    if script and program_file and Path(script).resolve() == Path(program_file).resolve():
-        script = ""  # each run reloads the script too, so its classes get no exemption
+    script = _find_unreloaded_script(caller_globals, options.get("file"))
     reject_stale_references(_list_callbacks(request), copied_classes, script)
     return request
+
+
+def _find_unreloaded_script(caller_globals: dict[str, Any], program_file: str | Path | None) -> str:
+    """Return the calling script's path, or "" if it has none or is the program that runs reload."""
+    script: str = caller_globals.get("__file__") or ""
+    if script and program_file and Path(script).resolve() == Path(program_file).resolve():
+        return ""
+    return script
 
 
 def _list_callbacks(request: Request) -> list[object]:

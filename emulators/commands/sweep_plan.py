@@ -152,7 +152,7 @@ class _PointBuilder:
     def build_runnable_points(self, axes: Axes, progress: Progress) -> list[SweepPoint]:
         """Return the points of all combinations that can run, and warn of unsuitable system sizes.
 
-        Raises `UsageError` if no point can run, or if none of the programs defines an algorithm.
+        Raises `UsageError` if no point can run, or if a requested algorithm is in no program.
         """
         points: list[SweepPoint] = []
         # The errors for unsuitable numbers of devices, by requirement and then by that number.
@@ -174,11 +174,7 @@ class _PointBuilder:
         for algorithm, unknown_algorithm_error in errors_by_algorithm.items():
             if algorithm not in runnable_algorithms:
                 raise unknown_algorithm_error
-        for requirement, misfits_by_size in misfits.items():
-            if not points:
-                raise next(iter(misfits_by_size.values()))
-            sizes = _format_device_counts(list(misfits_by_size))
-            warn(f"{requirement}, so these numbers of devices are left out: {sizes}")
+        _report_misfits(misfits, has_runnable_points=bool(points))
         return points
 
     def _load_program(self, config: RunConfig) -> None:
@@ -187,6 +183,20 @@ class _PointBuilder:
         with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
             _, module, _ = load(config)
         self.modules.setdefault(config.lecture, module)
+
+
+def _report_misfits(
+    misfits: Mapping[str, Mapping[int, Misfit]], *, has_runnable_points: bool
+) -> None:
+    """Warn of the numbers of devices that are left out. If nothing can run, raise the first error.
+
+    `misfits` has the errors by the requirement that is not met, and then by the number of devices.
+    """
+    for requirement, errors_by_size in misfits.items():
+        if not has_runnable_points:
+            raise next(iter(errors_by_size.values()))
+        sizes = _format_device_counts(list(errors_by_size))
+        warn(f"{requirement}, so these numbers of devices are left out: {sizes}")
 
 
 def _format_device_counts(counts: Sequence[int]) -> str:

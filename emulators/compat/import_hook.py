@@ -136,10 +136,10 @@ class _NameLookup:
         if name == "__path__":  # every `from … import` asks for it, so answer at once
             raise AttributeError(name)
         if name == "__all__":  # for `import *`
-            return self._public_names()
+            return self._list_public_names()
         if not self._is_found_by_python(name):
             current_name = name
-            for module, namespace in self._namespaces():
+            for module, namespace in self._iter_namespaces():
                 if current_name not in namespace:
                     current_name = RENAMED.get(module, {}).get(current_name, current_name)
                 owner, _, member = current_name.partition(".")
@@ -155,16 +155,16 @@ class _NameLookup:
         folders = self._namespace.get("__path__", [])
         return name.startswith("__") or PathFinder.find_spec(name, folders) is not None
 
-    def _public_names(self) -> list[str]:
+    def _list_public_names(self) -> list[str]:
         """Return the current and former public names of the module and its successors."""
         names: list[str] = []
-        for module, namespace in self._namespaces():
+        for module, namespace in self._iter_namespaces():
             names.extend(namespace.keys())
             names.extend(RENAMED.get(module, {}).keys())
         # A name with a dot is a former member of a class.
         return [name for name in names if not name.startswith("_") and "." not in name]
 
-    def _namespaces(self) -> "Iterator[tuple[str, dict[str, object]]]":
+    def _iter_namespaces(self) -> "Iterator[tuple[str, dict[str, object]]]":
         """Yield the name and contents of this module, then of each that has taken over from it."""
         modules = [self._short_name]
         for module in modules:  # the list grows during the loop

@@ -57,7 +57,8 @@ def detect_moodle_layout(
     `fits_download` tells whether the table's participant numbers can be those of the download. It
     decides when the headers are in an unknown language.
     """
-    identifier = (find_columns(columns, "identifier", "id") or columns)[0]
+    candidates = find_columns(columns, "identifier", "id")
+    identifier = candidates[0] if candidates else columns[0]
     if not identifier.is_mostly(_IDENTIFIER.fullmatch):
         return None
     identifiers = _parse_identifiers(identifier)
@@ -123,15 +124,13 @@ class _Worksheet:
         """Work out what each column is for."""
         maximum, scale_steps = self._read_limit()
         grade_columns = self._find_grade_columns()
-        later_columns = self._columns[(self._limit or self._identifier).index + 1 :]
+        last_known_column = self._limit or self._identifier
+        later_columns = self._columns[last_known_column.index + 1 :]
         date_columns = [column for column in later_columns if _has_timestamps(column)]
         user_fields = self._find_user_fields(grade_columns or date_columns)
 
         lock_column = self._find_lock_column(later_columns, date_columns)
-        locked_rows = _find_locked_rows(lock_column) if lock_column else set()
-        notes = []
-        if lock_column and locked_rows is None:
-            notes.append(f'Moodle skips the rows that "{lock_column.header}" marks as locked.')
+        locked_rows, notes = _read_locks(lock_column)
 
         reserved_columns = [self._identifier, *date_columns]
         if self._limit:
@@ -143,7 +142,7 @@ class _Worksheet:
         first_identifier = next(iter(self._identifiers.values()))
         return SheetLayout(
             system=System.MOODLE,
-            rows=self._build_rows(user_fields, locked_rows or set()),
+            rows=self._build_rows(user_fields, locked_rows),
             reserved_columns=reserved_columns,
             assignments=[
                 Assignment(column, column.header, maximum, scale_steps) for column in grade_columns
@@ -300,13 +299,19 @@ def _is_limit_for(limit: SheetColumn, grades: SheetColumn) -> bool:
     return has_numeric_grades and is_number(text)
 
 
-def _find_locked_rows(column: SheetColumn) -> set[int] | None:
-    """Return the rows in which the column "Grade can be changed" says no.
+def _read_locks(column: SheetColumn | None) -> tuple[set[int], list[str]]:
+    """Return the rows in which the column "Grade can be changed" says no, and notes for the user.
 
-    The result is None if its answers differ, but we do not know which of them means no.
+    If its answers differ, but we do not know which of them means no, there is only a note.
     """
+    if column is None:
+        return set(), []
     answers = {fold_text(value) for value in column.values}
-    negative_answers = answers - _YES if answers & _YES else answers & _NO
+    has_known_yes = not answers.isdisjoint(_YES)
+    negative_answers = answers - _YES if has_known_yes else answers & _NO
     if len(answers) > 1 and not negative_answers:
-        return None
-    return {index for index, cell in column.cells.items() if fold_text(cell) in negative_answers}
+        return set(), [f'Moodle skips the rows that "{column.header}" marks as locked.']
+    locked_rows = {
+        index for index, cell in column.cells.items() if fold_text(cell) in negative_answers
+    }
+    return locked_rows, []
