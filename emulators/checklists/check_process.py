@@ -53,8 +53,8 @@ _PRELOADED_MODULES = (
 
 
 def main() -> int:
-    """Preload the lectures named on standard input. At an empty line, run the ordered check."""
-    ensure()
+    """Preload the lectures named on standard input. At an empty line, run the job's check."""
+    ensure()  # installs missing packages
     faulthandler.enable()  # if Python crashes, the window finds the line in this output
     job = Job.from_environment()
     load_psutil()
@@ -89,16 +89,18 @@ def check(job: Job, lecture: int, program: str, cases: list[str], others: list[s
         with on_stuck_code(report_endless_loop):
             checklist = _JobChecklist(job, lecture, Path(program))
             checklist.check_groups([cases, others])
-    except UsageError as error:
-        verdict = Verdict(to_sentence(str(error)), OPEN, COURSE_BUG_HINT)
-    except KeyboardInterrupt:
-        verdict = Verdict("The program raised KeyboardInterrupt.", BAD)
-    except Exception as error:
-        failure = framework_failure(error)
-        verdict = Verdict(failure.headline, BAD, failure.hint)
-    else:
-        return
-    job.send(Concluded(verdict))
+    except (Exception, KeyboardInterrupt) as error:
+        job.send(Concluded(_build_abort_verdict(error)))
+
+
+def _build_abort_verdict(error: Exception | KeyboardInterrupt) -> Verdict:
+    """Return the verdict for an exception that has ended a whole check."""
+    if isinstance(error, KeyboardInterrupt):
+        return Verdict("The program raised KeyboardInterrupt.", BAD)
+    if isinstance(error, UsageError):
+        return Verdict(to_sentence(str(error)), OPEN, COURSE_BUG_HINT)
+    failure = framework_failure(error)
+    return Verdict(failure.headline, BAD, failure.hint)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -109,7 +111,10 @@ class _DeferredEvidence(Evidence):
 
 
 def _defer_evidence(run: GradedRun, context: str) -> Evidence:
-    """Describe a failed run now, and leave the slow recording until the verdict has been sent."""
+    """Return evidence for a failed run that is described now, but only recorded on demand.
+
+    Recording is slow and should not delay the verdict. `context` is added to the description.
+    """
     description = f"{describe_run(run.config)}; {context}"
     record = partial(build_evidence, run, context, page=False)
     return _DeferredEvidence(description, record=record)

@@ -1,7 +1,7 @@
 """Tests the cases of a task as `grade` does, but reports each result as soon as it is known.
 
 A case can have prerequisites (`Case.needs`), and earns its points only after they are tested. A
-student wants to hear first about the case that they are working on, so that case is tried ahead of
+student first wants the result of the case that they are working on, so that case is tried ahead of
 its prerequisites, and may be reported twice: once early, and once with its final result.
 """
 
@@ -32,7 +32,7 @@ from emulators.runs.program import load
 from emulators.stand_ins.output_capture import capture_output
 
 CaseCallback = Callable[[CaseNews], object]
-"""Is called when a case starts, and again when it has a result."""
+"""A function that is called when a case starts, and again when it has a result."""
 
 _SKIPPED_TEXT = "Not checked: this tests given code that you have left unchanged or removed."
 
@@ -153,7 +153,8 @@ class Checklist:
     def _is_blocked(self, case: Case) -> bool:
         """Return whether the verdicts so far already keep a case from being tested.
 
-        An untested prerequisite counts if the case requires it to pass and it is blocked itself.
+        `case.needs` names the cases that are tested before it. One of them blocks it either through
+        its verdict, or because it is required to pass but is untested and blocked itself.
         """
         for name in case.needs:
             verdict = self._grader.known_verdicts.get(name)

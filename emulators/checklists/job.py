@@ -127,7 +127,7 @@ class Job:
         With `reports_progress`, that thread also sends the progress of the work to the window.
         """
         order = msgspec.json.decode(self._order_file.read_bytes(), type=Order)
-        load_psutil()  # here rather than in the thread, where it would overlap with the work
+        load_psutil()  # import it now, so that the thread does not do so while a program runs
         watcher = threading.Thread(
             target=self._watch_window, args=(order.owner, reports_progress), name="job", daemon=True
         )
@@ -142,7 +142,10 @@ class Job:
             file.write(line + b"\n")
 
     def _watch_window(self, window_pid: int, reports_progress: bool) -> None:
-        """Send progress while the window's process exists, and then end this process."""
+        """Send progress while the window's process exists, and then end this process.
+
+        Without psutil, the window is assumed to exist forever.
+        """
         psutil = load_psutil()
         previous_text = None
         while psutil is None or psutil.pid_exists(window_pid):

@@ -117,9 +117,9 @@ def _parse_imports(file: Path, digest: str, course_roots: tuple[str, ...]) -> tu
     `digest` is a parameter only so that the file's content is part of the cache key.
     """
     root_folders = [Path(root) for root in course_roots]
-    name = _get_relative_name(file, root_folders)
+    relative_name = _get_relative_name(file, root_folders)
     try:
-        imports = imports_of(name, file.read_bytes(), file, root_folders)
+        imports = imports_of(relative_name, file.read_bytes(), file, root_folders)
         files = {entry.file for entry in imports if not entry.name.startswith("emulators/")}
     except (UsageError, OSError, ValueError):  # the check will report what is wrong with the file
         return ()

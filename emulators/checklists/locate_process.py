@@ -15,7 +15,7 @@ from emulators.grading.submission import Submission
 
 def main() -> int:
     """Run the search that the window has ordered, and send back its progress and result."""
-    ensure()
+    ensure()  # installs missing packages
     job = Job.from_environment()
     order = job.start()
     job.send(_locate_faulty_line(**order.options))

@@ -30,9 +30,9 @@ class Outline(NamedTuple):
     text: str
     """The text of the lecture, in Markdown."""
     tasks: list[SiteTask]
-    """There is always at least one."""
+    """The tasks, of which there is always at least one."""
     note: str
-    """Says that some cases are hidden, or why the cases could not be loaded. It may be empty."""
+    """A note that some cases are hidden, or on why they could not be loaded. It may be empty."""
 
     @property
     def cases(self) -> dict[str, SiteCase]:
@@ -55,6 +55,7 @@ class Outline(NamedTuple):
 
         The examples in the task's text take precedence over those in the lecture's text. If none
         runs this algorithm, the result is the type on which all of the lecture's examples agree.
+        `lecture` is the number of this lecture; examples for other lectures are ignored.
         """
         task_examples = _parse_example_runs(task.text, lecture)
         lecture_examples = [
@@ -92,7 +93,7 @@ def build_outline(lecture: Lecture, program: ProgramVersion) -> Outline:
         algorithms, _ = algorithms_and_parts(lecture, program.file)
     cases, note = _load_cases_with_note(lecture.number)
     if preferred_algorithm := default_algorithm(lecture, algorithms):
-        algorithms = [preferred_algorithm, *algorithms]
+        algorithms = [preferred_algorithm, *algorithms]  # the first one is the default
     tasks = build_lecture_tasks(lecture, text, cases, tree, algorithms)
     return Outline(get_lecture_text(lecture, text, tree), tasks, note)
 

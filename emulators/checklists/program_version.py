@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import hashlib
+from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -37,15 +38,18 @@ class ProgramVersion:
     def read(cls, file: Path) -> ProgramVersion:
         """Read a program and the helpers that it imports, directly or not, without running them."""
         contents = {}
-        files = [file]
-        for importer in files:  # the list grows as helpers are discovered
+        seen_files = {file}
+        pending_files = deque([file])
+        while pending_files:
+            importer = pending_files.popleft()
             # A file that cannot be read or parsed is normal while the student is editing.
             with contextlib.suppress(UsageError, OSError, SyntaxError, ValueError):
                 source = read_bytes(importer, "exercise file")
                 contents[importer] = source
                 for helper in _find_imported_files(source, importer, file.parent):
-                    if helper not in files:
-                        files.append(helper)
+                    if helper not in seen_files:
+                        seen_files.add(helper)
+                        pending_files.append(helper)
         return cls(file, contents)
 
     @property
@@ -108,14 +112,14 @@ def _resolve_import(
     relative import. The framework's and the lectures' own packages are left out.
     """
     course = current_course()
-    if level > len(importer.parents):
+    if level > len(importer.parents):  # the import reaches above the root of the file system
         return
     if level > 0:
         folders = [importer.parents[level - 1]]
     elif name_parts[0] in _PROVIDED_PACKAGES:
         return
     elif name_parts[0] == _EXERCISES_PACKAGE:
-        name_parts = name_parts[1:]
+        name_parts = name_parts[1:]  # these folders take the place of that package
         folders = [program_folder, course.exercises_folder]
     else:
         folders = [importer.parent, program_folder, Path(course.folder)]
@@ -136,7 +140,8 @@ def _find_module_file(module_path: str, folders: list[Path], importer: Path) -> 
 
 
 def _is_file(path: Path) -> bool:
+    """Like `Path.is_file`, but a name that the file system rejects is simply not a file."""
     try:
         return path.is_file()
-    except OSError:  # as for a name that is too long for the file system
+    except OSError:
         return False

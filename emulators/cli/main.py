@@ -83,13 +83,11 @@ def dispatch_command(
 ) -> CommandResult | int:
     """Run a command line and print its output. Raises `UsageError`.
 
-    `options` are further options by name, which are treated as if they had been typed. The result
-    is that of the command, or just the exit status for a command that has no result object.
+    `options` are further options by name, which are treated as if they had been typed.
+    `owns_process` says that the process ends after this command. The result is that of the
+    command, or just the exit status for a command that has no result object.
     """
-    for argument in arguments:
-        max_length = input_limits.MAX_ARGUMENT_LENGTH
-        input_limits.check_limit(len(argument), max_length, "characters in one argument")
-        input_limits.check_digits(argument, "the command line")
+    _check_argument_sizes(arguments)
     with select_course(arguments) as remaining_arguments:
         try:
             return _Dispatcher(host, options, owns_process).dispatch(remaining_arguments)
@@ -97,13 +95,21 @@ def dispatch_command(
             host.check_allowed(error.suggestion)  # never suggest what the host would refuse
             raise UsageError(_describe_unknown_argument(error)) from None
         except (UsageError, OSError, MemoryError):
-            raise
+            raise  # these have messages of their own, and are not blamed on the course
         except Exception as error:
             from emulators.course.course_errors import describe_course_error
 
             if description := describe_course_error(error):
                 raise UsageError(description) from None
             raise
+
+
+def _check_argument_sizes(arguments: list[str]) -> None:
+    """Raise `UsageError` if an argument is too long, or has a number with too many digits."""
+    max_length = input_limits.MAX_ARGUMENT_LENGTH
+    for argument in arguments:
+        input_limits.check_limit(len(argument), max_length, "characters in one argument")
+        input_limits.check_digits(argument, "the command line")
 
 
 def get_exit_status(result: CommandResult | int) -> int:
@@ -134,12 +140,16 @@ class _Dispatcher:
         if name == "run":
             return self._list_or_run(command_arguments)
         if name in COMMANDS:
-            handler = self._import_module(f"emulators.cli.handlers.{COMMANDS[name].home}")
+            module_name = COMMANDS[name].home
+            handler = self._import_module(f"emulators.cli.handlers.{module_name}")
             return self._call_handler(handler, name, command_arguments)
         return self._run_lecture_command(name, command_arguments)
 
     def _list_or_run(self, arguments: list[str]) -> CommandResult | int:
-        """Handle the `run` command. Its lists are printed without importing the simulator."""
+        """Handle the `run` command: print a list for an option such as ``--list``, or else run.
+
+        The lists are printed without importing the simulator.
+        """
         from emulators.cli.handlers import listing
 
         # Building the parser would take longer than printing the common lists.
@@ -165,15 +175,18 @@ class _Dispatcher:
         declaration = collect_commands().get(name)
         if declaration is None:
             raise _build_unknown_command_error(name, self._host)
+        # The command's location is written "module:attribute", or "module" for its `main`.
         module_name, _, attribute = declaration.home.partition(":")
-        implementation = getattr(self._import_module(module_name), attribute or "main")
+        module = self._import_module(module_name)
+        implementation = getattr(module, attribute or "main")
         if not isinstance(implementation, type):
             # A function may use the terminal in any way, so it gets no status line.
             status = implementation(arguments)
-            return int(status or 0)
+            return int(status or 0)  # returning None means success
         from emulators.cli.handlers.lecture_command import LectureCommandHandler
 
-        return self._call_handler(LectureCommandHandler(implementation, name), name, arguments)
+        handler = LectureCommandHandler(implementation, name)
+        return self._call_handler(handler, name, arguments)
 
     def _call_handler(self, handler: Any, name: str, arguments: list[str]) -> CommandResult | int:
         """Run the command `name` through its handler, a module or an object.
@@ -289,7 +302,10 @@ def _describe_unknown_argument(error: UnknownArgument) -> str:
 
 
 def _find_commands_with_flag(flag: str) -> list[str]:
-    """Return the commands that run algorithms and accept a flag. If `run` does, name only that."""
+    """Return the commands that accept a flag, among those that run algorithms.
+
+    If `run` accepts it, the others are not listed.
+    """
     from emulators.cli.options import run_options
 
     if flag in run_options.build_parser().actions_by_flag:

@@ -62,11 +62,13 @@ def execute(options: argparse.Namespace) -> ExploreResult | int:
 
 
 def _print_answer(result: ExploreResult, options: argparse.Namespace) -> None:
-    """Print what the search has found. If Ctrl-C came before it began, raise that again instead."""
+    """Print what the search has found.
+
+    Raises `KeyboardInterrupt` if the user interrupted the search before it had tried anything.
+    """
     answer = result.answer
     has_searched = answer.moves or answer.walks
     if answer.interrupted and not has_searched:
         raise KeyboardInterrupt
-    with_explanation = not options.quiet
-    for line in result.format_lines(with_explanation, options.show_all):
+    for line in result.format_lines(with_run=not options.quiet, in_full=options.show_all):
         print(line)

@@ -33,7 +33,7 @@ class _ExportProblems(NamedTuple):
     """What the user should know about a file that has been written."""
 
     warnings: list[str]
-    """Empty strings among them are ignored."""
+    """Warnings to print. An empty string stands for no warning."""
     divergence: str = ""
     """How the program has diverged from the recording, if it has."""
 

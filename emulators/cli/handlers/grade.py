@@ -157,7 +157,7 @@ def _refuse_submission_options(options: argparse.Namespace) -> None:
 
 
 def _grade_class(options: argparse.Namespace, request: ClassRequest) -> CommandResult | int:
-    """Grade all submissions of a class. After Ctrl-C, say how to resume and return its status."""
+    """Grade all submissions of a class. After Ctrl-C, print how to resume, and return 130."""
     from emulators.commands.grade_class import Interrupted, grade_class
 
     try:
@@ -210,7 +210,9 @@ class _GradePrinter(TerminalListener, GradeListener):
         super().__init__(options)
         self._grader: Grader | None = None
         self._unprinted_names: deque[str] = deque()
-        self._fits_one_screen = bool(options.algorithm) and not (options.show_all or options.json)
+        self._is_one_screen_mode = bool(options.algorithm) and not (
+            options.show_all or options.json
+        )
         self._held_back_verdicts: deque[Verdict] = deque()
         self._printed_line_count = 0
 
@@ -228,7 +230,11 @@ class _GradePrinter(TerminalListener, GradeListener):
             self._print_and_count(note)
 
     def on_verdict(self, verdict: Verdict) -> None:
-        """Print this verdict to a terminal. To a file, print those that are next in the suite."""
+        """Print the line for a case that has just been graded.
+
+        Cases may finish in any order. If the output is not a terminal, each line waits for those of
+        the earlier cases, so that they appear in the order of the suite.
+        """
         if self._grader is None or sys.stdout.isatty():
             self._print_or_hold_back(verdict)
             return
@@ -251,7 +257,7 @@ class _GradePrinter(TerminalListener, GradeListener):
             return
         report = result.grading_report
         lines: Iterable[str]
-        if self._fits_one_screen:
+        if self._is_one_screen_mode:
             lines = terminal_layout.fit_to_screen(
                 report, sys.stdout, self._printed_line_count, with_list=not self.options.quiet
             )
@@ -262,9 +268,10 @@ class _GradePrinter(TerminalListener, GradeListener):
         print(*lines, sep="\n")
 
     def _print_template(self, template: str) -> None:
-        """Say against which template the file is graded, unless `template` is empty.
+        """Print which version of the exercise template the student's file is graded against.
 
-        With ``--quiet``, only the original course's template is mentioned.
+        Nothing is printed if `template` is empty. With ``--quiet``, the line is only printed for
+        the original course's template.
         """
         is_original = template == ORIGINAL
         if not template or (self.options.quiet and not is_original):
@@ -276,11 +283,13 @@ class _GradePrinter(TerminalListener, GradeListener):
         self._print_and_count(line)
 
     def _print_or_hold_back(self, verdict: Verdict) -> None:
-        if self._fits_one_screen:
+        """Print the line for a verdict, unless it has to wait for the layout of the screen."""
+        if self._is_one_screen_mode:
             self._held_back_verdicts.append(verdict)
         else:
             self.announce(text_report.format_case_line(verdict, sys.stdout, self.options.show_all))
 
     def _print_and_count(self, text: str) -> None:
+        """Print a text, and keep track of how many lines of the screen have been used."""
         self._printed_line_count += len(text.splitlines())
         print(text, flush=True)

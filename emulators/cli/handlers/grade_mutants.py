@@ -79,7 +79,8 @@ def _find_catching_seed(mutant: Mutant) -> int | None:
             misses = mutant.find_misses(cases, folder, seed, _RunsOnlySubmission)
             if not misses:
                 return seed
-        # No single run catches it, so allow the slower search of all schedules, with any seed.
+        # No ordinary run catches it. Try the slower search of all schedules, for which one seed is
+        # as good as another.
         fallback_seed = _CANDIDATE_SEEDS[0]
         misses = mutant.find_misses(cases, folder, fallback_seed, Submission)
         return None if misses else fallback_seed
@@ -106,7 +107,8 @@ def _grade_mutant(
 ) -> dict[str, Outcome | None]:
     """Return the outcome of each case for a mutant, by name and in the order of the suite.
 
-    The outcome is None for a case that the grader has skipped. `seeds` is how many to try.
+    The outcome is None for a case that the grader has skipped. `seeds` is the number of seeds that
+    each case tries, or None for its default.
     """
     outcomes: dict[str, Outcome] = {}
     with temporary_folder() as folder:

@@ -21,7 +21,7 @@ def main(arguments: list[str]) -> int:
         raise UsageError(f"join: {options.file} is a part; name the recording to write first")
     header, run_end, device_histories = join_history_parts(options.parts)
     try:
-        history = GlobalHistory(device_histories, header.devices, [])
+        history = GlobalHistory(device_histories, header.devices, kills=[])
     except CORRUPTION_ERRORS:
         raise UsageError("join: a part is damaged: record the run again") from None
     header.options |= {

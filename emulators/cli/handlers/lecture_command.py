@@ -79,8 +79,8 @@ class LectureCommandHandler:
         # `--check list` and `--network list` work here, but `--list` is refused below.
         if not options.list and print_list_if_asked(options):
             return 0
-        command_label = request.what or request.command
-        check_single_run_options(options, command_label, _REFUSED_OPTIONS, _IGNORED_OPTIONS)
+        name_in_messages = request.what or request.command
+        check_single_run_options(options, name_in_messages, _REFUSED_OPTIONS, _IGNORED_OPTIONS)
         result = request.do(TerminalListener(options))
         if not options.json:
             for line in _format_report(result):
@@ -101,7 +101,8 @@ class LectureCommandHandler:
     def _check_json_file(self, options: argparse.Namespace) -> None:
         """Raise `UsageError` if ``--json`` seems to have swallowed a positional argument.
 
-        In ``--json story.toml``, the user means an input file, which would be overwritten.
+        In ``COMMAND --json story.toml``, argparse takes the input file for the value of ``--json``,
+        so the file would be overwritten.
         """
         if options.json_file is None or options.json_file.suffix == ".json":
             return

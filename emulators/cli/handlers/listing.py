@@ -113,17 +113,7 @@ def _print_classes(lecture: Lecture, path: str) -> None:
         print(f"    {file_name}, line {error.lineno}: {error.msg}")
         return
 
-    algorithms = []
-    helpers_by_label: dict[str, list[str]] = {}
-    for name in class_names:
-        declaration = lecture.algorithms.get(name)
-        if declaration is not None and declaration.only_extended:
-            helpers_by_label.setdefault("base classes only", []).append(name)
-        elif name in algorithm_by_role:
-            helpers_by_label.setdefault(f"roles in {algorithm_by_role[name]}", []).append(name)
-        else:
-            algorithms.append(name)
-
+    algorithms, helpers_by_label = _group_classes(lecture, class_names, algorithm_by_role)
     if algorithms:
         print(f"    {file_name}: {', '.join(algorithms)}")
     elif helpers_by_label:
@@ -132,6 +122,27 @@ def _print_classes(lecture: Lecture, path: str) -> None:
         print(f"    {file_name}: no device class")
     for label, names in helpers_by_label.items():
         print(f"        {label}: {', '.join(names)}")
+
+
+def _group_classes(
+    lecture: Lecture, class_names: list[str], algorithm_by_role: dict[str, str]
+) -> tuple[list[str], dict[str, list[str]]]:
+    """Separate the classes that can be run as algorithms from base classes and roles.
+
+    Return the algorithms, and the other classes grouped by a label that says what they are.
+    """
+    algorithms = []
+    helpers_by_label: dict[str, list[str]] = {}
+    for name in class_names:
+        declaration = lecture.algorithms.get(name)
+        if declaration is not None and declaration.only_extended:
+            helpers_by_label.setdefault("base classes only", []).append(name)
+        elif name in algorithm_by_role:
+            label = f"roles in {algorithm_by_role[name]}"
+            helpers_by_label.setdefault(label, []).append(name)
+        else:
+            algorithms.append(name)
+    return algorithms, helpers_by_label
 
 
 def _print_algorithm_details(config: RunConfig) -> None:

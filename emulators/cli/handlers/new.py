@@ -32,7 +32,10 @@ _PURPOSE_BY_FOLDER = {
 
 
 def main(arguments: list[str]) -> int:
-    """Run the `new` command, and return the exit status. Only ``--update`` changes a file."""
+    """Run the `new` command, and return the exit status.
+
+    The student's existing files are only changed with ``--update``.
+    """
     options = build_parser().read(arguments)
     if options.lecture is not None:
         from emulators.cli.handlers.new_lecture import write_lecture
@@ -58,6 +61,7 @@ def _copy_exercises(options: argparse.Namespace, folder: StudentFolder) -> None:
     """Copy the installed package's files that a folder lacks, and list those that are outdated."""
     package = read_installed_package()
     manifest = _read_folder_manifest(folder, package)
+    # Our linter settings must not override those of the student or of a handout.
     if manifest is None or folder.has_own_ruff_settings(manifest):
         package = package.without(RUFF_FILE)
     missing_names = [name for name in package.contents if not folder.exists(name)]
@@ -107,7 +111,8 @@ def _extend_manifest(
 ) -> Manifest:
     """Return a folder's manifest with the files that were just copied from the package.
 
-    It also gains unlisted files that equal the package's, which an interrupted `new` has copied.
+    An interrupted `new` may have copied files without listing them. So any unlisted file that is
+    identical to the package's is added too.
     """
     package_files = package.manifest.files
     files = {

@@ -168,6 +168,7 @@ class _RunPrinter(TerminalListener, RunListener):
     """Prints a run while it happens, and then its report. With ``--json``, it prints neither."""
 
     def __init__(self, options: argparse.Namespace, scratch: Path | None) -> None:
+        """Set up the console and observers for `options`. `scratch` is where to record the run."""
         super().__init__(options, scratch)
         self.is_quiet = options.quiet or options.json
         self._original_stdout = sys.stdout
@@ -271,8 +272,8 @@ class _LeaderAnnouncer(Observer):
         active_indices = {self._previous_index, event_index} - {None}
         self._previous_index = event_index
         for index in active_indices:
-            # A device stores either True or the index of the leader. The type is checked because
-            # False would otherwise equal the index 0.
+            # The leader stores either True or its own index. The type is checked because False
+            # would otherwise equal the index 0.
             leader = leader_of(self.devices.get(index))
             is_leader = leader is True or (leader == index and type(leader) is int)
             if not is_leader:

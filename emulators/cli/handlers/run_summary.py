@@ -106,15 +106,21 @@ def _print_failures_without_code(result: RunResult) -> None:
             failure_explanation = [f"  {line}".rstrip() for line in explanation.text()]
 
     # Only the headlines are used, because the rest of a failure's report quotes the program.
-    lines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]
+    headlines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]
     # The explanation is about the first failure, so it goes right below that headline.
-    lines[1:1] = failure_explanation
-    # Hints about the program may quote its expressions, so only those about the framework remain.
-    hints = {failure.hint for failure in result.failures}
-    framework_hints = (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT)
-    lines.extend(f"  try: {hint}" for hint in framework_hints if hint in hints)
+    lines = headlines[:1] + failure_explanation + headlines[1:]
+    lines.extend(_format_framework_hints(result.failures))
     lines.extend(result.format_repeat_hint())
     _print_lines(lines, sys.stderr)
+
+
+def _format_framework_hints(failures: Iterable[Failure]) -> list[str]:
+    """Return a line for each hint about a bug in the framework that one of the failures has.
+
+    Hints about the program are left out, because they may quote its expressions.
+    """
+    hints = {failure.hint for failure in failures}
+    return [f"  try: {hint}" for hint in (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT) if hint in hints]
 
 
 def _print_failures(result: RunResult, show_all: bool) -> None:
@@ -129,7 +135,9 @@ def _print_failures(result: RunResult, show_all: bool) -> None:
     _print_lines(result.format_causes(show_all), stream)
 
     reports = result.format_failures(show_all)
-    if reports and (show_all or not has_explained_failure):
+    # After an explained failure, the others are abbreviated and need no blank line above them.
+    are_abbreviated = has_explained_failure and not show_all
+    if reports and not are_abbreviated:
         print(file=sys.stderr)
         if len(reports) > 1 and not result.causes:
             print(colorize(f"{len(reports)} failures", "red", sys.stderr), file=sys.stderr)

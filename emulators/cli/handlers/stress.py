@@ -55,7 +55,7 @@ def execute(options: argparse.Namespace) -> StressResult | int:
     with temporary_recording(options) as recording:
         result = stress(request, TerminalListener(options, recording))
         if not options.json:
-            for line in result.format_lines(options.quiet, options.show_all):
+            for line in result.format_lines(is_brief=options.quiet, in_full=options.show_all):
                 print(line, flush=True)
         if result.save_error:
             print(f"Not saved: {result.save_error}", file=sys.stderr)

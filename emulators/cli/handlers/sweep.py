@@ -99,7 +99,8 @@ def _accept_value_list(parser: CommandParser, option: Option) -> None:
 
 
 def _parse_value_list(option: Option, text: str) -> _ValueList:
-    parse_choices(option, text)  # raises for an invalid list while argparse can still name the flag
+    """Validate the list or range that was typed for an option, and keep it as text."""
+    parse_choices(option, text)  # validated here, so that argparse names the flag in any error
     return _ValueList(option, text)
 
 
@@ -117,10 +118,10 @@ def build_sweep_request(options: argparse.Namespace) -> SweepRequest:
 
 
 def _extract_value_lists(options: argparse.Namespace) -> dict[str, str]:
-    """Return the text of each list in `options` by name, and leave its first value in its place.
+    """Return the lists that the user has typed, as in ``{"devices": "3,6"}``.
 
-    The options then describe a single run. If an option was repeated, its further occurrences get
-    names such as ``crash 2``.
+    If an option was repeated, its further occurrences get keys such as ``crash 2``. In `options`,
+    each list is replaced with its first value, so that they describe a single run afterward.
     """
     text_by_name = {}
     for name in list_variable_options():

@@ -45,7 +45,7 @@ def update(options: argparse.Namespace) -> int:
     # This may replace the framework that is running, so nothing is imported from here on.
     apply_file_changes(folder.path, plan.changes)
 
-    # A "waiting" file is left over from an earlier update.
+    # The action "waiting" changes nothing: the file still awaits a merge from an earlier update.
     has_changed = any(outcome.action != "waiting" for outcome in plan.outcomes)
     verb = "now has" if has_changed else "already has"
     print_unless_quiet(options, f"{absolute_path} {verb} {new_manifest}")
@@ -76,7 +76,7 @@ def preview(options: argparse.Namespace) -> bool:
     handout = _find_handout(options, folder)
     if handout is None:
         return False
-    # Without --from, the path may be that of an ordinary course, rather than an archive or handout.
+    # A path from --course may be an ordinary course, which is neither a zip archive nor a handout.
     if not (options.source or handout.is_file() or _is_handout(handout)):
         return False
     plan, new_manifest = _plan_update(options, folder, handout)
@@ -112,7 +112,10 @@ def print_available_updates(
 
 
 def format_update_hint() -> str:
-    """Return the end of an error message that says how to update, or "" outside a handout."""
+    """Return a hint on how to update this copy of the course, to append to an error message.
+
+    It is empty unless the running copy is a handout.
+    """
     if not _is_handout(PROVIDED_COURSE_DIR):
         return ""
     return f"; to update from a newer handout: {command('new', '--update', '--from', 'NEWER')}"

@@ -67,7 +67,8 @@ class WatchResult(CommandResult):
 def execute(options: argparse.Namespace) -> WatchResult | int:
     """Play, export or record a lecture's captioned run, or play or export a saved run.
 
-    Return the exit status, except to a confined host such as the site, which gets the story.
+    Return the exit status. A host that cannot open a window, such as the web site, gets the story
+    instead, and plays it itself.
     """
     if options.html:
         check_path(options.html, ".html")

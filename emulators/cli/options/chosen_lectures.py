@@ -42,16 +42,17 @@ def select_lectures(ranges: list[range] | None) -> list[int]:
     Raises `UsageError` if a range contains no lecture, or if the course has none.
     """
     course = current_course()
+    if not ranges:
+        if not course:
+            raise UsageError("this course has no lectures")
+        return list(course)
+
     selected_numbers = set()
-    for span in ranges or ():
+    for span in ranges:
         numbers = [number for number in course if number in span]
         if not numbers:
             course.lecture(span.start)  # raises the error that lists the available lectures
         selected_numbers.update(numbers)
-    if not course:
-        raise UsageError("this course has no lectures")
-    if not ranges:
-        return list(course)
     return [number for number in course if number in selected_numbers]
 
 

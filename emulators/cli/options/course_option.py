@@ -28,18 +28,19 @@ def select_course(arguments: list[str]) -> Iterator[list[str]]:
 
 
 def _extract_course_option(arguments: list[str]) -> tuple[str, list[str]]:
-    """Split a command line into the folder of its last ``--course``, or "", and all the rest."""
+    """Return the value of ``--course`` (empty if it is absent) and the other arguments.
+
+    Both ``--course DIR`` and ``--course=DIR`` are accepted, and the last occurrence wins.
+    """
     folder = ""
     other_arguments = []
     words = iter(arguments)
     for word in words:
-        if word == "--course":
-            folder = next(words, "")
-        elif word.startswith("--course="):
-            folder = word.removeprefix("--course=")
-        else:
+        flag, equals_sign, attached_value = word.partition("=")
+        if flag != "--course":
             other_arguments.append(word)
             continue
+        folder = attached_value if equals_sign else next(words, "")
         if not folder:
             raise UsageError("--course needs the folder of a course, as in --course my-course")
     return folder, other_arguments

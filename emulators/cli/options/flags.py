@@ -20,14 +20,16 @@ def add_declared_option(group: OptionGroup, option: Option) -> None:
     When the user leaves it out, its parsed value is None, False or an empty list. The declared
     default is only applied later, when the request is built.
     """
-    settings: dict[str, Any] = {"type": option.convert, "metavar": option.metavar}
+    value_settings: dict[str, Any] = {"type": option.convert, "metavar": option.metavar}
     if not option.flags:
-        group.add_argument(option.name, nargs="?", help=option.help, **settings)
+        group.add_argument(option.name, nargs="?", help=option.help, **value_settings)
         return
     if option.is_repeated:
-        settings.update(action="append", default=[])
+        settings = value_settings | {"action": "append", "default": []}
     elif option.is_switch:
         settings = {"action": "store_true"}
+    else:
+        settings = value_settings
     add_option_with_aliases(group, *option.flags, help=option.help, dest=option.name, **settings)
 
 
@@ -60,6 +62,7 @@ class _JsonAction(argparse.Action):
     """Sets `json_file` for ``--json FILE``, and `json` for a bare ``--json`` or ``--json -``."""
 
     def __call__(self, parser: Any, options: Any, file: Any, option_string: Any = None) -> None:
+        """Store in `options` whether the JSON goes to standard output, or else to which file."""
         uses_stdout = file is None or str(file) == "-"
         options.json = uses_stdout
         options.json_file = None if uses_stdout else file

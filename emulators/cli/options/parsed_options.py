@@ -1,4 +1,8 @@
-"""What the handlers of all commands do with the options that `CommandParser.read` returns."""
+"""Helpers that act on parsed options: they build requests, warn, and print or write results.
+
+The options come from `CommandParser.read`. Their attribute `typed` maps the name of each option
+that the user has passed to its flag.
+"""
 
 from __future__ import annotations
 
@@ -27,8 +31,9 @@ def build_request(options: argparse.Namespace, request_class: type[_Request]) ->
         value = getattr(options, name, None)
         if value not in (None, []):
             values[name] = value
-    # The request has to tell a default that the user has typed from one that was left out.
-    values["named"] = tuple(values.keys() & options.typed.keys())
+    # The request must know which options were passed explicitly, even with their default value.
+    explicit_names = values.keys() & options.typed.keys()
+    values["named"] = tuple(explicit_names)
     return request_class(**values)
 
 

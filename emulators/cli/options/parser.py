@@ -109,7 +109,7 @@ class CommandParser(argparse.ArgumentParser):
         return options
 
     def _parse_presets(self, preset_options: Mapping[str, Any]) -> argparse.Namespace:
-        """Convert options that are passed by name to the values that parsing would give them."""
+        """Return a namespace with the preset options, as if argparse had parsed their values."""
         namespace = argparse.Namespace()
         for name, value in preset_options.items():
             option = self._declared_options.get(name)
@@ -225,6 +225,7 @@ def _parse_preset(option: Option, value: Any) -> Any:
 
 def _extract_run_arguments(grade_arguments: list[str]) -> list[str]:
     """Pick the arguments of a `grade` command that make up the corresponding `run` command."""
+    # Turn each --flag=value into two words.
     words = []
     for argument in grade_arguments:
         if argument.startswith("--"):
@@ -243,9 +244,9 @@ def _extract_run_arguments(grade_arguments: list[str]) -> list[str]:
 
 
 def _refuse_abbreviated_course(text: str) -> NoReturn:
-    """Reject the value of ``--course``, which only gets here if the flag was abbreviated.
+    """Reject any value of ``--course``. This is that option's argparse `type`.
 
-    The full flag is removed from the command line before parsing, by `select_course`.
+    `select_course` removes the full flag before parsing, so argparse only sees abbreviations.
     """
     raise argparse.ArgumentTypeError("write the name of this option in full")
 

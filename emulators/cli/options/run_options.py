@@ -57,10 +57,10 @@ def build_parser() -> CommandParser:
 def add_run_options(
     parser: CommandParser, title: str = "", hidden: Collection[str] = (), **helps: str
 ) -> OptionGroup:
-    """Add all options of a run to a parser, and return an empty group for the command's own.
+    """Add all options of a run to a parser, and return an empty group headed `title`.
 
-    That group is headed `title`, and its options replace any that have the same flag. `hidden`
-    names options to leave out of the help, and `helps` replaces help texts by option name.
+    The caller adds its own options to that group, and they replace any that have the same flag.
+    `hidden` names options to leave out of the help, and `helps` replaces help texts by option name.
     """
     parser.conflict_handler = "resolve"
     # The help shows the groups in this order, starting with what a student needs most.
@@ -86,7 +86,7 @@ def add_run_options(
 def _customize_help(parser: CommandParser, hidden: Collection[str], helps: dict[str, str]) -> None:
     """Hide the options named in `hidden` from the help, and give those in `helps` a new text."""
     for action in parser._actions:
-        is_alias = action.help is argparse.SUPPRESS
+        is_alias = action.help is argparse.SUPPRESS  # shares its `dest`, but must stay hidden
         if is_alias or action.dest in hidden:
             action.help = argparse.SUPPRESS
         elif action.dest in helps:
@@ -128,11 +128,11 @@ def _add_command_options(
         run_option = run_options.get(name)
         if run_option is None:
             new_options.append(option)
-        elif option != run_option:
-            if option.help != run_option.help:
-                reworded_options.append(option)
-            if option.default != run_option.default:
-                changed_defaults[name] = option.default
+            continue
+        if option.help != run_option.help:
+            reworded_options.append(option)
+        if option.default != run_option.default:
+            changed_defaults[name] = option.default
     parser.add_declared_options(new_options + reworded_options, default_group=group)
     parser.set_defaults(**changed_defaults)
 

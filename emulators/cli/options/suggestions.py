@@ -64,7 +64,7 @@ def _find_ignoring_dashes(word: str, known_words: Collection[str]) -> str:
 def _look_up_synonym(word: str, known_words: Collection[str]) -> str:
     """Return what to type instead of a common wrong word, such as "test" for "grade", or ""."""
     suggestion = _SYNONYMS.get(word, "")
-    # These two flags are synonyms of each other, and a command may have neither.
+    # Each of these two flags is suggested for the other, so check that this command has it.
     if suggestion in ("--budget", "--max-time") and suggestion not in known_words:
         return ""
     if "{program}" in suggestion:

@@ -19,7 +19,7 @@ _TAIL_LINES = 20
 
 
 class FoldedOutput:
-    """A wrapper for an output stream that leaves out the dull parts of a long run.
+    """A wrapper for an output stream that shortens the output of a long run.
 
     Consecutive empty rounds and repeated lines are folded into one line each. Of the lines that
     remain, only the first and the last are printed. Call `end` to print what is still held back.

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from emulators.base.outcomes import TERMINAL_COLORS
 from emulators.bootstrap.progress import Progress
+from emulators.cli.handlers.command_table import EXIT_FAILURE
 from emulators.cli.options.parsed_options import write_json
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult
@@ -20,7 +21,11 @@ class TerminalListener(Listener):
     """A listener that prints what a command reports while it is running."""
 
     def __init__(self, options: argparse.Namespace, scratch: Path | None = None) -> None:
-        """`scratch` is where to record a run that is worth showing. The default is the host's."""
+        """Create a listener that prints according to the parsed command-line `options`.
+
+        `scratch` is the file in which to record a run for later display. By default, the host of
+        the command chooses it.
+        """
         host = options.host
         super().__init__(scratch or host.scratch, host.is_confined)
         self.options = options
@@ -45,7 +50,7 @@ class TerminalListener(Listener):
 
 @contextlib.contextmanager
 def temporary_recording(options: argparse.Namespace) -> Iterator[Path | None]:
-    """Yield a temporary path at which to record the run for ``--html``, or None without it."""
+    """Yield a temporary path for the recording that ``--html`` needs, or None if it is not set."""
     if options.html is None:
         yield None
         return
@@ -66,7 +71,7 @@ def conclude(result: CommandResult, options: argparse.Namespace, writes_html: bo
         if writes_html:
             has_succeeded = _write_html_replay(result, options)
             if not has_succeeded and not result.status:
-                result.status = 1
+                result.status = EXIT_FAILURE
     finally:
         options.host.on_result(result)
         if not options.json:
