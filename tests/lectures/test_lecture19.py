@@ -8,13 +8,11 @@ The helpers are in the package `lecture19` beside this file. A case consists of 
 - `require_safety` checks that no bank decides wrongly, in a `story` from `lecture19/stories.py`.
 - `require_promises_under_stress` checks everything in runs with random faults.
 
-To add a case, copy a short one such as `test_a_crash_after_each_send` to the end of its task. Give
-it a new name, and a docstring that tells students what must hold. It is worth one point unless it
-sets `points`, and `after` lists the earlier cases that it builds on. Then add a mutant that it
-catches to `tests/mutants/lecture19`, and check both (see also docs/how-to/suites.md):
+A story can also slow down a link, with `story.set_latency`. To add a case, copy a short one such as
+`test_a_crash_after_each_send`. docs/how-to/suites.md explains cases and stories. This command runs
+one case alone:
 
-    python3 exercise_runner.py grade --lecture 19 --exercises tests/solutions
-    python3 exercise_runner.py grade --lecture 19 --mutants
+    pytest --lecture 19 --exercises=tests/solutions -k a_crash_after_each_send
 """
 
 from emulators.api.suites import case
@@ -72,7 +70,7 @@ SCENARIO_HINT = "follow the run without faults: in which round is each message s
 def test_all_commit(submission):
     """If every bank can commit and nothing fails, they all commit, but not before all vote."""
     require_promises(submission, types=SYNC_AND_ASYNC, devices=(3, 4, 6))
-    require_promises(submission, devices=(4,), network=build_network(slow_bank=2))
+    require_promises(submission, devices=(4,), network=build_network(distant_bank=2))
     require_every_vote(submission)
 
 
@@ -82,8 +80,8 @@ def test_one_no_aborts_all(submission):
     for closed_bank in (1, 2, 3):
         require_promises(submission, closed=closed_bank, types=SYNC_AND_ASYNC, devices=(4,))
     for closed_bank in (1, 2):
-        require_promises(submission, closed=closed_bank, network=build_network(slow_bank=1))
-        require_promises(submission, closed=closed_bank, network=build_network(slow_bank=2))
+        require_promises(submission, closed=closed_bank, network=build_network(distant_bank=1))
+        require_promises(submission, closed=closed_bank, network=build_network(distant_bank=2))
     for closed_bank in (1, 2):
         require_safety(submission, story=an_account_is_closed_at_the_start(closed_bank))
     require_promises_under_stress(submission, runs=6, faults=())
@@ -107,7 +105,7 @@ def test_a_late_message(submission):
     late_copy = duplicate_message(after=LONG)
     inject_at_each_message(submission, [late_copy, delay_message(0.7), stall_link(PAST_DEADLINE)])
     inject_at_each_message(submission, [late_copy, delay_message(LONG)], closed=2)
-    duplicating_network = {**build_network(slow_bank=2), "duplicate": 1}
+    duplicating_network = {**build_network(distant_bank=2), "duplicate": 1}
     inject_at_each_message(submission, [lose_message], network=duplicating_network)
     inject_at_each_message(
         submission, [stall_link(3)], guarantees=SAFETY, network=ONLY_BANK_1_IS_IMPATIENT

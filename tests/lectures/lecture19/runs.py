@@ -42,9 +42,9 @@ def build_runs(submission, closed=NO_BANK, show="", **options):
     return submission.runs(settings={"CLOSED": closed, "SHOW": show}, **options)
 
 
-def build_network(slow_bank):
+def build_network(distant_bank):
     """Return a network in which one bank is as slow as the text allows, and all others are fast."""
-    slow_link = {"from": COORDINATOR, "to": slow_bank, "both": True, "latency": "0.09s"}
+    slow_link = {"from": COORDINATOR, "to": distant_bank, "both": True, "latency": "0.09s"}
     return {"latency": "0.01s", "link": [slow_link]}
 
 
