@@ -27,8 +27,8 @@ from docs.tools.scene_page import (
 )
 from emulators.__main__ import main as run_command
 from emulators.base.device_names import device_name
+from emulators.visualization.annotations import describe_annotation_value
 from emulators.visualization.description import Mark, Step
-from emulators.visualization.marks import describe_mark_value
 from emulators.visualization.sentences import to_plain_text
 from emulators.window.main_window import MainWindow
 
@@ -195,4 +195,4 @@ class ScenePlayer:
 def _text_of(mark: Mark) -> str:
     if mark.kind == "cells":
         return " ".join(cell.text for cell in mark.cells)
-    return describe_mark_value(mark)
+    return describe_annotation_value(mark)

@@ -15,7 +15,7 @@ from emulators.inspection.attributes import has_static_attribute
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.properties.guarded_calls import interrupt_endless_loop
 from emulators.simulation.read_only import only_reading
-from emulators.visualization.marks import parse_marks
+from emulators.visualization.annotations import parse_annotations
 
 
 def as_number(value: object) -> float | None:
@@ -75,7 +75,7 @@ def _annotation_values(appearance: Any) -> dict[str, object]:
     """
     declared_values = appearance.get("values") or {}
     values = {str(name): value for name, value in declared_values.items()}
-    for mark in parse_marks(appearance):
+    for mark in parse_annotations(appearance):
         if mark.kind == "pips":
             values[mark.name] = mark.numbers[0]
         elif mark.kind == "dots":

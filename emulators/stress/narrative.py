@@ -30,8 +30,8 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.channels import CLOCK_READ_TICKS, fields_of, serial_of
 from emulators.stress.moves import cue_calls_of
 from emulators.stress.trial import Trial
+from emulators.visualization.annotations import parse_annotations
 from emulators.visualization.description import Mark
-from emulators.visualization.marks import parse_marks
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -485,7 +485,7 @@ def _one_line(text: str) -> str:
 def _format_appearance(appearance: object) -> str:
     """Return the role, the values and the cells of a device's `appearance` as text."""
     parts = []
-    for mark in parse_marks(appearance):
+    for mark in parse_annotations(appearance):
         if mark.kind == "role":
             parts.append(mark.text)
         elif mark.kind == "values":

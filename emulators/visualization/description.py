@@ -52,7 +52,7 @@ class Mark(Struct, frozen=True):
     """An annotation on a device or a message, such as a role, a value or a log."""
 
     kind: str
-    """One of the kinds that the module `marks` defines."""
+    """One of the kinds that the module `annotations` defines."""
     name: str
     text: str = ""
     """The role or the value."""

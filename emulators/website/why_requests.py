@@ -18,8 +18,8 @@ from emulators.visualization.why_questions.inquiry import explain_subject
 from emulators.visualization.why_questions.question_parser import (
     choose_receipt_subject,
     format_question,
+    make_annotation_subject,
     make_line_subject,
-    make_mark_subject,
 )
 from emulators.website.handles import RunHandle
 from emulators.website.messages import Answer, Ask, Outcome
@@ -39,14 +39,14 @@ class _ValueQuestion(Struct, tag_field="about", tag="value"):
         return make_line_subject(self.view, last_line)
 
 
-class _MarkQuestion(Struct, tag_field="about", tag="mark"):
+class _AnnotationQuestion(Struct, tag_field="about", tag="mark"):
     """Why does a device show the mark with this name?"""
 
     device: int
     name: str
 
     def to_subject(self) -> Subject:
-        return make_mark_subject(self.device, self.name)
+        return make_annotation_subject(self.device, self.name)
 
 
 class _DeviceQuestion(Struct, tag_field="about", tag="device"):
@@ -80,7 +80,9 @@ class _EffectQuestion(Struct, tag_field="about", tag="effect"):
         return subjects.ignored(self.serial)
 
 
-_Question = _ValueQuestion | _MarkQuestion | _DeviceQuestion | _MessageQuestion | _EffectQuestion
+_Question = (
+    _ValueQuestion | _AnnotationQuestion | _DeviceQuestion | _MessageQuestion | _EffectQuestion
+)
 
 
 def answer_why(request: Ask) -> Outcome:

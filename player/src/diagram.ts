@@ -7,7 +7,7 @@
 
 import { minBy } from "./collections";
 import type { Step } from "./description";
-import { DiagramAnnotator, type DiagramContent } from "./diagram_annotations";
+import { EventLabeler, type DiagramContent } from "./diagram_event_labels";
 import { ArrowPainter } from "./diagram_arrow_shapes";
 import { getMidpoint, layOutArrows, type PlacedArrow } from "./diagram_arrows";
 import { ScrollingAxis } from "./diagram_axis";
@@ -51,7 +51,7 @@ export class Diagram {
     // Drawing tells the label placer what to avoid, so the labels come last.
     this.drawBackground(visible);
     this.drawContent(visible);
-    new DiagramAnnotator(visible, this.labelPlacer, this.content).labelAll();
+    new EventLabeler(visible, this.labelPlacer, this.content).labelAll();
     this.shapes.push(...this.labelPlacer.shapes, ...drawLaneNames(grid, options.selectedDevice), ...drawBanner(grid));
   }
 

@@ -1,5 +1,5 @@
 /**
- * Chooses which messages of the space-time diagram get a label, and what it says. diagram_annotations.ts calls it.
+ * Chooses which messages of the space-time diagram get a label, and what it says. diagram_event_labels.ts calls it.
  * The Python counterpart is `emulators/visualization/diagram/message_labels.py`.
  */
 

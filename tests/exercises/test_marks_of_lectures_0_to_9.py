@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.visualization.marks import parse_marks
+from emulators.visualization.annotations import parse_annotations
 from tests.running import run
 
 pytestmark = pytest.mark.content
@@ -16,7 +16,7 @@ TWO_BOOKS = {"settings": {"NUMBER_OF_BOOKS": 2}}
 
 
 def shown(lecture, device):
-    marks = parse_marks(BUILTIN_COURSE[lecture].picture.marks(device))
+    marks = parse_annotations(BUILTIN_COURSE[lecture].picture.marks(device))
     return {
         mark.name: [cell.text for cell in mark.cells] or mark.text or mark.numbers for mark in marks
     }
@@ -85,4 +85,4 @@ def test_a_student_may_keep_anything_in_the_attributes(lecture):
     for _ in range(200):
         device = holder(*UNUSUAL, holder(*UNUSUAL), SimpleNamespace(name="MAPPER"))
         for read in filter(None, (picture.marks, picture.message_marks)):
-            parse_marks(read(device))
+            parse_annotations(read(device))

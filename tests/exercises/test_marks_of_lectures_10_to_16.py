@@ -6,12 +6,12 @@ from pathlib import Path
 import pytest
 
 from emulators.cli.handlers.watch import build_watch_config
-from emulators.cli.stepping.step_text import format_mark
+from emulators.cli.stepping.step_text import format_annotation
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.watch_file import read_watch_file
 from emulators.runs.run import in_steps
+from emulators.visualization.annotations import parse_annotations
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.marks import parse_marks
 
 pytestmark = pytest.mark.content
 SOLUTIONS = Path(__file__).parents[1] / "solutions"
@@ -38,7 +38,7 @@ def test_a_device_shows_what_it_knows_in_the_run_to_watch(lecture, step, device,
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         view = lookahead.describe_step(config, stepper, step).devices[device]
-    assert "; ".join(map(format_mark, view.marks)) == marks
+    assert "; ".join(map(format_annotation, view.marks)) == marks
 
 
 class Unusual:
@@ -54,5 +54,5 @@ class Unusual:
 def test_state_that_is_kept_in_another_way_gives_no_marks(lecture):
     picture = BUILTIN_COURSE[lecture].picture
     for content in (None, "text", {(): "far"}, object()):
-        marks = parse_marks(picture.marks(Unusual(content)))
+        marks = parse_annotations(picture.marks(Unusual(content)))
         assert [mark.name for mark in marks if mark.name != "stored"] == []

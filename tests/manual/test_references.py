@@ -9,7 +9,11 @@ from emulators.api.students import Medium, WorkerDevice
 from emulators.course import manual
 from emulators.experiments.measures import BUILTIN_MEASURES
 from emulators.handout import links
-from emulators.runs.stepping.breakpoints import CONDITION_NAMES, parse_condition, parse_mark_name
+from emulators.runs.stepping.breakpoints import (
+    CONDITION_NAMES,
+    parse_annotation_name,
+    parse_condition,
+)
 from emulators.scenarios.network import Network
 from tests.framework.command_line import ROOT
 from tests.framework.walking import stepper
@@ -143,7 +147,7 @@ def test_every_listed_condition_can_be_evaluated():
     results = [
         parse_condition(text)(walked.emulator, walked.last)
         for text in conditions
-        if not parse_mark_name(text)
+        if not parse_annotation_name(text)
     ]
     assert len(results) > 8
     assert set(results) <= {True, False}

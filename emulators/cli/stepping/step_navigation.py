@@ -25,15 +25,15 @@ from emulators.export.saved_run import describe_unplayed_bookmarks, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.signal_handlers import handle_signals
-from emulators.runs.stepping.breakpoints import parse_condition, parse_mark_name
+from emulators.runs.stepping.breakpoints import parse_annotation_name, parse_condition
 from emulators.runs.stepping.command_syntax import parse_message_selection
 from emulators.runs.stepping.refusals import NO_MESSAGE_IN_TRANSIT, check_device_index
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.typed_actions import perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.stand_ins.output_capture import suppress_output
+from emulators.visualization.annotation_search import seek_annotation
 from emulators.visualization.device_menu import list_offers
-from emulators.visualization.mark_search import seek_mark
 
 RUN_IS_OVER = "The run is over"
 _RUN_IS_WAITING = (
@@ -144,7 +144,7 @@ class TerminalStepper:
 
     def run_until(self, condition: str) -> None:
         """Run until a typed condition holds, or until the mark that it names changes."""
-        if mark_name := parse_mark_name(condition):
+        if mark_name := parse_annotation_name(condition):
             self._run_to_mark(mark_name)
         else:
             self._run_to_condition(condition)
@@ -152,7 +152,7 @@ class TerminalStepper:
     def _run_to_mark(self, mark_name: str) -> None:
         """Run to the next step that changes a mark of a device, such as ``leader``."""
         with self._showing_progress():
-            search = seek_mark(self.config, self.stepper, mark_name)
+            search = seek_annotation(self.config, self.stepper, mark_name)
             target = next(step for step in search if step is not None)
         with self._printing_steps():
             self.stepper.go_to(target)

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from emulators.base.device_names import capitalize_first, name_with_index
 from emulators.base.source_locations import display_path
 from emulators.cli.stepping.step_text import (
+    format_annotations,
     format_device_lines,
     format_headline,
-    format_marks,
     format_sentence,
     format_state_lines,
 )
@@ -110,7 +110,7 @@ class StepPrinter:
         device_names = collect_device_names(devices)
         view = devices[index]
         self._print_location(view, capitalize_first(name_with_index(index, device_names)))
-        if marks := format_marks(view):
+        if marks := format_annotations(view):
             print(f"  shows: {marks}")
         for line in format_state_lines(view, device_names):
             print(line)

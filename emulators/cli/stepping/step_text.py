@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 
 from emulators.base.device_names import NO_NAMES, Names, name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
+from emulators.visualization.annotations import describe_annotation_value
 from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, StateLine, Step
-from emulators.visualization.marks import describe_mark_value
 from emulators.visualization.narration.state_lines import name_devices_in_route
 from emulators.visualization.sentences import collect_device_names
 
@@ -41,31 +41,31 @@ def format_headline(step: Step, together: bool = False) -> str:
     return f"{label}: {format_sentence(sentence)}"
 
 
-def format_mark(mark: Mark) -> str:
+def format_annotation(mark: Mark) -> str:
     """Return a mark of a device in a few words, such as ``votes 2 of 5``."""
     if mark.kind == "role":
         return mark.text
     if mark.kind == "holds":
         return f"holds {mark.name}"
-    return f"{mark.name} {describe_mark_value(mark)}"
+    return f"{mark.name} {describe_annotation_value(mark)}"
 
 
 def _highlight_change(text: str) -> str:
     return colorize(f"{CHANGE_MARKER}{text}", "yellow", sys.stdout)
 
 
-def format_marks(view: DeviceView) -> str:
+def format_annotations(view: DeviceView) -> str:
     """Return in one line what the window shows beside a device: its condition, text and marks."""
     texts = [view.condition, view.text]
     for mark in view.marks:
-        text = format_mark(mark)
+        text = format_annotation(mark)
         texts.append(_highlight_change(text) if mark.changed else text)
     return "; ".join(text for text in texts if text)
 
 
 def _summarize_device(view: DeviceView) -> str:
     """Return the marks of a device. If it has none, return the changes to its variables."""
-    if marks := format_marks(view):
+    if marks := format_annotations(view):
         return marks
     return "; ".join(_highlight_change(change) for change in view.changes)
 

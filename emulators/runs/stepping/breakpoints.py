@@ -85,7 +85,7 @@ _TYPO_SIMILARITY = 0.75
 """How similar an unknown attribute must be to a known one to count as a typo."""
 
 
-def parse_mark_name(text: str) -> str:
+def parse_annotation_name(text: str) -> str:
     """Return the role or mark that a condition names, or an empty string if it is not such a name.
 
     A mark is named by bare words that have no other meaning in a condition. Only the visualization

@@ -9,10 +9,10 @@ import math
 
 from emulators.visualization.description import Step, is_step_row
 from emulators.visualization.diagram import background, events
-from emulators.visualization.diagram.annotations import Annotator
 from emulators.visualization.diagram.arrow_shapes import draw_arrows
 from emulators.visualization.diagram.arrows import ArrowLine, lay_out_arrows
 from emulators.visualization.diagram.axis import ScrollingAxis
+from emulators.visualization.diagram.event_labels import EventLabeler
 from emulators.visualization.diagram.grid import HEADING_HEIGHT, Grid
 from emulators.visualization.diagram.labels import LabelPlacer, Obstacle
 from emulators.visualization.diagram.message_labels import MessageLabeler
@@ -66,7 +66,7 @@ class Diagram:
         self._draw_points(visible)
 
         self._message_labeler = MessageLabeler(visible, self.labels, self.lines)
-        Annotator(visible, self.labels, self.points, bars, self._message_labeler).write_all(cuts)
+        EventLabeler(visible, self.labels, self.points, bars, self._message_labeler).write_all(cuts)
         self.shapes += self.labels.leaders
         self.shapes += self.labels.shapes
         self.shapes += background.draw_lane_names(grid, choices.device)

@@ -103,7 +103,7 @@ def _describe_later_work(draft: HeadlineDraft) -> Sentence:
 
 def _describe_changes(view: DeviceView, include_attributes: bool) -> Sentence:
     """Say which marks of a device have changed. If none has, attributes may be named instead."""
-    changes = _list_changed_marks(view)
+    changes = _list_changed_annotations(view)
     if not changes and include_attributes:
         changes = _list_changed_attributes(view)
     if not changes:
@@ -111,7 +111,7 @@ def _describe_changes(view: DeviceView, include_attributes: bool) -> Sentence:
     return (Part(f"it changes {listed(changes[:MAX_LISTED])}"),)
 
 
-def _list_changed_marks(view: DeviceView) -> list[str]:
+def _list_changed_annotations(view: DeviceView) -> list[str]:
     """Return a phrase for each changed mark, such as "term to 3" or "votes"."""
     phrases = []
     for mark in view.marks:

@@ -17,8 +17,13 @@ from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import LectureLayout
 from emulators.events.event_text import shorten
 from emulators.simulation.read_only import only_reading
+from emulators.visualization.annotations import (
+    STYLE_KEYS,
+    format_annotation_value,
+    merge_annotations,
+    parse_annotations,
+)
 from emulators.visualization.description import Mark, Place
-from emulators.visualization.marks import STYLE_KEYS, format_mark_value, merge_marks, parse_marks
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 from emulators.visualization.narration.state import EMPTY_STATE, StateNode, make_unreadable_state
 from emulators.visualization.narration.state_reader import DeviceStateReader, FramesByTask
@@ -105,22 +110,22 @@ class DeviceInspector:
         self.files[name] = file
         return Place(name, line)
 
-    def read_message_marks(self, message: Any) -> tuple[Mark, ...]:
+    def read_message_annotations(self, message: Any) -> tuple[Mark, ...]:
         """Return the marks that the lecture declares for a message, and those of its own."""
         declared = self._read_declared_appearance("message_marks", message)
         custom = _NO_APPEARANCE
         if hasattr(message, "appearance"):
             custom = self._read_custom_appearance(message)
-        return merge_marks(declared.marks, custom.marks)
+        return merge_annotations(declared.marks, custom.marks)
 
     def _read_appearance(self, device: Any) -> _Appearance:
         """Return what the lecture declares for a device, overridden by its ``appearance()``."""
         custom = self._read_custom_appearance(device)
         declared = self._read_declared_appearance("marks", device)
-        word_for_final = format_mark_value(self._layout.picture.final)  # such as "committed"
+        word_for_final = format_annotation_value(self._layout.picture.final)  # such as "committed"
         marks = tuple(
             replace(mark, final=word_for_final) if mark.kind == "cells" else mark
-            for mark in merge_marks(declared.marks, custom.marks)
+            for mark in merge_annotations(declared.marks, custom.marks)
         )
         return _Appearance({**declared.style, **custom.style}, marks)
 
@@ -177,8 +182,8 @@ class DeviceInspector:
 
 def _parse_appearance(result: Any, device_count: int | None = None) -> _Appearance:
     """Divide the dictionary that an ``appearance()`` has returned into the style and the marks."""
-    marks = parse_marks(result, device_count)
-    style = {key: format_mark_value(result[key]) for key in STYLE_KEYS if result.get(key)}
+    marks = parse_annotations(result, device_count)
+    style = {key: format_annotation_value(result[key]) for key in STYLE_KEYS if result.get(key)}
     return _Appearance(style, marks)
 
 

@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterable, Sequence
 from msgspec.structs import replace
 
 from emulators.base.device_names import choose_name
+from emulators.visualization.annotations import flag_changes
 from emulators.visualization.description import Change, DeviceView, Place, StateLine
-from emulators.visualization.marks import flag_changes
 from emulators.visualization.narration.device_inspection import DeviceSnapshot
 from emulators.visualization.narration.state import VALUE
 from emulators.visualization.narration.state_changes import find_changed_lines, summarize_changes

@@ -11,8 +11,8 @@ from fnmatch import fnmatchcase
 
 from emulators.base.device_names import Names, list_devices
 from emulators.visualization.description import EventRow, Part, Sentence
+from emulators.visualization.narration.annotation_sentences import describe_changed_annotation
 from emulators.visualization.narration.headline_draft import HeadlineDraft
-from emulators.visualization.narration.mark_sentences import describe_changed_mark
 from emulators.visualization.narration.reasons import NO_ANSWER
 from emulators.visualization.sentences import (
     build_broadcast_sentence,
@@ -59,7 +59,7 @@ def describe_outcome(draft: HeadlineDraft) -> Sentence:
     # That a device defers a message, or waits for more, says more than any mark.
     prefers_silence = silence is not None and silence.template != NO_ANSWER
     if draft.mark_templates and not prefers_silence:
-        mark_sentence = describe_changed_mark(draft.actor, draft.mark_templates, draft.names)
+        mark_sentence = describe_changed_annotation(draft.actor, draft.mark_templates, draft.names)
         if mark_sentence:
             return mark_sentence
 

@@ -206,7 +206,7 @@ class EventRowBuilder:
         try:
             text = self._message_texts.text_of(envelope)
             if self._layout.picture.message_marks or hasattr(message_class, "appearance"):
-                marks = self._inspector.read_message_marks(open_envelope(envelope))
+                marks = self._inspector.read_message_annotations(open_envelope(envelope))
         except (Exception, Unresponsive) as error:
             return f"<{class_name}: {error}>", ()
         if not any(character.isalpha() for character in text):

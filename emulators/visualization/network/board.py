@@ -14,10 +14,12 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.course.layout import MAX_DETAILED_DEVICES
+from emulators.visualization.annotations import is_log
 from emulators.visualization.block_tree import draw_trees
 from emulators.visualization.description import DeviceView, EventRow, Mark, Step
 from emulators.visualization.drawing import Shape
-from emulators.visualization.marks import is_log
+from emulators.visualization.network.annotation_table import Table
+from emulators.visualization.network.annotation_tiles import AnnotationContext
 from emulators.visualization.network.cards import (
     MAX_MEDIUM_NETWORK,
     MAX_SMALL_NETWORK,
@@ -40,8 +42,6 @@ from emulators.visualization.network.links import (
     build_routes,
     build_wait_links,
 )
-from emulators.visualization.network.mark_table import Table
-from emulators.visualization.network.mark_tiles import MarkContext
 from emulators.visualization.network.row_table import build_row_tables
 from emulators.visualization.network.score_tile import draw_score
 from emulators.visualization.network.stage import (
@@ -165,7 +165,7 @@ class BoardBuilder:
         detailed_views = views if len(views) <= MAX_DETAILED_DEVICES else ()
         logs = _collect_logs(detailed_views)
         focus_indices = tuple((name, find_focus_index(marks)) for name, marks in logs.items())
-        context = MarkContext(labels, focus_indices)
+        context = AnnotationContext(labels, focus_indices)
         faces, cards = self._card_cache.draw(views, context, stage, guilty_devices, has_table)
         arrows = _Arrows() if has_table else _choose_arrows(detailed_views, guilty_devices)
 
@@ -193,7 +193,7 @@ class BoardBuilder:
         step: Step,
         direction: LineDirection | None,
         faces: tuple[CardFace, ...],
-        context: MarkContext,
+        context: AnnotationContext,
     ) -> tuple[Table, ...]:
         """Return the tables for devices in a line. A row that does not fit becomes a column."""
         if direction is None:
@@ -281,7 +281,7 @@ def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int])
     appear while their device acts or is selected. Without any pointers, lines to a device's
     partners take their place.
     """
-    pointers = tuple(_get_pointer_marks(view) for view in views)
+    pointers = tuple(_get_pointers(view) for view in views)
     if not any(pointers):
         return _Arrows(routes=build_partner_links(tuple(view.related for view in views)))
     links = tuple(arrow.link for arrow in build_pointer_arrows(pointers))
@@ -295,7 +295,7 @@ def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int])
     return _Arrows(guilty_links, build_routes(pointers), note="one device's arrows at a time")
 
 
-def _get_pointer_marks(view: DeviceView) -> tuple[Mark, ...]:
+def _get_pointers(view: DeviceView) -> tuple[Mark, ...]:
     return tuple(mark for mark in view.marks if mark.kind == "points")
 
 
@@ -316,7 +316,7 @@ class _CardCache:
     def draw(
         self,
         views: Sequence[DeviceView],
-        context: MarkContext,
+        context: AnnotationContext,
         stage: Stage,
         guilty_devices: Iterable[int],
         has_table: bool,

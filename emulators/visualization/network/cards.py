@@ -18,8 +18,8 @@ from msgspec import Struct
 
 from emulators.visualization.description import DeviceView, Mark
 from emulators.visualization.drawing import Shape, get_device_color
+from emulators.visualization.network.annotation_tiles import AnnotationContext, draw_annotation
 from emulators.visualization.network.discs import draw_disc
-from emulators.visualization.network.mark_tiles import MarkContext, draw_mark
 from emulators.visualization.tiles import (
     Rows,
     Tile,
@@ -108,7 +108,7 @@ def list_alarms(flags: Sequence[str]) -> list[str]:
 
 
 def build_card(
-    view: DeviceView, face: CardFace, company: MarkContext, radius: float, is_guilty: bool
+    view: DeviceView, face: CardFace, company: AnnotationContext, radius: float, is_guilty: bool
 ) -> Card:
     """Draw the disc of a device and all variants of its card.
 
@@ -120,7 +120,7 @@ def build_card(
     return Card(disc, ink, front, back)
 
 
-def draw_entries(face: CardFace, width: float, company: MarkContext) -> list[CardEntry]:
+def draw_entries(face: CardFace, width: float, company: AnnotationContext) -> list[CardEntry]:
     """Draw everything on a card, the most important first. `company` describes the devices."""
     entries = [_draw_alarm(flag, face.condition, width) for flag in list_alarms(face.flags)]
     if face.kind:
@@ -129,10 +129,10 @@ def draw_entries(face: CardFace, width: float, company: MarkContext) -> list[Car
     roles = [mark for mark in face.marks if mark.kind == "role"]
     held_items = [mark for mark in face.marks if mark.kind == "holds"]
     other_marks = [mark for mark in face.marks if mark.kind not in ("role", "holds")]
-    entries += _draw_mark_entries(roles + held_items, width, company)
+    entries += _draw_annotation_entries(roles + held_items, width, company)
     if _needs_condition(face):
         entries.append(_draw_condition(face, width))
-    entries += _draw_mark_entries(other_marks, width, company)
+    entries += _draw_annotation_entries(other_marks, width, company)
 
     if face.text:
         entries.append(CardEntry(_TEXT, draw_wrapped_text(face.text, width, most=4)))
@@ -142,10 +142,10 @@ def draw_entries(face: CardFace, width: float, company: MarkContext) -> list[Car
     return entries
 
 
-def _draw_mark_entries(
-    marks: Sequence[Mark], width: float, context: MarkContext
+def _draw_annotation_entries(
+    marks: Sequence[Mark], width: float, context: AnnotationContext
 ) -> list[CardEntry]:
-    return [CardEntry(mark.kind, draw_mark(mark, width, context)) for mark in marks]
+    return [CardEntry(mark.kind, draw_annotation(mark, width, context)) for mark in marks]
 
 
 def _draw_alarm(flag: str, condition: str, width: float) -> CardEntry:
@@ -196,7 +196,7 @@ def stack_entries(entries: list[CardEntry], folded: int, width: float) -> Rows:
 
 @lru_cache(maxsize=4096)
 def draw_variants(
-    face: CardFace, company: MarkContext
+    face: CardFace, company: AnnotationContext
 ) -> tuple[tuple[Rows, ...], tuple[Rows, ...]]:
     """Return the variants of a card for the front, and those for the background.
 
@@ -241,7 +241,7 @@ def _select_for_medium_network(kinds: Sequence[str]) -> list[int]:
 class _VariantDrawer:
     """Draws the variants of one card. Its entries are identified by their indices in `kinds`."""
 
-    def __init__(self, face: CardFace, context: MarkContext) -> None:
+    def __init__(self, face: CardFace, context: AnnotationContext) -> None:
         is_medium_network = MAX_SMALL_NETWORK < len(context.labels) <= MAX_MEDIUM_NETWORK
         self._stacked_widths = (
             (NARROW_CARD, WIDE_CARD) if is_medium_network else (WIDE_CARD, NARROW_CARD)
@@ -303,13 +303,13 @@ def describe_card(view: DeviceView) -> str:
     if "liar" in view.flags:
         lines.append("liar")
     lines.append(view.text)
-    lines.extend(_describe_mark(mark) for mark in view.marks)
+    lines.extend(_describe_annotation(mark) for mark in view.marks)
     lines.extend(view.changes)
     distinct_lines = dict.fromkeys(line for line in lines if line)
     return "\n".join(distinct_lines)
 
 
-def _describe_mark(mark: Mark) -> str:
+def _describe_annotation(mark: Mark) -> str:
     """Return a line such as ``votes: 2 of 5`` or ``holds token``."""
     if mark.kind == "holds":
         return f"holds {mark.name}"

@@ -14,9 +14,9 @@ from functools import cache, lru_cache
 
 from msgspec.structs import replace
 
+from emulators.visualization.annotations import NO_VALUE, count_cells, count_final_cells, is_log
 from emulators.visualization.description import Cell, Mark
 from emulators.visualization.drawing import Shape, get_device_color, make_box, make_centered_text
-from emulators.visualization.marks import NO_VALUE, count_cells, count_final_cells, is_log
 from emulators.visualization.shapes import Point, flatten_points
 from emulators.visualization.tiles import (
     LINE_HEIGHT,

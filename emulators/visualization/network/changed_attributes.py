@@ -40,9 +40,9 @@ class ChangedAttributes:
                 first_text = self._first_texts.setdefault((device, name), attribute.text)
                 if attribute.has_just_changed or attribute.text != first_text:
                     self._changed_names.add(name)
-        return [self._make_marks(attributes) for attributes in attributes_by_device]
+        return [self._make_annotations(attributes) for attributes in attributes_by_device]
 
-    def _make_marks(self, attributes: dict[str, _Attribute]) -> tuple[Mark, ...]:
+    def _make_annotations(self, attributes: dict[str, _Attribute]) -> tuple[Mark, ...]:
         return tuple(
             Mark("values", name, attribute.text, changed=attribute.has_just_changed)
             for name, attribute in attributes.items()

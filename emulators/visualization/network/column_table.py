@@ -11,13 +11,19 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
+from emulators.visualization.annotations import is_log
 from emulators.visualization.description import Mark, Step
 from emulators.visualization.drawing import Shape
-from emulators.visualization.marks import is_log
+from emulators.visualization.network.annotation_table import (
+    AnnotationKey,
+    Spot,
+    Table,
+    find_annotation,
+    get_annotation_key,
+)
+from emulators.visualization.network.annotation_tiles import AnnotationContext
 from emulators.visualization.network.cell_tiles import find_first_conflict
 from emulators.visualization.network.changed_attributes import ChangedAttributes
-from emulators.visualization.network.mark_table import MarkKey, Spot, Table, find_mark, get_mark_key
-from emulators.visualization.network.mark_tiles import MarkContext
 from emulators.visualization.network.table_cells import (
     CellLayout,
     draw_aligned_cells,
@@ -74,7 +80,7 @@ class ColumnTableBuilder:
     ) -> None:
         self._for_page = for_page
         self._expects_growth = expects_growth
-        has_marks = any(_has_marks(step) for step in steps)
+        has_marks = any(_has_annotations(step) for step in steps)
         self._attributes = None if has_marks else ChangedAttributes()
         self._start_survey()
         for step in steps:
@@ -99,7 +105,7 @@ class ColumnTableBuilder:
 
     def _build_rows(self, step: Step) -> tuple[DeviceRow, ...]:
         """Return the rows of a step. Until the run has marks, they show changed attributes."""
-        if self._attributes is not None and _has_marks(step):
+        if self._attributes is not None and _has_annotations(step):
             self._attributes = None
             self._start_survey()
         rows = build_device_rows(step)
@@ -120,7 +126,7 @@ class ColumnTableBuilder:
 
     def _find_future_columns(
         self, step_number: int, rows: Sequence[DeviceRow]
-    ) -> frozenset[MarkKey]:
+    ) -> frozenset[AnnotationKey]:
         """Return the columns that only later steps use. A heading would reveal what is coming."""
         later_keys = frozenset(
             key for key, column in self._survey.columns.items() if column.first_step > step_number
@@ -130,12 +136,12 @@ class ColumnTableBuilder:
         return later_keys - find_used_columns(rows)
 
 
-def _has_marks(step: Step) -> bool:
+def _has_annotations(step: Step) -> bool:
     return any(view.marks for view in step.devices)
 
 
-def _make_context(step: Step) -> MarkContext:
-    return MarkContext(labels=tuple(view.label for view in step.devices))
+def _make_context(step: Step) -> AnnotationContext:
+    return AnnotationContext(labels=tuple(view.label for view in step.devices))
 
 
 class _AlignedLogs(NamedTuple):
@@ -158,8 +164,8 @@ class _Strip(NamedTuple):
 def _fill_table(
     plan: TablePlan,
     rows: tuple[DeviceRow, ...],
-    context: MarkContext,
-    future_keys: frozenset[MarkKey],
+    context: AnnotationContext,
+    future_keys: frozenset[AnnotationKey],
     is_focused: bool,
 ) -> Table:
     """Draw the headings and the rows of a table. The columns in `future_keys` get no heading.
@@ -196,7 +202,7 @@ def _align_logs(
     """Lay out the logs or queues in a column. Return None if it has none. Sets are not aligned."""
     if column.key.kind != "cells":
         return None
-    marks = [find_mark(row.marks, column.key) for row in rows]
+    marks = [find_annotation(row.marks, column.key) for row in rows]
     logs = tuple(mark for mark in marks if mark is not None and not mark.is_set)
     if not logs:
         return None
@@ -255,7 +261,7 @@ def _draw_heading(column: PlannedColumn, aligned: _AlignedLogs | None) -> Tile:
 def _draw_strip(
     plan: TablePlan,
     row: DeviceRow,
-    context: MarkContext,
+    context: AnnotationContext,
     cell_layouts: tuple[CellLayout | None, ...],
     is_focused: bool,
 ) -> _Strip:
@@ -270,10 +276,10 @@ def _draw_strip(
         elif key == STATUS_COLUMN:
             tile = draw_statuses(row, width, plan.lines, with_name=NAME_COLUMN not in keys)
         elif key == NOTE_COLUMN:
-            marks = [mark for mark in row.marks if get_mark_key(mark) not in keys]
+            marks = [mark for mark in row.marks if get_annotation_key(mark) not in keys]
             tile, omitted_notes = draw_notes(row, marks, width, plan.lines, context)
         else:
-            mark = find_mark(row.marks, key)
+            mark = find_annotation(row.marks, key)
             if mark is None:
                 continue
             if mark.kind == "cells":

@@ -11,8 +11,8 @@ import math
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.layout_canvas import Segment, Sheet, crosses
-from emulators.visualization.network.mark_table import Table
 from emulators.visualization.network.placement import MAX_DISCS
 from emulators.visualization.partitions import Groups, Partition, are_in_different_groups
 from emulators.visualization.shapes import Box, Point, distance_to_line

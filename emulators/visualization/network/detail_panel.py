@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from emulators.visualization.drawing import Shape, make_box
+from emulators.visualization.network.annotation_table import Spot
 from emulators.visualization.network.layout_canvas import LEADING, Piece, Sheet
-from emulators.visualization.network.mark_table import Spot
 from emulators.visualization.network.placement import DISC_RIM
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import Rows

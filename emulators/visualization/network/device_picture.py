@@ -27,7 +27,7 @@ HEAL_BUTTON = _draw_button("Heal", width=3.6, height=1.6)
 """The button that ends a partition."""
 
 
-class MarkArea(NamedTuple):
+class AnnotationArea(NamedTuple):
     """The box in which a device shows the mark of some name."""
 
     box: Box
@@ -61,7 +61,7 @@ class DevicePicture:
     def _get_radius(self, device: int) -> float:
         return self._radius_overrides.get(device, self._radius)
 
-    def at_time(self, time: float) -> list[Piece]:
+    def draw_at_time(self, time: float) -> list[Piece]:
         """Return all pieces, with the rings of the timers as they are at a time, in ticks."""
         rings = []
         for timer in self._timers:
@@ -70,14 +70,14 @@ class DevicePicture:
                 rings.append(Piece(shapes, self.centers[timer.device]))
         return self._sheet.back + rings + self._sheet.front
 
-    def pieces_at(self, point: Point) -> list[Piece]:
+    def find_pieces_at(self, point: Point) -> list[Piece]:
         """Return the devices and messages at a point, the frontmost first."""
         pointer = Box.around(point, _POINTER_SIZE, _POINTER_SIZE)
         return [
             piece for piece in reversed(self.pieces) if piece.box and piece.box.overlaps(pointer)
         ]
 
-    def mark_areas(self) -> Iterator[MarkArea]:
+    def iter_annotation_areas(self) -> Iterator[AnnotationArea]:
         """Yield the clickable area of each mark in the picture, the frontmost first."""
         for piece in reversed(self.pieces):
             if piece.owner == NOBODY:
@@ -87,19 +87,19 @@ class DevicePicture:
                 if is_click_area:
                     x, y, width, height, _corner_radius = shape.at
                     box = Box(piece.at.x + x, piece.at.y + y, width, height)
-                    yield MarkArea(box, piece.owner, shape.text)
+                    yield AnnotationArea(box, piece.owner, shape.text)
 
-    def mark_at(self, point: Point) -> tuple[int, str] | None:
+    def find_annotation_at(self, point: Point) -> tuple[int, str] | None:
         """Return the device and the name of the mark at a point, or None if there is no mark."""
-        for area in self.mark_areas():
+        for area in self.iter_annotation_areas():
             if area.box.contains(point):
                 return area.device, area.name
         return None
 
-    def channel_at(self, point: Point) -> tuple[int, int] | None:
+    def find_channel_at(self, point: Point) -> tuple[int, int] | None:
         """Return the ends of the channel at a point. A picture with channels overrides this."""
         return None
 
-    def row_at(self, point: Point) -> int:
+    def find_row_at(self, point: Point) -> int:
         """Return the device whose row is at a point. A picture that has rows overrides this."""
         return NOBODY

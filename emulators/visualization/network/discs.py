@@ -12,9 +12,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from emulators.visualization.annotations import has_held_item
 from emulators.visualization.description import DeviceView
 from emulators.visualization.drawing import Shape, get_device_color, make_centered_text
-from emulators.visualization.marks import has_held_item
 from emulators.visualization.named_colors import choose_text_color, parse_color
 from emulators.visualization.shapes import (
     ORIGIN,

@@ -13,14 +13,14 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
+from emulators.visualization.annotations import count_cells, count_final_cells, is_log
 from emulators.visualization.description import Mark, Step
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import MIN_CROWD_SIZE
-from emulators.visualization.marks import count_cells, count_final_cells, is_log
+from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.cell_tiles import draw_log_legend
 from emulators.visualization.network.column_table import ColumnTableBuilder
 from emulators.visualization.network.discs import draw_disc
-from emulators.visualization.network.mark_table import Table
 from emulators.visualization.network.score_tile import draw_score
 from emulators.visualization.partitions import Groups, combine_splits
 from emulators.visualization.tiles import Tile
@@ -65,11 +65,11 @@ def needs_network(step: Step) -> bool:
     connectivity = _analyze_edges(step.network.edges)
     if connectivity.is_complete:
         return False
-    has_pointers = any(mark.kind == "points" for mark in _iter_marks(step))
+    has_pointers = any(mark.kind == "points" for mark in _iter_annotations(step))
     return has_pointers or not connectivity.has_hub
 
 
-def _iter_marks(step: Step) -> Iterator[Mark]:
+def _iter_annotations(step: Step) -> Iterator[Mark]:
     for view in step.devices:
         yield from view.marks
 
@@ -145,7 +145,7 @@ class LaneBoardBuilder:
             self._max_score_width = max(self._max_score_width, draw_score(step.score).width)
         if self._legend is not None and self._legend.shapes:
             return
-        logs = [mark for mark in _iter_marks(step) if is_log(mark)]
+        logs = [mark for mark in _iter_annotations(step) if is_log(mark)]
         for log in logs:
             if count_final_cells(log) < count_cells(log):
                 self._legend = draw_log_legend(log.final)

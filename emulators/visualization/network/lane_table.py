@@ -12,11 +12,11 @@ from itertools import pairwise
 
 from emulators.visualization.description import NOBODY, RunningTimer
 from emulators.visualization.drawing import Shape, make_box
+from emulators.visualization.network.annotation_table import Table, draw_conflict_band
 from emulators.visualization.network.device_picture import HEAL_BUTTON, DevicePicture
 from emulators.visualization.network.discs import scale_disc
 from emulators.visualization.network.lane_board import LaneBoard
 from emulators.visualization.network.layout_canvas import Piece, Sheet
-from emulators.visualization.network.mark_table import Table, draw_conflict_band
 from emulators.visualization.network.regions import draw_border
 from emulators.visualization.network.score_tile import SCORE_HEIGHT
 from emulators.visualization.partitions import Partition
@@ -154,9 +154,9 @@ class LaneTable(DevicePicture):
         self._put_partition(can_heal)
         for device in board.order:
             self._put_row(device, is_selected=device == selected)
-        self.pieces = self.at_time(time)
+        self.pieces = self.draw_at_time(time)
 
-    def row_at(self, point: Point) -> int:
+    def find_row_at(self, point: Point) -> int:
         """Return the device whose row is at a point, or `NOBODY`."""
         for device in self._board.order:
             if self._compute_row_box(device).contains(point):

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from emulators.scenarios.topology import TopologyGraph, circle
 from emulators.visualization.description import NOBODY, RunningTimer
 from emulators.visualization.drawing import Shape, make_box, make_centered_text
+from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.board import Board
 from emulators.visualization.network.card_layout import LARGE_FRAME_WIDTH, CardLayout
 from emulators.visualization.network.cards import MAX_SMALL_NETWORK
@@ -25,7 +26,6 @@ from emulators.visualization.network.discs import scale_disc
 from emulators.visualization.network.layout_canvas import Piece, Sheet
 from emulators.visualization.network.link_layout import Flight, LinkLayout
 from emulators.visualization.network.links import Link
-from emulators.visualization.network.mark_table import Table
 from emulators.visualization.network.pills import Pill
 from emulators.visualization.network.placement import DISC_RIM, MAX_DISCS, arrange_devices
 from emulators.visualization.network.regions import draw_regions
@@ -150,7 +150,7 @@ class NetworkPicture(DevicePicture):
             groups=board.stage.groups,
         )
         self._draw_links(flights, rows, together)
-        self.pieces = self.at_time(time)
+        self.pieces = self.draw_at_time(time)
 
     @property
     def is_table(self) -> bool:
@@ -161,7 +161,7 @@ class NetworkPicture(DevicePicture):
         """Return whether a box is inside the frame, and covers no device and no text."""
         return self._sheet.is_free(box)
 
-    def channel_at(self, point: Point) -> tuple[int, int] | None:
+    def find_channel_at(self, point: Point) -> tuple[int, int] | None:
         """Return the two devices of the channel that is closest to a point, if it is near."""
         distances = {}
         for link in self._clickable_links:
@@ -330,7 +330,7 @@ class NetworkPicture(DevicePicture):
             self._put_disc(device)
 
     def _put_channels(self) -> None:
-        """Draw the channels, and remember them and the cut links for `channel_at`."""
+        """Draw the channels, and remember them and the cut links for `find_channel_at`."""
         channels = self._select_visible_channels()
         for link in channels:
             ends = (*self.centers[link.source], *self.centers[link.destination])

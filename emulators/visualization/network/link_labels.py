@@ -13,10 +13,10 @@ from typing import NamedTuple
 
 from emulators.visualization.abbreviation import ELLIPSIS
 from emulators.visualization.drawing import Shape, make_box, make_centered_text
+from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.curves import Curve
 from emulators.visualization.network.layout_canvas import Piece, Segment, Sheet, crosses
 from emulators.visualization.network.links import Link
-from emulators.visualization.network.mark_table import Table
 from emulators.visualization.network.pills import MAX_PILL_WIDTH, Pill, Saying
 from emulators.visualization.shapes import Box, Point, Size, flatten_points
 from emulators.visualization.tiles import shift_shapes

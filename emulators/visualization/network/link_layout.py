@@ -15,12 +15,12 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.visualization.drawing import Shape, get_device_color
+from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.curves import Curve, CurveFinder
 from emulators.visualization.network.discs import draw_loss_cross
 from emulators.visualization.network.layout_canvas import Piece, Sheet
 from emulators.visualization.network.link_labels import LinkLabeler, MessageSpot
 from emulators.visualization.network.links import LOSS_REACH, Link
-from emulators.visualization.network.mark_table import Table
 from emulators.visualization.network.pills import Pill
 from emulators.visualization.partitions import Groups
 from emulators.visualization.shapes import Box, Point, compute_arrow_head, flatten_points

@@ -13,9 +13,9 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from emulators.visualization.annotations import has_held_item
 from emulators.visualization.description import NOBODY, EventRow, Mark, Network, Step
 from emulators.visualization.drawing import Shape, get_device_color
-from emulators.visualization.marks import has_held_item
 from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
 from emulators.visualization.partitions import Partition, are_in_different_groups, combine_splits
 from emulators.visualization.tiles import Tile, draw_text, fit_text, highlight

@@ -12,10 +12,15 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.visualization.abbreviation import list_abbreviations
+from emulators.visualization.annotations import has_held_item
 from emulators.visualization.description import Mark
 from emulators.visualization.drawing import measure_text
-from emulators.visualization.marks import has_held_item
-from emulators.visualization.network.mark_tiles import DOT_GAP, MAX_DOTS, MarkContext, draw_mark
+from emulators.visualization.network.annotation_tiles import (
+    DOT_GAP,
+    MAX_DOTS,
+    AnnotationContext,
+    draw_annotation,
+)
 from emulators.visualization.tiles import (
     ALIGN_CENTER,
     Tile,
@@ -31,7 +36,7 @@ _MAX_PILL_WIDTH_BESIDE_TABLE = 29.0
 _NARROW_PILL_WIDTH = 11
 _MAX_UNBROKEN_WIDTH = 7.0
 """A wider text also gets a variant with two lines."""
-_MAX_MARKS = 2
+_MAX_ANNOTATIONS = 2
 
 
 class Saying(Struct, frozen=True):
@@ -70,7 +75,7 @@ def build_pill(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
         is_first_complete = long_text == text
         variants.insert(1 if is_first_complete else 0, two_lines)
 
-    if mark_rows := _draw_marks(marks, devices):
+    if mark_rows := _draw_annotations(marks, devices):
         # A text without letters, such as a set of numbers, would only repeat the marks.
         has_letters = any(character.isalpha() for character in text)
         heading = _make_one_line_variant(usual_text) if has_letters else Saying("", 0)
@@ -107,15 +112,15 @@ def _break_text(text: str, index: int) -> Saying:
     return Saying(first_line, width, second=second_line)
 
 
-def _draw_marks(marks: Sequence[Mark], device_count: int) -> list[Tile]:
+def _draw_annotations(marks: Sequence[Mark], device_count: int) -> list[Tile]:
     """Draw the first marks of a message as rows. A small set of devices is just their dots."""
     visible_marks = [mark for mark in marks if mark.kind != "holds"]
     rows: list[Tile] = []
-    for mark in visible_marks[:_MAX_MARKS]:
+    for mark in visible_marks[:_MAX_ANNOTATIONS]:
         if mark.kind == "dots" and len(mark.numbers) <= MAX_DOTS:
             dots = [draw_device_dot(device) for device in mark.numbers]
             rows += flow_tiles(dots, MAX_PILL_WIDTH, DOT_GAP)
         else:
             labels = tuple(str(device) for device in range(device_count))
-            rows += draw_mark(mark, MAX_PILL_WIDTH, MarkContext(labels))
+            rows += draw_annotation(mark, MAX_PILL_WIDTH, AnnotationContext(labels))
     return rows

@@ -14,6 +14,18 @@ from typing import NamedTuple
 
 from emulators.visualization.description import Mark
 from emulators.visualization.drawing import Shape
+from emulators.visualization.network.annotation_table import (
+    AnnotationKey,
+    Spot,
+    Table,
+    find_annotation,
+    get_annotation_key,
+)
+from emulators.visualization.network.annotation_tiles import (
+    AnnotationContext,
+    draw_annotation_value,
+    make_clickable,
+)
 from emulators.visualization.network.cards import (
     ALARM_COLORS,
     FLAT_CARD,
@@ -24,8 +36,6 @@ from emulators.visualization.network.cards import (
     list_alarms,
     stack_entries,
 )
-from emulators.visualization.network.mark_table import MarkKey, Spot, Table, find_mark, get_mark_key
-from emulators.visualization.network.mark_tiles import MarkContext, draw_mark_value, make_clickable
 from emulators.visualization.tiles import (
     ALIGN_CENTER,
     LINE_HEIGHT,
@@ -38,7 +48,7 @@ from emulators.visualization.tiles import (
     stack_vertically,
 )
 
-_ROLE = MarkKey("role", "role")
+_ROLE = AnnotationKey("role", "role")
 
 _MIN_STRIP_WIDTH = 5.0
 _MAX_STRIP_WIDTH = 9.0
@@ -46,7 +56,7 @@ _MIN_TABLE_HEIGHT = 10.0
 # Estimates from which the height of a table follows. It does not depend on the marks' values, so
 # that the table stays still.
 _BADGE_AND_FOOTER_HEIGHT = 4.8
-_TALL_MARK_HEIGHT = 2.7
+_TALL_ANNOTATION_HEIGHT = 2.7
 
 # How much narrower than its column each part is.
 _NAME_PADDING = 0.1
@@ -88,7 +98,7 @@ class _Footer(NamedTuple):
 
 
 @lru_cache(maxsize=256)
-def build_row_tables(faces: tuple[CardFace, ...], context: MarkContext) -> tuple[Table, ...]:
+def build_row_tables(faces: tuple[CardFace, ...], context: AnnotationContext) -> tuple[Table, ...]:
     """Return tables in several sizes, the largest first. There are none for too many devices."""
     tables = []
     for widths in _WIDTHS:
@@ -111,7 +121,7 @@ class _RowTableBuilder:
     def __init__(
         self,
         faces: Sequence[CardFace],
-        context: MarkContext,
+        context: AnnotationContext,
         legend_width: float,
         strip_width: float,
         heights: _Heights,
@@ -158,7 +168,7 @@ class _RowTableBuilder:
             height = max(height, badge.height)
         self._y = height + _GAP_BELOW_BADGES
 
-    def _add_line(self, key: MarkKey) -> None:
+    def _add_line(self, key: AnnotationKey) -> None:
         """Add a line with one mark of all devices, unless that leaves no space for the footers."""
         name_lines = draw_wrapped_text(
             key.name, self._legend_width - _NAME_PADDING, "muted", most=2
@@ -166,7 +176,7 @@ class _RowTableBuilder:
         name = stack_vertically(name_lines)
         value_width = self._strip_width - _VALUE_PADDING
         values = [
-            _draw_value(find_mark(face.marks, key), value_width, self._context)
+            _draw_value(find_annotation(face.marks, key), value_width, self._context)
             for face in self._faces
         ]
         height = max(tile.height for tile in (name, *values)) + self._line_padding
@@ -182,7 +192,7 @@ class _RowTableBuilder:
         for device, value in enumerate(values):
             self._add_centered(device, value, top + (height - value.height) / 2)
         self._y = round(top + height, 2)
-        self._faces = [_remove_mark(face, key) for face in self._faces]
+        self._faces = [_remove_annotation(face, key) for face in self._faces]
 
     def _add_footers(self) -> list[_Footer]:
         """End each strip with as much as fits of what has no line in the table."""
@@ -196,14 +206,14 @@ class _RowTableBuilder:
         return footers
 
 
-def _find_shared_keys(faces: Sequence[CardFace]) -> list[MarkKey]:
+def _find_shared_keys(faces: Sequence[CardFace]) -> list[AnnotationKey]:
     """Return the marks that deserve a line in the table, in the order of their first appearance.
 
     These are the marks that several devices have. Among only two devices, every mark gets a line.
     """
-    device_counts: Counter[MarkKey] = Counter()
+    device_counts: Counter[AnnotationKey] = Counter()
     for face in faces:
-        device_counts.update(get_mark_key(mark) for mark in face.marks)
+        device_counts.update(get_annotation_key(mark) for mark in face.marks)
     min_count = 2 if len(faces) > 2 else 1
     return [
         key
@@ -212,38 +222,38 @@ def _find_shared_keys(faces: Sequence[CardFace]) -> list[MarkKey]:
     ]
 
 
-def _choose_table_height(keys: Sequence[MarkKey], heights: _Heights) -> float:
+def _choose_table_height(keys: Sequence[AnnotationKey], heights: _Heights) -> float:
     """Return a height in which marks of these kinds usually fit, whatever their current values."""
     line_heights = []
     for key in keys:
-        mark_height = LINE_HEIGHT if key.kind in ("values", "points") else _TALL_MARK_HEIGHT
+        mark_height = LINE_HEIGHT if key.kind in ("values", "points") else _TALL_ANNOTATION_HEIGHT
         line_heights.append(heights.line_padding + mark_height)
     estimate = round(_BADGE_AND_FOOTER_HEIGHT + sum(line_heights), 1)
     return min(heights.table, max(_MIN_TABLE_HEIGHT, estimate))
 
 
-def _remove_mark(face: CardFace, key: MarkKey) -> CardFace:
+def _remove_annotation(face: CardFace, key: AnnotationKey) -> CardFace:
     marks = tuple(mark for mark in face.marks if (mark.kind, mark.name) != key)
     return face._replace(marks=marks)
 
 
 @lru_cache(maxsize=4096)
-def _draw_value(mark: Mark | None, width: float, context: MarkContext) -> Tile:
+def _draw_value(mark: Mark | None, width: float, context: AnnotationContext) -> Tile:
     """Draw a mark without its name, centered and clickable. A missing mark is an empty tile."""
     if mark is None:
         return Tile()
     max_lines = 2 if mark.kind == "cells" else 3
-    rows = flow_tiles(draw_mark_value(mark, width, context, max_lines), width)
+    rows = flow_tiles(draw_annotation_value(mark, width, context, max_lines), width)
     return make_clickable(stack_vertically(rows, ALIGN_CENTER), mark)
 
 
 @lru_cache(maxsize=1024)
-def _take_badge(face: CardFace, width: float, context: MarkContext) -> tuple[Tile, CardFace]:
+def _take_badge(face: CardFace, width: float, context: AnnotationContext) -> tuple[Tile, CardFace]:
     """Return the badge for a device's first alarm or else its role, and the face without that."""
     alarms = list_alarms(face.flags)
     if not alarms:
-        role = find_mark(face.marks, _ROLE)
-        return _draw_value(role, width, context), _remove_mark(face, _ROLE)
+        role = find_annotation(face.marks, _ROLE)
+        return _draw_value(role, width, context), _remove_annotation(face, _ROLE)
     alarm = alarms[0]
     (badge,) = draw_badge(alarm, width, ALARM_COLORS[alarm], bold=True)
     other_flags = tuple(flag for flag in face.flags if flag != alarm)
@@ -252,7 +262,9 @@ def _take_badge(face: CardFace, width: float, context: MarkContext) -> tuple[Til
 
 
 @lru_cache(maxsize=4096)
-def _draw_footer(face: CardFace, width: float, height: float, context: MarkContext) -> _Footer:
+def _draw_footer(
+    face: CardFace, width: float, height: float, context: AnnotationContext
+) -> _Footer:
     """Draw as much of a face as fits into a size. Unimportant details go before marks do."""
     entries = draw_entries(face, width, context)
     counts_folded = len(context.labels) <= MAX_SMALL_NETWORK
@@ -302,8 +314,8 @@ def _simplify_face(face: CardFace) -> CardFace | None:
         return face._replace(kind="")
     if face.marks and face.flags == ("ended",):
         return face._replace(flags=(), condition="")
-    if "crashed" in face.flags and find_mark(face.marks, _ROLE):
-        return _remove_mark(face, _ROLE)
+    if "crashed" in face.flags and find_annotation(face.marks, _ROLE):
+        return _remove_annotation(face, _ROLE)
     alarms = list_alarms(face.flags)
     if alarms and face.condition != alarms[0]:
         # "failed" may fit where "failed at line 9" does not.

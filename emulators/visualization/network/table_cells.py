@@ -9,9 +9,10 @@ import itertools
 from functools import lru_cache
 from typing import NamedTuple
 
+from emulators.visualization.annotations import NO_VALUE, count_cells
 from emulators.visualization.description import Mark
 from emulators.visualization.drawing import Shape
-from emulators.visualization.marks import NO_VALUE, count_cells
+from emulators.visualization.network.annotation_tiles import make_clickable
 from emulators.visualization.network.cell_tiles import (
     CELL_GAP,
     MAX_VISIBLE_CELLS,
@@ -23,7 +24,6 @@ from emulators.visualization.network.cell_tiles import (
     measure_cell,
     measure_one_line_cell,
 )
-from emulators.visualization.network.mark_tiles import make_clickable
 from emulators.visualization.tiles import (
     LINE_HEIGHT,
     TILE_GAP,

@@ -10,11 +10,11 @@ import math
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from emulators.visualization.network.annotation_table import Table, draw_conflict_band
 from emulators.visualization.network.board import Board
 from emulators.visualization.network.detail_panel import PANEL_HEIGHT
 from emulators.visualization.network.device_picture import HEAL_BUTTON
 from emulators.visualization.network.layout_canvas import Piece, Sheet
-from emulators.visualization.network.mark_table import Table, draw_conflict_band
 from emulators.visualization.network.placement import DISC_RIM
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import LINE_HEIGHT

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.visualization.network.mark_table import MarkKey
+from emulators.visualization.network.annotation_table import AnnotationKey
 from emulators.visualization.network.table_rows import NOTE_GAP
 from emulators.visualization.network.table_survey import (
     STATUS_COLUMN,
@@ -22,16 +22,16 @@ from emulators.visualization.network.table_survey import (
     demand_exactly,
 )
 
-NAME_COLUMN = MarkKey("names")
+NAME_COLUMN = AnnotationKey("names")
 """The column for the devices' names, if the rows are too low to show them above the statuses."""
-NOTE_COLUMN = MarkKey("notes")
+NOTE_COLUMN = AnnotationKey("notes")
 
 _COLUMN_GAP = 0.7
 _TABLE_WIDTHS = (44.0, 35.0, 29.5, 24.5, 21.5, 18.5, 14.0)
 """The widths for which a table is planned, the largest first."""
 _LINE_COUNTS = (2, 1, 3)
 """The numbers of lines in a row, the preferred one first."""
-_MAX_MARK_COLUMNS = 8
+_MAX_ANNOTATION_COLUMNS = 8
 _MAX_SPARSE_COLUMNS = 4
 _SPARSE_SHARE = 0.35
 """A table is sparse if less than this share of its entries is ever filled."""
@@ -59,7 +59,7 @@ _PAGE_SPACES = (_TableSpace(35.0, 2), _TableSpace(35.0, 1), _TableSpace(22.5, 1)
 class PlannedColumn(NamedTuple):
     """What a column shows, where it begins, and how wide it is."""
 
-    key: MarkKey
+    key: AnnotationKey
     left: float
     width: float
 
@@ -117,7 +117,7 @@ def select_plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
 
 def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) -> TablePlan | None:
     """Return the cheapest plan that fits into a space, or None. A tie goes to more columns."""
-    ranked_keys = _rank_marks(survey)
+    ranked_keys = _rank_annotations(survey)
     max_columns = _limit_column_count(survey, device_count)
     name_column_options = [True, False] if _lacks_line_for_names(survey, space.lines) else [False]
 
@@ -136,28 +136,29 @@ def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) 
     return best_plan
 
 
-def _count_devices_with(survey: TableSurvey, key: MarkKey) -> int:
+def _count_devices_with(survey: TableSurvey, key: AnnotationKey) -> int:
     return len(survey.columns[key].note_widths)
 
 
-def _rank_marks(survey: TableSurvey) -> list[MarkKey]:
+def _rank_annotations(survey: TableSurvey) -> list[AnnotationKey]:
     """Sort the marks by their claim to a column: cells first, then those of the most devices."""
     return sorted(
-        survey.mark_keys, key=lambda key: (key.kind != "cells", -_count_devices_with(survey, key))
+        survey.annotation_keys,
+        key=lambda key: (key.kind != "cells", -_count_devices_with(survey, key)),
     )
 
 
 def _limit_column_count(survey: TableSurvey, device_count: int) -> int:
     """Return how many marks may have a column. In a large, sparse table, only cells get one."""
-    keys = survey.mark_keys
+    keys = survey.annotation_keys
     filled_entries = sum(_count_devices_with(survey, key) for key in keys)
     is_sparse = filled_entries < _SPARSE_SHARE * device_count * len(keys)
     if is_sparse and len(keys) > _MAX_SPARSE_COLUMNS:
         keys = [key for key in keys if key.kind == "cells"]
-    return min(len(keys), _MAX_MARK_COLUMNS)
+    return min(len(keys), _MAX_ANNOTATION_COLUMNS)
 
 
-def _get_cost_as_note(key: MarkKey) -> int:
+def _get_cost_as_note(key: AnnotationKey) -> int:
     return _COST_OF_CELLS_AS_A_NOTE if key.kind == "cells" else _COST_OF_A_NOTE
 
 
@@ -169,7 +170,10 @@ def _lacks_line_for_names(survey: TableSurvey, lines: int) -> bool:
 
 
 def _make_plan(
-    survey: TableSurvey, note_keys: Sequence[MarkKey], space: _TableSpace, has_name_column: bool
+    survey: TableSurvey,
+    note_keys: Sequence[AnnotationKey],
+    space: _TableSpace,
+    has_name_column: bool,
 ) -> TablePlan | None:
     """Return the plan in which the marks in `note_keys` are notes, or None if it is too wide."""
     lines = space.lines
@@ -197,8 +201,8 @@ def _make_plan(
 
 
 def _collect_demands(
-    survey: TableSurvey, note_keys: Sequence[MarkKey], lines: int, has_name_column: bool
-) -> dict[MarkKey, WidthDemand]:
+    survey: TableSurvey, note_keys: Sequence[AnnotationKey], lines: int, has_name_column: bool
+) -> dict[AnnotationKey, WidthDemand]:
     """Return the demands of the columns from left to right, without the marks that are notes."""
     name_demand = demand_exactly(survey.name_width)
     demands = {}
@@ -234,9 +238,13 @@ def _distribute_width(demands: Sequence[WidthDemand], total_width: float) -> lis
     return widths
 
 
-def _collect_note_widths(survey: TableSurvey, note_keys: Sequence[MarkKey]) -> list[list[float]]:
+def _collect_note_widths(
+    survey: TableSurvey, note_keys: Sequence[AnnotationKey]
+) -> list[list[float]]:
     """Return the widths of the notes of each device that has any. Its own text is its last note."""
-    sources = [survey.columns[key].note_widths for key in survey.mark_keys if key in note_keys]
+    sources = [
+        survey.columns[key].note_widths for key in survey.annotation_keys if key in note_keys
+    ]
     sources.append(survey.text_widths)
     widths_by_device: dict[int, list[float]] = {}
     for source in sources:

@@ -8,20 +8,20 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from emulators.visualization.annotations import NO_VALUE, describe_annotation_value
 from emulators.visualization.description import DeviceView, Mark, Step
-from emulators.visualization.marks import NO_VALUE, describe_mark_value
+from emulators.visualization.network.annotation_tiles import (
+    AnnotationContext,
+    choose_role_fill,
+    draw_annotation,
+    draw_annotation_value,
+    make_clickable,
+)
 from emulators.visualization.network.cards import (
     ALARM_COLORS,
     get_device_kind,
     is_kind_redundant,
     list_alarms,
-)
-from emulators.visualization.network.mark_tiles import (
-    MarkContext,
-    choose_role_fill,
-    draw_mark,
-    draw_mark_value,
-    make_clickable,
 )
 from emulators.visualization.partitions import combine_splits
 from emulators.visualization.tiles import (
@@ -190,14 +190,14 @@ def _draw_status(status: DeviceStatus, width: float) -> Tile:
 
 
 @lru_cache(maxsize=4096)
-def draw_column_value(mark: Mark, width: float, lines: int, context: MarkContext) -> Tile:
+def draw_column_value(mark: Mark, width: float, lines: int, context: AnnotationContext) -> Tile:
     """Draw a mark other than cells for its own column, where the heading has its name."""
     if mark.kind == "values":
         # One highlight covers all lines of the value, instead of one for each line.
-        parts = draw_mark_value(replace(mark, changed=False), width, context, lines)
+        parts = draw_annotation_value(replace(mark, changed=False), width, context, lines)
         tile = highlight(stack_vertically(parts, ALIGN_CENTER, _LINE_GAP), mark.changed, rim=0.2)
         return make_clickable(tile, mark)
-    parts = draw_mark_value(mark, width, context, lines)
+    parts = draw_annotation_value(mark, width, context, lines)
     if mark.kind == "pips" and lines == 1:
         count_text = parts[-1]  # "2 of 3" is enough without the pips above it.
         parts = (count_text,)
@@ -211,11 +211,11 @@ def is_blank(mark: Mark) -> bool:
 
 
 @lru_cache(maxsize=2048)
-def draw_note(mark: Mark, width: float, context: MarkContext) -> Rows:
+def draw_note(mark: Mark, width: float, context: AnnotationContext) -> Rows:
     """Draw a mark with its name, for a table in which it has no column. Pips become a text."""
     if mark.kind == "pips":
-        mark = Mark("values", mark.name, describe_mark_value(mark), changed=mark.changed)
-    return draw_mark(mark, width, context)
+        mark = Mark("values", mark.name, describe_annotation_value(mark), changed=mark.changed)
+    return draw_annotation(mark, width, context)
 
 
 class _Note(NamedTuple):
@@ -224,7 +224,7 @@ class _Note(NamedTuple):
 
 
 def draw_notes(
-    row: DeviceRow, marks: Sequence[Mark], width: float, lines: int, context: MarkContext
+    row: DeviceRow, marks: Sequence[Mark], width: float, lines: int, context: AnnotationContext
 ) -> tuple[Tile, list[Rows]]:
     """Draw the `marks` that have no column, and the row's own text, into the last column.
 

@@ -13,8 +13,10 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import NamedTuple
 
+from emulators.visualization.annotations import count_cells, is_log
 from emulators.visualization.description import Mark
-from emulators.visualization.marks import count_cells, is_log
+from emulators.visualization.network.annotation_table import AnnotationKey, get_annotation_key
+from emulators.visualization.network.annotation_tiles import MAX_DOTS, AnnotationContext
 from emulators.visualization.network.cell_tiles import (
     CELL_GAP,
     MAX_VISIBLE_CELLS,
@@ -22,8 +24,6 @@ from emulators.visualization.network.cell_tiles import (
     measure_cell,
     measure_one_line_cell,
 )
-from emulators.visualization.network.mark_table import MarkKey, get_mark_key
-from emulators.visualization.network.mark_tiles import MAX_DOTS, MarkContext
 from emulators.visualization.network.table_cells import measure_folded_end, measure_folded_start
 from emulators.visualization.network.table_rows import (
     DeviceRow,
@@ -33,7 +33,7 @@ from emulators.visualization.network.table_rows import (
 )
 from emulators.visualization.tiles import measure_rounded
 
-STATUS_COLUMN = MarkKey("status")
+STATUS_COLUMN = AnnotationKey("status")
 """The column of names, roles and conditions."""
 
 _MAX_REMEMBERED_COLUMNS = 8
@@ -102,11 +102,11 @@ class ColumnSurvey:
         return self.in_one_line if lines == 1 else self.in_two_lines
 
 
-def find_used_columns(rows: Sequence[DeviceRow]) -> set[MarkKey]:
+def find_used_columns(rows: Sequence[DeviceRow]) -> set[AnnotationKey]:
     """Return the columns in which at least one of the rows has an entry."""
-    keys: set[MarkKey] = set()
+    keys: set[AnnotationKey] = set()
     for row in rows:
-        keys.update(get_mark_key(mark) for mark in row.marks)
+        keys.update(get_annotation_key(mark) for mark in row.marks)
         if row.name or row.statuses:
             keys.add(STATUS_COLUMN)
     return keys
@@ -121,7 +121,7 @@ class TableSurvey:
     """
 
     def __init__(self, expects_growth: bool) -> None:
-        self.columns: dict[MarkKey, ColumnSurvey] = {}
+        self.columns: dict[AnnotationKey, ColumnSurvey] = {}
         self.text_widths: dict[int, float] = {}
         self.name_width = 0.0
         self.revision = 0
@@ -129,11 +129,13 @@ class TableSurvey:
         self._latest_rows: Sequence[DeviceRow] = ()
 
     @property
-    def mark_keys(self) -> list[MarkKey]:
+    def annotation_keys(self) -> list[AnnotationKey]:
         """The keys of all columns that show a mark, from left to right."""
         return [key for key in self.columns if key != STATUS_COLUMN]
 
-    def add_step(self, rows: Sequence[DeviceRow], step_number: int, context: MarkContext) -> None:
+    def add_step(
+        self, rows: Sequence[DeviceRow], step_number: int, context: AnnotationContext
+    ) -> None:
         """Widen or add columns as needed for the rows of a step."""
         changed_rows = {
             device: row
@@ -152,7 +154,7 @@ class TableSurvey:
                 width = min(_MAX_NOTE_WIDTH, math.ceil(measure_rounded(row.text)))
                 self.text_widths[device] = max(width, self.text_widths.get(device, 0))
             for mark in row.marks:
-                self._add_mark(device, mark, step_number, context)
+                self._add_annotation(device, mark, step_number, context)
         if self._snapshot_widths() != old_widths:
             self.revision += 1
 
@@ -164,7 +166,7 @@ class TableSurvey:
         ]
         return columns, dict(self.text_widths), self.name_width
 
-    def _ensure_column(self, key: MarkKey, step_number: int) -> ColumnSurvey:
+    def _ensure_column(self, key: AnnotationKey, step_number: int) -> ColumnSurvey:
         """Return a column, creating it if necessary, and record that this step uses it."""
         if key not in self.columns:
             if len(self.columns) > _MAX_REMEMBERED_COLUMNS:
@@ -176,7 +178,7 @@ class TableSurvey:
 
     def _forget_unused_columns(self) -> None:
         used_keys = find_used_columns(self._latest_rows)
-        for key in self.mark_keys:
+        for key in self.annotation_keys:
             if key not in used_keys:
                 del self.columns[key]
 
@@ -196,23 +198,27 @@ class TableSurvey:
         column.in_one_line = column.in_one_line.combine(demand)
         column.in_two_lines = column.in_one_line  # A status is never wrapped.
 
-    def _add_mark(self, device: int, mark: Mark, step_number: int, context: MarkContext) -> None:
+    def _add_annotation(
+        self, device: int, mark: Mark, step_number: int, context: AnnotationContext
+    ) -> None:
         """Widen the column of a mark as needed for its value at one device."""
-        column = self._ensure_column(get_mark_key(mark), step_number)
-        needs = _measure_mark(mark, context, self._expects_growth)
+        column = self._ensure_column(get_annotation_key(mark), step_number)
+        needs = _measure_annotation(mark, context, self._expects_growth)
         column.in_one_line = column.in_one_line.combine(needs.in_one_line)
         column.in_two_lines = column.in_two_lines.combine(needs.in_two_lines)
         column.note_widths[device] = max(needs.note_width, column.note_widths.get(device, 0))
 
 
-class _MarkNeeds(NamedTuple):
+class _AnnotationNeeds(NamedTuple):
     in_one_line: WidthDemand
     in_two_lines: WidthDemand
     note_width: float
 
 
 @lru_cache(maxsize=2048)
-def _measure_mark(mark: Mark, context: MarkContext, expects_growth: bool) -> _MarkNeeds:
+def _measure_annotation(
+    mark: Mark, context: AnnotationContext, expects_growth: bool
+) -> _AnnotationNeeds:
     """Return what a mark needs in a column with its heading, and its width as a note."""
     min_width = min(_MAX_HEADING_WIDTH, measure_rounded(mark.name) + _HEADING_PADDING)
     if expects_growth:
@@ -231,7 +237,7 @@ def _measure_mark(mark: Mark, context: MarkContext, expects_growth: bool) -> _Ma
 
     note_rows = () if is_blank(mark) else draw_note(mark, _MAX_NOTE_WIDTH, context)
     note_width = math.ceil(max((row.width for row in note_rows), default=0))
-    return _MarkNeeds(measure_column(lines=1), measure_column(lines=2), note_width)
+    return _AnnotationNeeds(measure_column(lines=1), measure_column(lines=2), note_width)
 
 
 def _measure_largest_count(count: int, total: int) -> float:
@@ -239,7 +245,7 @@ def _measure_largest_count(count: int, total: int) -> float:
     return measure_rounded(f"{max(count, total)} of {total}", bold=True)
 
 
-def _measure_unwrapped(mark: Mark, context: MarkContext) -> float:
+def _measure_unwrapped(mark: Mark, context: AnnotationContext) -> float:
     """Return the width of a mark's value on a single line."""
     return draw_column_value(mark, _MAX_VALUE_WIDTH, lines=1, context=context).width
 
@@ -253,7 +259,7 @@ def _measure_pips(mark: Mark, lines: int) -> WidthDemand:
     return demand_exactly(width)
 
 
-def _measure_dots(mark: Mark, lines: int, context: MarkContext) -> WidthDemand:
+def _measure_dots(mark: Mark, lines: int, context: AnnotationContext) -> WidthDemand:
     """Return the demand of a set of devices: a dot for each, or a count if there are too many."""
     device_count = len(context.labels)
     if device_count > MAX_DOTS:
@@ -265,7 +271,7 @@ def _measure_dots(mark: Mark, lines: int, context: MarkContext) -> WidthDemand:
     return demand_exactly(width + _DOTS_PADDING)
 
 
-def _measure_text_value(mark: Mark, lines: int, context: MarkContext) -> WidthDemand:
+def _measure_text_value(mark: Mark, lines: int, context: AnnotationContext) -> WidthDemand:
     """Return the demand of a value or a pointer, which can be wrapped or cut short."""
     width = _measure_unwrapped(mark, context)
     if lines > 1 and width > _WRAP_WIDTH:

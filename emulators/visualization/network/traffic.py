@@ -11,6 +11,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from emulators.visualization.abbreviation import list_abbreviations
+from emulators.visualization.annotations import has_held_item
 from emulators.visualization.description import EventRow
 from emulators.visualization.drawing import (
     Shape,
@@ -19,7 +20,6 @@ from emulators.visualization.drawing import (
     make_centered_text,
     measure_text,
 )
-from emulators.visualization.marks import has_held_item
 from emulators.visualization.network.curves import Curve
 from emulators.visualization.network.discs import draw_loss_cross, draw_token
 from emulators.visualization.network.layout import NetworkPicture
@@ -81,7 +81,7 @@ class Traffic:
         channels = {get_endpoints(journey.row) for journey in self._journeys}
         self._paths = {channel: picture.links.find_message_path(*channel) for channel in channels}
 
-    def at_time(self, time: float) -> tuple[list[Piece], list[Piece]]:
+    def draw_at_time(self, time: float) -> tuple[list[Piece], list[Piece]]:
         """Return the pieces for a time in two layers: one behind the devices, and one in front.
 
         The first has the lines that the messages follow, and the second the messages and labels.

@@ -25,9 +25,13 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.read_only import beside_run, only_reading
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
+from emulators.visualization.annotations import (
+    describe_annotation_value,
+    merge_annotations,
+    parse_annotations,
+)
 from emulators.visualization.description import Step
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.marks import describe_mark_value, merge_marks, parse_marks
 from emulators.visualization.why_questions.question_parser import (
     APPEARANCE,
     choose_message_subject,
@@ -109,7 +113,7 @@ def explain_subject(
         # A mark is traced like a value, whose text is computed from the device.
         mark_name = subject.path[1]
         mark_as_value = Subject(subjects.VALUE, subject.device, (f"“{mark_name}”",))
-        read = partial(_read_mark, config.declared_lecture.picture, mark_name)
+        read = partial(_read_annotation, config.declared_lecture.picture, mark_name)
         return queries.ask(config, mark_as_value, step, program=program, read=read)
 
     why = queries.ask(config, subject, step, program=program)
@@ -119,17 +123,17 @@ def explain_subject(
     return why
 
 
-def _read_mark(picture: Picture, name: object, device: Any) -> str | None:
+def _read_annotation(picture: Picture, name: object, device: Any) -> str | None:
     """Return the text of the mark that a device shows under a name, or None if it has none."""
     scheduler = active_scheduler()
     isolation = beside_run(scheduler) if scheduler else nullcontext()
     with isolation, only_reading(device):
         lecture_appearance = picture.marks(device) if picture.marks else None
-        lecture_marks = parse_marks(lecture_appearance or {})
-        marks = merge_marks(lecture_marks, parse_marks(device.appearance()))
+        lecture_marks = parse_annotations(lecture_appearance or {})
+        marks = merge_annotations(lecture_marks, parse_annotations(device.appearance()))
     for mark in marks:
         if mark.name == name:
-            return describe_mark_value(mark)
+            return describe_annotation_value(mark)
     return None
 
 

@@ -15,8 +15,8 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.inspection.source import parse_expression
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
+from emulators.visualization.annotations import format_annotation_value
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, StateLine, Step
-from emulators.visualization.marks import format_mark_value
 
 ValuePath = tuple[Hashable, ...]
 """The names and keys that lead to a value, such as ``("table", 5)``. The path of a local variable
@@ -80,7 +80,7 @@ def parse_device_index(text: str) -> int | None:
 
 
 def _make_syntax_error(text: str) -> UsageError:
-    return UsageError(f"cannot ask about {format_mark_value(text)!r}; try: {_EXAMPLES}")
+    return UsageError(f"cannot ask about {format_annotation_value(text)!r}; try: {_EXAMPLES}")
 
 
 def _parse_serial(digits: str, rows: Sequence[EventRow]) -> int:
@@ -117,7 +117,7 @@ def _parse_value(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subje
     mark_names = [mark.name for mark in view.marks]
     mark_name = text.removeprefix("mark ")
     if text not in paths and mark_name in mark_names:
-        return make_mark_subject(view.index, mark_name)
+        return make_annotation_subject(view.index, mark_name)
 
     path = _parse_path(text)
     name = str(path[0])
@@ -131,7 +131,9 @@ def _parse_value(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subje
     if has_crashed and not suggestion:  # the attribute may have existed before the crash
         return Subject(subjects.VALUE, view.index, path)
     hint = f"did you mean {suggestion}?" if suggestion else f"it has {_format_names(view)}"
-    raise UsageError(f"device {view.index} has no {format_mark_value(name)} at this step; {hint}")
+    raise UsageError(
+        f"device {view.index} has no {format_annotation_value(name)} at this step; {hint}"
+    )
 
 
 def _format_names(view: DeviceView) -> str:
@@ -238,7 +240,7 @@ def _convert_to_path(branch: Sequence[StateLine]) -> ValuePath:
     return tuple(path)
 
 
-def make_mark_subject(device: int, name: str) -> Subject:
+def make_annotation_subject(device: int, name: str) -> Subject:
     """Return the subject for a mark, which is a value that the picture shows at a device."""
     return Subject(subjects.CALL, device, (APPEARANCE, name))
 
@@ -309,4 +311,4 @@ def _format_path(path: ValuePath) -> str:
     for key in keys:
         is_attribute = isinstance(key, str) and key.isidentifier()
         text += f".{key}" if is_attribute else f"[{key!r}]"
-    return format_mark_value(text)
+    return format_annotation_value(text)

@@ -5,10 +5,10 @@ from __future__ import annotations
 import time
 
 from emulators.base.time_units import seconds
-from emulators.runs.stepping.breakpoints import parse_mark_name
+from emulators.runs.stepping.breakpoints import parse_annotation_name
 from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.visualization.annotation_search import find_changed_annotations, iter_coming_steps
 from emulators.visualization.description import NO_ROW
-from emulators.visualization.mark_search import find_changed_marks, iter_coming_steps
 from emulators.window.model.run_controller import RunController
 
 _MAX_STEPS_AHEAD = 200
@@ -18,8 +18,8 @@ _MAX_SEARCH_SECONDS = 0.6
 def offer_conditions(controller: RunController) -> None:
     """Report some conditions, each with its meaning: marks, message types and general examples."""
     controller.rebuild_if_closed()
-    marks, message_types = _find_marks_and_message_types(controller)
-    offers = {word: meaning for word, meaning in marks.items() if parse_mark_name(word)}
+    marks, message_types = _find_annotations_and_message_types(controller)
+    offers = {word: meaning for word, meaning in marks.items() if parse_annotation_name(word)}
     for name in sorted(message_types):
         # Only a capitalized name is a shorthand for a message type.
         condition = name if name[0].isupper() else f"message.type == {name!r}"
@@ -28,7 +28,9 @@ def offer_conditions(controller: RunController) -> None:
     controller.report("conditions_found", offers)
 
 
-def _find_marks_and_message_types(controller: RunController) -> tuple[dict[str, str], set[str]]:
+def _find_annotations_and_message_types(
+    controller: RunController,
+) -> tuple[dict[str, str], set[str]]:
     """Look a few steps ahead. Return the marks that change there, and all message types so far.
 
     The marks are given by their search words, each with an explanation.
@@ -39,7 +41,7 @@ def _find_marks_and_message_types(controller: RunController) -> tuple[dict[str, 
     message_types = {row.type for row in controller.lookahead.rows}
     with controller.output.capture():
         for step, rows in iter_coming_steps(controller.config, controller.stepper):
-            marks.update(find_changed_marks(step))
+            marks.update(find_changed_annotations(step))
             if step.event != NO_ROW:
                 message_types.add(rows[step.event].type)
             if step.number >= last_step or time.perf_counter() > deadline:

@@ -7,7 +7,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from emulators.events.model import Event
-from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition, parse_mark_name
+from emulators.runs.stepping.breakpoints import (
+    BreakCondition,
+    parse_annotation_name,
+    parse_condition,
+)
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.step_filter import StepFilter
 
@@ -80,7 +84,7 @@ class BreakpointList:
 
     def add(self, text: str, emulator: SteppingEmulator) -> None:
         """Add a typed breakpoint. Raises `UsageError` if it does not fit the run."""
-        mark_name = parse_mark_name(text)
+        mark_name = parse_annotation_name(text)
         if not mark_name:
             condition = parse_condition(text)
             condition.validate(emulator)

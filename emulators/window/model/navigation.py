@@ -14,9 +14,13 @@ from typing import NamedTuple
 
 from emulators.events.model import Event
 from emulators.runs.run import RunConfig
-from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition, parse_mark_name
+from emulators.runs.stepping.breakpoints import (
+    BreakCondition,
+    parse_annotation_name,
+    parse_condition,
+)
+from emulators.visualization.annotation_search import find_changed_annotations, seek_annotation
 from emulators.visualization.lookahead import NoChange
-from emulators.visualization.mark_search import find_changed_marks, seek_mark
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.goals import BreakpointList, RunGoal
@@ -38,7 +42,7 @@ _MAX_STEPS_CHECKED_FOR_MARKS = 20
 _WAITING_NOTE = "Nothing happens until you act: right-click a device, or press Enter to end the run"
 
 
-class _MarkHit(NamedTuple):
+class _AnnotationHit(NamedTuple):
     """A step that changes a mark on which the user has set a breakpoint."""
 
     step: int
@@ -174,9 +178,9 @@ class RunNavigator(WindowRunState):
 
     def run_until(self, text: str) -> None:
         """Run until a typed condition holds, or until the mark that the text names changes."""
-        if mark_name := parse_mark_name(text):
+        if mark_name := parse_annotation_name(text):
             self.rebuild_if_closed()
-            self.goal = RunGoal(search=seek_mark(self.config, self.stepper, mark_name))
+            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, mark_name))
         else:
             note_if_never_met = f"the run is over; `{text.strip()}` never became true"
             self._run_to_condition(parse_condition(text), note_if_never_met)
@@ -326,7 +330,7 @@ class RunNavigator(WindowRunState):
         if goal.is_play and self._breakpoints.mark_names:
             # Only the description of a step has its marks, so they are checked in advance.
             steps_to_check = int(min(max_steps, _MAX_STEPS_CHECKED_FOR_MARKS))
-            mark_hit = self._find_mark_breakpoint(steps_to_check)
+            mark_hit = self._find_annotation_breakpoint(steps_to_check)
             max_steps = steps_to_check if mark_hit is None else mark_hit.step - stepper.position
 
         is_reached = self._take_steps(goal, max_steps, deadline)
@@ -374,16 +378,16 @@ class RunNavigator(WindowRunState):
         ignores_idleness = goal.target != math.inf or goal.is_end_of_run
         return ignores_idleness and not stepper.is_waiting
 
-    def _find_mark_breakpoint(self, step_count: int) -> _MarkHit | None:
+    def _find_annotation_breakpoint(self, step_count: int) -> _AnnotationHit | None:
         """Return the first of the next `step_count` steps that changes a mark with a breakpoint."""
         first_step = self.stepper.position + 1
         for number in range(first_step, first_step + step_count):
             step = self.describe_step(number)
             if step.number != number:  # The run ends before this step.
                 continue
-            mark_names = find_changed_marks(step).keys() & self._breakpoints.mark_names
+            mark_names = find_changed_annotations(step).keys() & self._breakpoints.mark_names
             if mark_names:
-                return _MarkHit(number, min(mark_names))
+                return _AnnotationHit(number, min(mark_names))
         return None
 
     def _is_goal_reached(self, goal: RunGoal, event: Event) -> bool:

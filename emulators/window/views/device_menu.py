@@ -13,7 +13,7 @@ from emulators.properties import subjects
 from emulators.visualization.description import DeviceView, RequestView
 from emulators.visualization.device_menu import Offer, list_offers
 from emulators.visualization.sentences import name_device
-from emulators.visualization.why_questions.question_parser import make_mark_subject
+from emulators.visualization.why_questions.question_parser import make_annotation_subject
 from emulators.window.model.session import Session
 from emulators.window.views.action_forms import PartitionForm, RequestForm, format_request_name
 from emulators.window.views.menu_items import add_item, add_submenu, create_menu, format_menu_text
@@ -99,7 +99,7 @@ def _add_why_menu(menu: QMenu, session: Session, device: DeviceView) -> None:
     device_subject = subjects.device(device.index)
     add_item(why_menu, "Where is it waiting?", partial(session.ask, device_subject))
     for mark in device.marks:
-        mark_subject = make_mark_subject(device.index, mark.name)
+        mark_subject = make_annotation_subject(device.index, mark.name)
         add_item(why_menu, f"Why “{mark.name}”?", partial(session.ask, mark_subject))
 
 

@@ -306,9 +306,9 @@ class NetworkCanvas(QWidget):
         if time is None:
             return self.picture.pieces
         if self._traffic is None:
-            return self.picture.at_time(time)
-        paths, messages = self._traffic.at_time(time)
-        return paths + self.picture.at_time(time) + messages
+            return self.picture.draw_at_time(time)
+        paths, messages = self._traffic.draw_at_time(time)
+        return paths + self.picture.draw_at_time(time) + messages
 
     def _draw_overlay(self, pieces: Sequence[Piece]) -> Sequence[Shape]:
         """Return the shapes to paint over the pieces of the picture. Subclasses override this."""

@@ -11,8 +11,8 @@ from emulators.visualization.network.device_picture import DevicePicture
 from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.why_questions.question_parser import (
+    make_annotation_subject,
     make_line_subject,
-    make_mark_subject,
 )
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
@@ -75,9 +75,9 @@ class NetworkHitTest:
         if device_pieces:
             return NetworkTarget(device_pieces[0].device)
         # In a table, a device's whole row stands for it, except for what has its own click.
-        if self._picture.mark_at(self._point) is not None or self.is_on_heal_button():
+        if self._picture.find_annotation_at(self._point) is not None or self.is_on_heal_button():
             return NetworkTarget()
-        return NetworkTarget(self._picture.row_at(self._point))
+        return NetworkTarget(self._picture.find_row_at(self._point))
 
     def _is_on_disc(self, piece: Piece) -> bool:
         """Return whether the point is within the circle that fills the box of a piece."""
@@ -92,9 +92,9 @@ class NetworkHitTest:
         in_transit = {message.serial: message for message in self._session.waiting}
         return [in_transit[serial] for serial in self._list_serials() if serial in in_transit]
 
-    def find_mark_owner(self) -> int:
+    def find_annotation_owner(self) -> int:
         """Return the index of the device whose mark is at the point, or `NO_SELECTION`."""
-        mark = self._picture.mark_at(self._point)
+        mark = self._picture.find_annotation_at(self._point)
         if mark is None:
             return NO_SELECTION
         device_index, _ = mark
@@ -102,7 +102,7 @@ class NetworkHitTest:
 
     def find_channel(self) -> tuple[int, int] | None:
         """Return the two devices of the channel at the point, or None if there is no channel."""
-        return self._picture.channel_at(self._point)
+        return self._picture.find_channel_at(self._point)
 
     def find_question(self) -> Question:
         """Return what "why" would ask about here: a message's number, a mark's subject, or None."""
@@ -112,7 +112,7 @@ class NetworkHitTest:
             serials = self._list_serials()
             return serials[0] if serials else None
 
-        mark = self._picture.mark_at(self._point)
+        mark = self._picture.find_annotation_at(self._point)
         if mark is None:
             return None
         device_index, mark_name = mark
@@ -121,5 +121,5 @@ class NetworkHitTest:
             return None
         state_line = find_attribute_line(device, mark_name)
         if state_line is None:
-            return make_mark_subject(device_index, mark_name)
+            return make_annotation_subject(device_index, mark_name)
         return make_line_subject(device, state_line)

@@ -206,7 +206,7 @@ class NetworkView(NetworkCanvas):
 
         text = self._describe(hit.find_target())
         if not text:  # The picture may cut a mark's value short, so show its device's whole card.
-            text = self._describe(NetworkTarget(hit.find_mark_owner()))
+            text = self._describe(NetworkTarget(hit.find_annotation_owner()))
         if not text and question is not None:
             text = "Click to ask why"
         return to_tooltip_html(text)
@@ -234,7 +234,7 @@ class NetworkView(NetworkCanvas):
         hit = self._hit_test(QPointF(event.pos()))
         target = hit.find_target()
         if not target.is_device and not target.messages:
-            target = NetworkTarget(hit.find_mark_owner())
+            target = NetworkTarget(hit.find_annotation_owner())
         self._open_target_menu(target, event.globalPos())
 
     def open_menu(self) -> None:

@@ -14,10 +14,10 @@ from msgspec.structs import replace
 from emulators.course.declaration import Picture, Score
 from emulators.course.layout import LectureLayout, column, row
 from emulators.scenarios.topology import circle
+from emulators.visualization.annotations import flag_changes, parse_annotations
 from emulators.visualization.block_tree import build_block_tree
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Network, Step
 from emulators.visualization.drawing import measure_text
-from emulators.visualization.marks import flag_changes, parse_marks
 from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.curves import Curve
 from emulators.visualization.network.lane_board import LaneBoardBuilder
@@ -58,7 +58,8 @@ def network(arrangement, count, dice=random):
 
 def step_of(appearances, arrangement="circle", **fields):
     views = (
-        DeviceView(at, str(at), marks=parse_marks(said)) for at, said in enumerate(appearances)
+        DeviceView(at, str(at), marks=parse_annotations(said))
+        for at, said in enumerate(appearances)
     )
     return Step(
         1, 0, devices=tuple(views), network=network(arrangement, len(appearances)), **fields
@@ -67,7 +68,7 @@ def step_of(appearances, arrangement="circle", **fields):
 
 def _all_marks(dice, count):
     log = [(dice.choice(WORDS[:3]), f"term {at // 9}") for at in range(dice.choice((0, 3, 50)))]
-    return parse_marks(
+    return parse_annotations(
         {
             "role": dice.choice(WORDS),
             "bold": dice.random() < 0.5,
@@ -95,7 +96,7 @@ def busy(seed, count, arrangement):
         EventRow(
             *(at, kind, 0, 1, 1, dice.choice(WORDS), 0, at + 1),
             *(dice.randrange(count), dice.randrange(count), "Message"),
-            parse_marks(dice.choice([{}, {"holds": "token"}, {"dots": {"knows": [0, 2]}}])),
+            parse_annotations(dice.choice([{}, {"holds": "token"}, {"dots": {"knows": [0, 2]}}])),
         )
         for at, kind in enumerate(["send", "send", "send", "receive", "lose"])
     ]
@@ -167,7 +168,7 @@ def crossed_marks(picture):
     arrows = [curve for curve in curves if curve.width > 0.25]
     ways = [Curve(*map(Point, arrow.at[::2], arrow.at[1::2])) for arrow in arrows]
     lines = [(way.at(part / 12), way.at((part + 1) / 12)) for way in ways for part in range(12)]
-    areas = picture.mark_areas()
+    areas = picture.iter_annotation_areas()
     return [name for box, _, name in areas if any(crosses(ln, box.inflate(-0.2)) for ln in lines)]
 
 

@@ -9,8 +9,8 @@ from emulators.export import stored_story
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.visualization.annotation_search import seek_annotation
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.mark_search import seek_mark
 from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.step_filter import StepFilter
 
@@ -79,7 +79,7 @@ def test_a_jump_shows_the_same_key_moment_as_single_steps(config):
 def test_the_next_change_and_until_stop_at_a_key_moment_that_changes_no_mark():
     config, stepper = in_steps(PAXOS)
     with closing(stepper), closing(Lookahead()) as lookahead:
-        *_, number = seek_mark(config, stepper, "key moment")
+        *_, number = seek_annotation(config, stepper, "key moment")
         step = lookahead.describe_step(config, stepper, number)
         assert " rejects " in to_plain_text(step.sentence)
         assert StepFilter(changes=True).stops_at(step, lookahead.rows[step.event])

@@ -3,8 +3,8 @@
 import pytest
 from msgspec.structs import replace
 
+from emulators.visualization.annotations import flag_changes, parse_annotations
 from emulators.visualization.description import Failure, Network
-from emulators.visualization.marks import flag_changes, parse_marks
 from emulators.visualization.network.lane_board import LaneBoardBuilder, needs_network
 from tests.framework.visualization.networks import (
     CARDS,
@@ -78,7 +78,7 @@ def test_a_value_that_has_just_changed_is_never_the_one_that_is_folded():
     values = {f"value number {number}": number for number in range(12)}
     step = step_of([{"values": values}] * 6)
     marks = flag_changes(
-        step.devices[0].marks, parse_marks({"values": {**values, "value number 11": 99}})
+        step.devices[0].marks, parse_annotations({"values": {**values, "value number 11": 99}})
     )
     step = replace(step, devices=(replace(step.devices[0], marks=marks), *step.devices[1:]))
     assert "99" in texts(lane_table_of(LaneBoardBuilder().build(step), CARDS[1]))

@@ -76,7 +76,7 @@ def test_the_line_from_a_message_to_its_text_crosses_no_server(size):
     picture = picture_of(step, rows, size=size)
     ties = [(tie.at[:2], tie.at[2:]) for tie in shapes(picture, kind="line", width=0.07)]
     discs = [piece.box for piece in picture.pieces if piece.device >= 0]
-    marks = [area for area, _, _ in picture.mark_areas()]
+    marks = [area for area, _, _ in picture.iter_annotation_areas()]
     assert not any(crosses(tie, box) for tie in ties for box in (*discs, *marks))
 
 

@@ -14,9 +14,9 @@ from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, prepared
+from emulators.visualization.annotations import flag_changes, parse_annotations
 from emulators.visualization.description import EventRow, Failure, Focus
 from emulators.visualization.drawing import Shape
-from emulators.visualization.marks import flag_changes, parse_marks
 from emulators.visualization.network.layout_canvas import Sheet
 from emulators.visualization.network.link_layout import Flight, LinkLayout
 from emulators.visualization.network.links import Link
@@ -111,7 +111,9 @@ def test_more_than_eight_dots_are_a_bar(count, has_bar):
 
 def test_only_the_new_dot_is_yellow_and_underlined():
     step = step_of([{}] * 4)
-    marks = flag_changes(*(parse_marks({"dots": {"knows": known}}) for known in ({2}, {1, 2})))
+    marks = flag_changes(
+        *(parse_annotations({"dots": {"knows": known}}) for known in ({2}, {1, 2}))
+    )
     views = (replace(step.devices[0], marks=marks), *step.devices[1:])
     picture = picture_of(replace(step, devices=views))
     (ground,) = shapes(picture, fill="lit")
@@ -163,7 +165,7 @@ def test_devices_and_cards_stay_where_they_are_from_step_to_step():
 
 
 def event(kind, **marks):
-    return EventRow(0, kind, 0, 0, 1, "Hello", 0, 1, 0, 2, "Hello", parse_marks(marks))
+    return EventRow(0, kind, 0, 0, 1, "Hello", 0, 1, 0, 2, "Hello", parse_annotations(marks))
 
 
 def test_a_lost_message_is_crossed_and_the_decisive_one_is_red():
@@ -207,7 +209,7 @@ def test_a_token_that_has_arrived_is_not_on_its_arrow():
 def test_a_token_is_seen_on_its_way():
     picture = picture_of(step_of([{}] * 3), [event("send", holds="token")], [Flight(0, 2, 0)])
     (hexagon,) = (shape for shape in shapes(picture, kind="polygon") if len(shape.at) == 12)
-    assert picture.pieces_at(Point(hexagon.at[0], hexagon.at[1] - 0.6))[0].row == 0
+    assert picture.find_pieces_at(Point(hexagon.at[0], hexagon.at[1] - 0.6))[0].row == 0
 
 
 def test_close_nodes_of_a_ring_move_just_enough():
@@ -242,14 +244,14 @@ def test_devices_that_begin_with_logs_stand_in_a_column():
 
 def test_a_log_tells_what_has_been_overwritten_and_what_has_become_final():
     before, now = (
-        parse_marks({"cells": {"log": log}}) for log in ((["A", "B"], 0), (["A", "C"], 1))
+        parse_annotations({"cells": {"log": log}}) for log in ((["A", "B"], 0), (["A", "C"], 1))
     )
     (mark,) = flag_changes(before, now)
     assert (mark.replaced, mark.newly_final, mark.new) == ("B", 1, (1,))
 
 
 def test_a_log_names_all_entries_that_it_loses():
-    before, now = (parse_marks({"cells": {"log": (list(log), 0)}}) for log in ("ADE", "AF"))
+    before, now = (parse_annotations({"cells": {"log": (list(log), 0)}}) for log in ("ADE", "AF"))
     assert flag_changes(before, now)[0].replaced == "D, E"
 
 
@@ -264,8 +266,8 @@ def test_a_point_on_a_mark_tells_its_device_and_its_name(arrangement):
         range(3), {"r": "role", "t": "term", "c": "log"}.items()
     ):
         (text,) = shapes(picture, kind="text", text=f"{letter}{at}")
-        assert picture.mark_at(box_of(text).center) == (at, name)
-    assert picture.mark_at(picture.centers[0]) is None
+        assert picture.find_annotation_at(box_of(text).center) == (at, name)
+    assert picture.find_annotation_at(picture.centers[0]) is None
 
 
 @pytest.mark.parametrize("size", [(24.5, 27.5), (28.0, 20.0)])
@@ -275,7 +277,7 @@ def test_the_marks_of_a_device_are_nearer_to_it_than_to_its_neighbor(size):
     places = ((0.5, 0.0), (0.0, 1.0), (0.5, 1.0), (1.0, 1.0))
     step = replace(step, actor=3, network=replace(step.network, places=places))
     picture = picture_of(step, size=size)
-    for area, owner, _ in picture.mark_areas():
+    for area, owner, _ in picture.iter_annotation_areas():
         gaps = [math.dist(at, Box(*at, 0, 0).clamp_to(area).center) for at in picture.centers]
         assert sorted(gaps)[1] > gaps[owner] + 0.5
 

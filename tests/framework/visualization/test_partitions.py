@@ -95,7 +95,9 @@ def test_a_ring_runs_down_around_its_device():
     picture = picture_of(step_of([{}] * 3), timers=[RunningTimer(1, 100, 200)], time=100)
 
     def length(time):
-        rings = [piece for piece in picture.at_time(time) if piece not in picture.at_time(200)]
+        rings = [
+            piece for piece in picture.draw_at_time(time) if piece not in picture.draw_at_time(200)
+        ]
         assert all(ring.at == picture.centers[1] for ring in rings)
         at = [number for ring in rings for number in ring.shapes[0].at]
         points = zip(at[::2], at[1::2], strict=True)
@@ -141,7 +143,7 @@ def test_a_table_keeps_the_order_of_the_lanes_after_healing():
 def test_the_rings_of_neighbors_do_not_touch(height):
     timers = [RunningTimer(at, 0, 9) for at in range(5)]
     picture = picture_of(step_of([LOG] * 5, "column"), size=(33.0, height), timers=timers)
-    ring, *_ = (piece.shapes[0] for piece in picture.pieces if piece not in picture.at_time(9))
+    ring, *_ = (piece.shapes[0] for piece in picture.pieces if piece not in picture.draw_at_time(9))
     assert 2 * max(ring.at) + ring.width < math.dist(*picture.centers[:2]) - 0.05
 
 

@@ -8,8 +8,8 @@ from emulators.visualization.description import Change, DeviceView, EventRow, Ma
 from emulators.visualization.why_questions.question_parser import (
     choose_message_subject,
     format_question,
+    make_annotation_subject,
     make_line_subject,
-    make_mark_subject,
     parse_question,
 )
 
@@ -42,8 +42,8 @@ STEP = Step(2, 2, 1, 1, devices=(DeviceView(0, "0"), VIEW))
         ("1 _seen", about.value(1, "_seen")),
         ("1 seen", about.value(1, "seen")),
         ("1 votes[0]", about.value(1, "run()", "votes", 0)),
-        ("1 best term", make_mark_subject(1, "best term")),
-        ("1 mark seen", make_mark_subject(1, "seen")),
+        ("1 best term", make_annotation_subject(1, "best term")),
+        ("1 mark seen", make_annotation_subject(1, "seen")),
         ("0", about.device(0)),
         ("message 1", about.message(1)),
         ("message 1 term", about.message(1, "term")),

@@ -140,7 +140,7 @@ def test_five_logs_stay_logs_in_a_small_presentation_with_a_partition_and_an_ans
             shown.session.ask(question)
         settled(shown.session)
         app.processEvents()
-        areas = shown.network.picture.mark_areas()
+        areas = shown.network.picture.iter_annotation_areas()
         assert {device for _, device, name in areas if name == "log"} == {0, 1, 2, 3, 4}
         assert shown.network.em >= 16
     assert shown.area.answer.isVisible()

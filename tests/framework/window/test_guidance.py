@@ -7,7 +7,7 @@ from PyQt6.QtWidgets import QMessageBox
 
 from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.runs.run import in_steps
-from emulators.runs.stepping.breakpoints import parse_mark_name
+from emulators.runs.stepping.breakpoints import parse_annotation_name
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from tests.framework.window.walking import TALK, Heard, config, go_to, press, settled, wait
@@ -31,7 +31,7 @@ def roles(shown):
 
 @pytest.mark.parametrize("text", ["violated", "failure", "Vote", "not message", "round 5", "a.b"])
 def test_a_condition_with_another_meaning_names_no_mark(text):
-    assert not parse_mark_name(text)
+    assert not parse_annotation_name(text)
 
 
 @pytest.mark.slow

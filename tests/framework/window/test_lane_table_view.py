@@ -90,7 +90,7 @@ def test_one_click_on_a_device_opens_its_menu(own):
 def test_without_marks_the_table_has_the_attributes_that_change_and_a_click_asks_why(own):
     assert {"heard", "leader"} <= set(texts(own.network.picture))
     asked = Heard(own.session.asked)
-    areas = own.network.picture.mark_areas()
+    areas = own.network.picture.iter_annotation_areas()
     area = next(area for area, owner, name in areas if (owner, name) == (1, "heard"))
     QTest.mouseClick(own.network, LEFT, pos=at(own, *area.center))
     settled(own.session)
@@ -163,7 +163,7 @@ def test_an_open_pane_is_readable_and_leaves_all_servers_their_terms(raft, pane,
     assert getattr(raft.area, pane).isVisible()
     assert getattr(raft.area, pane).height() >= min(120, raft.why.needed_height or 120)
     assert (raft.width(), raft.height()) == size
-    assert [name for _, _, name in view.picture.mark_areas()].count("term") == 5
+    assert [name for _, _, name in view.picture.iter_annotation_areas()].count("term") == 5
     assert defects_of(view.picture, view.frame[2:]) == []
     QTest.keyClick(raft, Qt.Key.Key_Escape if pane == "answer" else Qt.Key.Key_F8)
     assert_lanes_continue_rows(view, raft.spacetime, laid_out(raft))

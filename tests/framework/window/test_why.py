@@ -128,7 +128,9 @@ def test_a_value_is_asked_about_with_the_keyboard(at):
 def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at):
     shown = at(6)
     view = shown.network
-    place = pixel(view, next(box for box, at, _ in view.picture.mark_areas() if at == 1).center)
+    place = pixel(
+        view, next(box for box, at, _ in view.picture.iter_annotation_areas() if at == 1).center
+    )
     assert "Why does “price” have this value at device 1?" in view.format_tooltip(QPointF(place))
     click_at(shown, view, place)
     assert blames(shown, 3, STORES)

@@ -1,7 +1,7 @@
 """Chooses the texts of the space-time diagram, what they are near, and in which order they come.
 
 The order matters, because an earlier text gets a better place. The labels of arrows are chosen by
-`message_labels`. player/src/diagram_annotations.ts does the same for the HTML page.
+`message_labels`. player/src/diagram_event_labels.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ _MAX_USER_ACTION_COVERING_COST = 3.0
 """The label of a user's action moves farther away rather than cover more than a few lines."""
 
 
-class Annotator:
+class EventLabeler:
     """Writes all texts of one diagram through a label placer."""
 
     def __init__(

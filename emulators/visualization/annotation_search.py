@@ -11,7 +11,11 @@ from contextlib import closing
 
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.breakpoints import CONDITION_EXAMPLES, CONDITION_NAMES, parse_mark_name
+from emulators.runs.stepping.breakpoints import (
+    CONDITION_EXAMPLES,
+    CONDITION_NAMES,
+    parse_annotation_name,
+)
 from emulators.runs.stepping.stepper import Stepper
 from emulators.visualization.description import EventRow, Mark, Step
 from emulators.visualization.lookahead import Lookahead
@@ -21,7 +25,7 @@ _MAX_STEPS = 3000
 _KEY_MOMENT = "key moment"
 
 
-def find_changed_marks(step: Step) -> dict[str, str]:
+def find_changed_annotations(step: Step) -> dict[str, str]:
     """Return the search words for the marks that a step changes, each with an explanation."""
     explanations = {}
     for device in step.devices:
@@ -61,7 +65,7 @@ def iter_coming_steps(
             yield step, lookahead.rows
 
 
-def seek_mark(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
+def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
     """Search for the next step that changes the mark `word`, and yield that step's number last.
 
     None is yielded for each step before it, so that the caller can show progress or cancel.
@@ -71,7 +75,7 @@ def seek_mark(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | 
     known_words: set[str] = set()
     step_count = 0
     for step, rows in iter_coming_steps(config, stepper):
-        changing_words |= find_changed_marks(step)
+        changing_words |= find_changed_annotations(step)
         if word in changing_words:
             yield step.number
             return
@@ -101,7 +105,7 @@ def _advise_on_failed_search(
         return "it does not change"
     if suggestion := closest_match(word, [*known_words, "failure", *CONDITION_NAMES], cutoff=0.75):
         return f"did you mean {suggestion}?"
-    alternatives = [candidate for candidate in changing_words if parse_mark_name(candidate)]
+    alternatives = [candidate for candidate in changing_words if parse_annotation_name(candidate)]
     if alternatives:
         return f"try {', '.join(alternatives)}"
     return f"write a condition, {CONDITION_EXAMPLES}"

@@ -45,19 +45,19 @@ class Table(Struct, frozen=True):
     """A measure of how much the table leaves out. It is 0 if it shows everything."""
 
 
-class MarkKey(NamedTuple):
+class AnnotationKey(NamedTuple):
     """Identifies the marks of different devices that share a row or a column of a table."""
 
     kind: str
     name: str = ""
 
 
-def get_mark_key(mark: Mark) -> MarkKey:
+def get_annotation_key(mark: Mark) -> AnnotationKey:
     """Return the key under which a table groups a mark with those of other devices."""
-    return MarkKey(mark.kind, mark.name)
+    return AnnotationKey(mark.kind, mark.name)
 
 
-def find_mark(marks: Iterable[Mark], key: MarkKey) -> Mark | None:
+def find_annotation(marks: Iterable[Mark], key: AnnotationKey) -> Mark | None:
     """Return the first mark that has the kind and name in `key`, or None."""
     for mark in marks:
         if (mark.kind, mark.name) == key:

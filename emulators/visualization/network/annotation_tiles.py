@@ -9,9 +9,9 @@ import math
 from functools import lru_cache
 from typing import NamedTuple
 
+from emulators.visualization.annotations import NO_VALUE
 from emulators.visualization.description import Mark
 from emulators.visualization.drawing import Shape, make_box
-from emulators.visualization.marks import NO_VALUE
 from emulators.visualization.network.cell_tiles import draw_cells
 from emulators.visualization.tiles import (
     DARK_BADGE,
@@ -55,7 +55,7 @@ _MISSING_DOT_OUTLINE = Shape(
 _MISSING_DOT = Tile(LINE_HEIGHT, LINE_HEIGHT, (_MISSING_DOT_OUTLINE,))
 
 
-class MarkContext(NamedTuple):
+class AnnotationContext(NamedTuple):
     """What drawing the marks of one device needs to know about the other devices.
 
     `labels` are those of all devices. `focus_indices` pairs the name of each log with the index
@@ -71,7 +71,7 @@ class MarkContext(NamedTuple):
 
 
 @lru_cache(maxsize=4096)
-def draw_mark(mark: Mark, width: float, company: MarkContext) -> Rows:
+def draw_annotation(mark: Mark, width: float, company: AnnotationContext) -> Rows:
     """Draw a mark with its name, as clickable rows. `company` describes the other devices."""
     return tuple(make_clickable(row, mark) for row in _draw_name_and_value(mark, width, company))
 
@@ -82,16 +82,16 @@ def make_clickable(tile: Tile, mark: Mark) -> Tile:
     return Tile(tile.width, tile.height, (*tile.shapes, area))
 
 
-def _draw_name_and_value(mark: Mark, width: float, context: MarkContext) -> Rows:
+def _draw_name_and_value(mark: Mark, width: float, context: AnnotationContext) -> Rows:
     """Draw the name of a mark followed by its value. A role needs no name."""
     if mark.kind == "role":
-        return draw_mark_value(mark, width, context)
+        return draw_annotation_value(mark, width, context)
     name = "holds" if mark.kind == "holds" else mark.name
     name_lines = draw_wrapped_text(name, width, "muted", most=2)
     if mark.kind == "cells":
-        value_parts = draw_mark_value(mark, width, context, _MAX_CELL_LINES)
+        value_parts = draw_annotation_value(mark, width, context, _MAX_CELL_LINES)
     else:
-        value_parts = draw_mark_value(mark, width, context)
+        value_parts = draw_annotation_value(mark, width, context)
     if mark.kind == "pips":
         # If it fits, the name follows the count, as in "2 of 5 votes".
         *pips, count = value_parts
@@ -102,7 +102,9 @@ def _draw_name_and_value(mark: Mark, width: float, context: MarkContext) -> Rows
 
 
 @lru_cache(maxsize=4096)
-def draw_mark_value(mark: Mark, width: float, company: MarkContext, lines: int = 3) -> Rows:
+def draw_annotation_value(
+    mark: Mark, width: float, company: AnnotationContext, lines: int = 3
+) -> Rows:
     """Draw a mark without its name, as parts that are each no wider than `width`.
 
     `company` describes the other devices. Texts and cells take at most `lines` lines.
@@ -130,7 +132,7 @@ def choose_role_fill(role: Mark) -> str:
     return DARK_BADGE if role.bold else LIGHT_BADGE
 
 
-def _format_value(mark: Mark, context: MarkContext) -> str:
+def _format_value(mark: Mark, context: AnnotationContext) -> str:
     """Return the text for a value, a held item or a pointer. It is a dash if there is none."""
     if mark.kind == "points":
         labels = dict(enumerate(context.labels))

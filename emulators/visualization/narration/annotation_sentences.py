@@ -12,14 +12,16 @@ from fnmatch import fnmatchcase
 
 from emulators.base.device_names import Names, list_devices
 from emulators.base.phrases import listed
+from emulators.visualization.annotations import NO_VALUE
 from emulators.visualization.description import DeviceView, Mark, Part, Sentence
-from emulators.visualization.marks import NO_VALUE
 from emulators.visualization.sentences import fill_template, name_device
 
 _LIST_OF_NUMBERS = re.compile(r"\d{1,9}((, | and )\d{1,9})*")
 
 
-def describe_changed_mark(view: DeviceView, templates: Mapping[str, str], names: Names) -> Sentence:
+def describe_changed_annotation(
+    view: DeviceView, templates: Mapping[str, str], names: Names
+) -> Sentence:
     """Fill in the first template whose key fits a changed mark of a device, if there is one."""
     changed_marks = [mark for mark in view.marks if mark.changed]
     for key, template in templates.items():
@@ -44,12 +46,12 @@ def _describe_new_value(key: str, mark: Mark, names: Names) -> Part | None:
     """
     pattern, _, aspect = key.rpartition(":")
     if mark.kind == "cells" and aspect in ("final", "replaced"):
-        if not _matches_mark(pattern, mark):
+        if not _matches_annotation(pattern, mark):
             return None
         entries = _list_newly_final_cells(mark) if aspect == "final" else mark.replaced
         return Part(entries) if entries else None
 
-    if not _matches_mark(key, mark):
+    if not _matches_annotation(key, mark):
         return None
     if mark.kind == "points":  # The mark points at devices, and `new` has their indices.
         return name_device(mark.new[0], names) if mark.new else None
@@ -57,7 +59,7 @@ def _describe_new_value(key: str, mark: Mark, names: Names) -> Part | None:
     return None if gain in ("", NO_VALUE) else Part(gain)
 
 
-def _matches_mark(pattern: str, mark: Mark) -> bool:
+def _matches_annotation(pattern: str, mark: Mark) -> bool:
     """Return whether a pattern fits the name of a mark, or is the text of a role."""
     return fnmatchcase(mark.name, pattern) or (mark.kind == "role" and mark.text == pattern)
 

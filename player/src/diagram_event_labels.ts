@@ -1,6 +1,6 @@
 /**
  * Decides which texts the space-time diagram has, and in which order they are placed. Earlier ones get the better
- * positions. The Python counterpart is `emulators/visualization/diagram/annotations.py`.
+ * positions. The Python counterpart is `emulators/visualization/diagram/event_labels.py`.
  */
 
 import { compareTrueFirst } from "./collections";
@@ -57,7 +57,7 @@ export interface DiagramContent {
   snapshotCuts: Map<string, Point[]>;
 }
 
-export class DiagramAnnotator {
+export class EventLabeler {
   private readonly grid: Grid;
   private readonly messageLabeler: MessageLabeler;
 

@@ -2,7 +2,7 @@
 
 They come from the dictionary that ``appearance()`` or a lecture's declaration returns. This module
 checks that dictionary and turns it into `Mark` values, finds out what a step has changed in them,
-and describes them in words. `network/mark_tiles.py` draws them.
+and describes them in words. `network/annotation_tiles.py` draws them.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from emulators.base.usage_error import closest_match
 from emulators.events.value_text import format_phrase
 from emulators.visualization.description import Cell, Mark
 
-MARK_KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
+ANNOTATION_KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
 STYLE_KEYS = ("text", "color", "shape", "name")
 """The keys of an appearance that are not marks, but change how the device itself looks."""
 NO_VALUE = "–"
-MAX_MARKS = 24
+MAX_ANNOTATIONS = 24
 MAX_CELLS = 200
 """A mark keeps only its last cells, and counts the earlier ones."""
 _MAX_LISTED_ITEMS = 12
@@ -36,44 +36,44 @@ _EXAMPLES = {
 }
 
 
-class InvalidMarkError(ValueError):
+class InvalidAnnotationError(ValueError):
     """An appearance is malformed. The message tells its author what it should look like."""
 
 
-def parse_marks(appearance: object, devices: int | None = None) -> tuple[Mark, ...]:
-    """Return the marks in the result of ``appearance()``, or raise `InvalidMarkError`.
+def parse_annotations(appearance: object, devices: int | None = None) -> tuple[Mark, ...]:
+    """Return the marks in the result of ``appearance()``, or raise `InvalidAnnotationError`.
 
     `devices` is the number of devices in the run. If it is given, marks must not name others.
     """
     if not isinstance(appearance, Mapping):
-        raise InvalidMarkError('it must return a dictionary, such as {"role": "leader"}')
+        raise InvalidAnnotationError('it must return a dictionary, such as {"role": "leader"}')
     marks: list[Mark] = []
     for key, value in appearance.items():
-        if key not in MARK_KINDS:
+        if key not in ANNOTATION_KINDS:
             _reject_misspelled_key(key)
         elif value is not None:
             try:
                 marks += _parse_entry(key, value, bold=bool(appearance.get("bold")))
             except (TypeError, ValueError, AttributeError):
-                raise InvalidMarkError(f'"{key}" must look like {_EXAMPLES[key]}') from None
+                raise InvalidAnnotationError(f'"{key}" must look like {_EXAMPLES[key]}') from None
     if devices is not None:
         _reject_unknown_devices(marks, devices)
-    return tuple(marks[:MAX_MARKS])
+    return tuple(marks[:MAX_ANNOTATIONS])
 
 
 def _reject_misspelled_key(key: object) -> None:
     """Raise an error if an unknown key resembles a kind of mark. Other keys are ignored."""
     if key in STYLE_KEYS or key == "bold":
         return
-    if suggestion := closest_match(str(key), MARK_KINDS):
-        raise InvalidMarkError(f'there is no key "{key}"; did you mean "{suggestion}"?')
+    if suggestion := closest_match(str(key), ANNOTATION_KINDS):
+        raise InvalidAnnotationError(f'there is no key "{key}"; did you mean "{suggestion}"?')
 
 
 def _reject_unknown_devices(marks: Iterable[Mark], device_count: int) -> None:
     for mark in marks:
         highest_index = max(mark.numbers, default=0)
         if mark.kind in _KINDS_WITH_DEVICES and highest_index >= device_count:
-            raise InvalidMarkError(
+            raise InvalidAnnotationError(
                 f'"{mark.name}" names device {highest_index}, which does not exist'
             )
 
@@ -83,15 +83,15 @@ def _parse_entry(kind: str, entry: Any, bold: bool) -> list[Mark]:
     if kind == "role":
         if entry == "":
             return []
-        return [Mark(kind="role", name="role", text=format_mark_value(entry), bold=bold)]
+        return [Mark(kind="role", name="role", text=format_annotation_value(entry), bold=bold)]
     if kind == "holds":
-        return [Mark("holds", format_mark_value(name)) for name in _to_list(entry)]
+        return [Mark("holds", format_annotation_value(name)) for name in _to_list(entry)]
     parse = _PARSERS[kind]
-    return [parse(format_mark_value(name), value) for name, value in entry.items()]
+    return [parse(format_annotation_value(name), value) for name, value in entry.items()]
 
 
 def _parse_value(name: str, value: Any) -> Mark:
-    return Mark("values", name, format_mark_value(value))
+    return Mark("values", name, format_annotation_value(value))
 
 
 def _parse_dots(name: str, devices: Any) -> Mark:
@@ -145,8 +145,8 @@ def _parse_cell(entry: object) -> Cell:
     """Return the cell for an entry. A plain pair is a text with a caption."""
     if type(entry) is tuple and len(entry) == 2:
         text, caption = entry
-        return Cell(format_mark_value(text), format_mark_value(caption))
-    return Cell(format_mark_value(entry))
+        return Cell(format_annotation_value(text), format_annotation_value(caption))
+    return Cell(format_annotation_value(entry))
 
 
 _PARSERS: dict[str, Callable[[str, Any], Mark]] = {
@@ -184,11 +184,11 @@ def _to_list(value: Any) -> list[Any]:
 
 def _make_sort_key(value: object) -> tuple[int, str]:
     """Return a key that sorts values of any type by their text, with ``9`` before ``10``."""
-    text = format_mark_value(value)
+    text = format_annotation_value(value)
     return len(text), text
 
 
-def format_mark_value(value: object) -> str:
+def format_annotation_value(value: object) -> str:
     """Return a value as a short text of one line. None becomes a dash."""
     if value is None:
         return NO_VALUE
@@ -215,7 +215,7 @@ def has_held_item(marks: Iterable[Mark]) -> bool:
     return any(mark.kind == "holds" for mark in marks)
 
 
-def describe_mark_value(mark: Mark) -> str:
+def describe_annotation_value(mark: Mark) -> str:
     """Return what a mark shows, without its name, such as ``2 of 5`` or ``{0, 2}``."""
     if mark.kind == "pips":
         count, total = mark.numbers
@@ -251,7 +251,7 @@ def _join_last_items(items: Sequence[object], skipped_count: int = 0) -> str:
     return ", ".join(texts)
 
 
-def merge_marks(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
+def merge_annotations(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
     """Combine the marks that a lecture has `declared` with a device's `own` ones.
 
     If two marks have the same kind and name, the device's wins.
