@@ -40,7 +40,8 @@ class AckProperty(ServerProperty):
     def record_ack(self, server: ServerState, event: Event, sent: AppendReply) -> bool:
         """Record the reply `sent` if it confirms an entry in the server's current term.
 
-        Return whether it does, in which case it can be compared with the server's log.
+        Return True for such a reply, even if it only repeats an earlier confirmation. Other replies
+        cannot be compared with the server's log.
         """
         index = sent.match_index
         if not sent.success or index <= 0 or sent.term != server.term:
@@ -167,7 +168,11 @@ class AppendRules(AckProperty, OpenRequestProperty):
     def _may_confirm(
         self, follower: ServerState, index: int, requests: list[MessageReceipt]
     ) -> bool:
-        """Return whether a follower may confirm `index` in reply to one of the open requests."""
+        """Return whether a follower may confirm `index` in reply to one of the open requests.
+
+        Normally the follower must have stored the whole request, and must confirm at least its last
+        entry. It may confirm more, up to what the leader has sent in this term.
+        """
         if any(_is_committed_beyond(follower, receipt.message, index) for receipt in requests):
             return True
         offered_index = self.offered_indices.get((follower.device, follower.term), 0)
@@ -212,7 +217,11 @@ class AppendRules(AckProperty, OpenRequestProperty):
             self._check_addition(now)
 
     def _check_removal(self, before: ServerState, now: ServerState, index: int) -> None:
-        """Report the removal of an entry that was confirmed, or that nothing conflicts with."""
+        """Report a server that has wrongly removed its entry at `index`.
+
+        A server must keep an entry that it has confirmed in its current term. A follower may remove
+        any other entry only if a leader's request conflicts with it.
+        """
         ack = self.acks.get(now.device)
         if ack is not None and ack.term == now.term and index <= ack.entry_index:
             problem = "which it has confirmed to its leader"
@@ -317,7 +326,11 @@ def _lacks_previous_entry(follower: ServerState, request: LeaderRequest) -> bool
 
 
 def _has_conflict(server: ServerState, request: LeaderRequest, last_index: int) -> bool:
-    """Return whether a request shows that a log differs from the leader's, up to `last_index`."""
+    """Return whether a request contradicts the server's log at or before `last_index`.
+
+    An `AppendEntries` does so if it has another term for an index that the log has. A snapshot does
+    so if the log lacks the snapshot's last entry, wherever that is.
+    """
     if isinstance(request, InstallSnapshot):
         return not server.has_entry(request.last_index, request.last_term)
     leader_terms = [request.prev_log_term]

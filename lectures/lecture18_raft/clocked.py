@@ -56,7 +56,7 @@ class ClockedProperty(ServerProperty):
         self._round_start = event.time
 
     def holds_at_rest(self) -> bool:
-        """Return True, because servers that repeat what they did in time miss no deadline."""
+        """Return True: servers that go on repeating their timely actions miss no deadline."""
         return True
 
     def has_kept_time(self, device: int, since: int, until: int) -> bool:

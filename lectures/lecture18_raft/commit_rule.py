@@ -69,7 +69,11 @@ class CommitRule(ServerProperty):
             self._count_replicas(server, got.term)
 
     def _count_replicas(self, leader: ServerState, term: int) -> None:
-        """Raise the index that a leader may commit, based on the replies from one term."""
+        """Raise the index that a leader may commit, based on the replies from one term.
+
+        The leader may commit the highest index that a majority has stored, but only if that entry
+        is from `term`. A later leader could still overwrite an older entry.
+        """
         follower_indices = self.confirmed_indices[leader.device, term].values()
         indices = sorted([leader.last_index, *follower_indices], reverse=True)
         counted_index = self.counted_indices[leader.device]
@@ -136,7 +140,11 @@ class CommitRule(ServerProperty):
         )
 
     def _is_commit_allowed(self, server: ServerState) -> bool:
-        """Return whether replies, a snapshot or a leader's request justify the commit index."""
+        """Return whether replies, a snapshot or a leader's request justify the commit index.
+
+        No server may commit more than some leader was entitled to. Within that limit, a leader
+        relies on the replies that it has counted, and a follower on what a leader has announced.
+        """
         index = server.commit_index
         if index > min(self.safe_index, server.last_index):
             return False
@@ -195,7 +203,11 @@ class CommitRule(ServerProperty):
         return problem, hint
 
     def _blame_match_index(self, server: ServerState) -> list[about.Subject]:
-        """Return a subject for the first `match_index` that has misled a leader, if any has."""
+        """Return the report's subject for a `match_index` that has made a leader commit too early.
+
+        Such a value reaches the commit index, although its follower has confirmed less. The list
+        has the first such value, or is empty.
+        """
         if not server.is_leader:
             return []
         confirmed_indices = self.confirmed_indices[server.device, server.term]

@@ -95,7 +95,11 @@ class RaftMoments(KeyMoments):
             yield receipts[-1], f"device {turn.actor} steps down: {reason}"
 
     def _explain_victory(self, turn: Turn) -> str:
-        """Return the caption for a turn in which a server has become the leader."""
+        """Return the caption for a turn in which a server has become the leader.
+
+        The server *wins* if it has received a vote or is alone, and otherwise only *claims* the
+        term. The caption also points out a stale leader that is still running.
+        """
         term = turn.after.term
         vote_count = len(self._voters[turn.actor, term] | {turn.actor})
         is_elected = vote_count > 1 or bool(turn.received("Vote")) or not turn.device.others
@@ -127,7 +131,11 @@ class RaftMoments(KeyMoments):
             return  # Only the first conflict is worth a caption.
 
     def _describe_lost_entry(self, turn: Turn, loss: Event) -> _Captions:
-        """Yield a caption if a lost message leaves a leader's last entry without a majority."""
+        """Yield a caption if a lost message leaves a leader's last entry without a majority.
+
+        `loss` is the event in which a message to the device of this turn is lost. Only the loss
+        that takes the majority away gets a caption, not earlier or later ones.
+        """
         indexed_entry = _find_pending_entry(turn, loss)
         if indexed_entry is None:
             return
@@ -147,7 +155,11 @@ class RaftMoments(KeyMoments):
 
 
 def _find_pending_entry(turn: Turn, loss: Event) -> tuple[int, Entry] | None:
-    """Return a leader's last entry and its index, if it is uncommitted and in a lost message."""
+    """Return the index and the entry that a leader has just failed to replicate, or None.
+
+    Only the last entry of the leader's log counts. It must be uncommitted, and be part of the
+    message that is lost in the event `loss`.
+    """
     envelope = loss.envelope
     if not envelope.is_a("AppendEntries") or not envelope.field("entries"):
         return None
@@ -238,7 +250,10 @@ def _peek_entry(server: object, index: int) -> Entry | None:
 
 
 def _peek_entries_after(server: object, index: int, limit: int | None = None) -> list[Any]:
-    """Return up to `limit` entries after an index, or none if the first is in the snapshot."""
+    """Return up to `limit` entries of a server's log, starting after `index`.
+
+    The list is empty if the first of those entries has already gone into the snapshot.
+    """
     log = peek.attribute(server, "log", list) or []
     start = index - _peek_snapshot_index(server)
     if start < 0:

@@ -40,7 +40,10 @@ def format_log_table(
 
 
 def _choose_indices(states: Sequence[ServerState], center: int | None) -> range:
-    """Return the log indices that get a column. The range is empty if all logs are."""
+    """Return the log indices that get a column: a window around `center`, within the logs.
+
+    By default, the center is where the logs first differ. Empty logs give an empty range.
+    """
     last_index = max((state.last_index for state in states), default=0)
     if center is None:
         center = _find_first_difference(states, last_index)

@@ -107,7 +107,10 @@ class Durability(RestartProperty, AckProperty):
     def _record_term_and_vote(
         self, server: ServerState, event: Event, message: RequestVote | Vote | AppendReply
     ) -> None:
-        """Record what a message reveals of its sender, and check that the sender has stored it."""
+        """Record what a message reveals of its sender, and check that the sender has stored it.
+
+        Once another server can know of a term or a vote, the sender must not lose it in a crash.
+        """
         if message.term > self.revealed_terms.get(server.device, _NO_TERM).value:
             self.revealed_terms[server.device] = _Disclosure(message.term, event)
         candidate = find_implied_vote(server, event, message)
@@ -132,6 +135,7 @@ class Durability(RestartProperty, AckProperty):
         ack = self.acks.get(server.device)
 
         def report_loss(name: str, loss: str, proof: Evidence, index: int | None = None) -> None:
+            """Report the `loss` of the attribute `name`. `proof` is the send that revealed it."""
             self.report(
                 f"device {server.device} has restarted and forgotten {loss}",
                 proof,

@@ -29,9 +29,10 @@ _RATE_SAMPLE_SIZE = 4
 def locate_election_problem(
     servers: Sequence[ServerState], votes: Sequence[about.Subject] = ()
 ) -> list[about.Subject]:
-    """Return the subjects that best explain why some servers do not all follow one leader.
+    """Return what a report should blame if some servers do not all follow one leader.
 
-    `votes` are the subjects for the last `RequestVote` and `Vote` among these servers.
+    Either no server leads, or a leader has missed a later term, or a server has not heard from the
+    leader. `votes` are the subjects for the last `RequestVote` and `Vote` among these servers.
     """
     leaders = [server for server in servers if server.is_leader]
     if not leaders:
@@ -57,8 +58,9 @@ def locate_election_problem(
 def locate_backlog_problem(
     server: ServerState, leader: ServerState, news: Sequence[about.Subject]
 ) -> list[about.Subject]:
-    """Return the subjects that best explain why a server has not applied the leader's whole log.
+    """Return what a report should blame if a server has not applied the leader's whole log.
 
+    The result points to the first stage that is incomplete: replicating, committing or applying.
     `news` are the subjects for the last messages between the two servers.
     """
     if not server.has_entry(leader.last_index, leader.last_term):

@@ -155,7 +155,10 @@ class CommitProperty(ServerProperty):
         """By log index."""
 
     def record_commits(self, before: ServerState, now: ServerState) -> dict[int, Entry]:
-        """Record the entries that a server has committed in a change, and return them by index."""
+        """Record the entries that a server has committed in a change, and return them by index.
+
+        `self.commits` keeps only the first commit of each index, by whichever server.
+        """
         # A server may commit entries and replace them with a snapshot in the same change.
         is_snapshot_of_old_log = before.term_at(now.snapshot_index) == now.snapshot_term
         last_index = min(now.commit_index, now.last_index)

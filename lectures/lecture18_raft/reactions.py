@@ -101,7 +101,10 @@ class Reactions(ClockedProperty):
         self._pending_checks[time_limit].append((receipt, check))
 
     def _run_overdue_checks(self, time: int) -> None:
-        """Run and remove the checks whose deadline is before `time`, and find the next deadline."""
+        """Run and remove the checks whose deadline is before `time`, and find the next deadline.
+
+        A check is skipped if its server has not run normally ever since it got the message.
+        """
         self._next_deadline = inf
         for time_limit, queue in self._pending_checks.items():
             while queue:
@@ -114,6 +117,7 @@ class Reactions(ClockedProperty):
                 device = receipt.receiver.device
                 if self.has_kept_time(device, receipt.event.time, time):
                     self.check_count += 1
+                    # The state in this receipt is now at least one election timeout old.
                     if time_limit == _ELECTION_TIME_LIMIT:
                         self._earlier_states[device] = receipt.receiver
                     check(self.servers[device], receipt)
@@ -193,7 +197,11 @@ class Reactions(ClockedProperty):
     def sent_append_entries(
         self, server: ServerState, event: Event, request: AppendEntries
     ) -> None:
-        """Report a request that leaves out entries or a commit that its leader has long had."""
+        """Report a leader whose request holds back entries or a commit index.
+
+        A leader may lag briefly, so the request is compared with the leader's state of at least one
+        election timeout ago.
+        """
         earlier = self._earlier_states.get(server.device)
         if earlier is None or not earlier.is_leader or earlier.term != request.term:
             return
@@ -256,7 +264,10 @@ class Reactions(ClockedProperty):
             self._report_inaction(receipt, problem, rule=7, attribute="role")
 
     def _check_leader_of_other_term(self, server: ServerState, receipt: MessageReceipt) -> None:
-        """Report a server that has not adopted a leader's later term, or refused an earlier one."""
+        """Check a server that has got a request from a leader of another term.
+
+        The server must adopt a later term, and must refuse a request from an earlier term.
+        """
         self._check_term_adopted(server, receipt)
         if receipt.is_stale and not _is_answered(receipt, self._reply_times):
             self._report_inaction(receipt, "does not refuse a leader from an earlier term", rule=2)
@@ -270,6 +281,8 @@ class Reactions(ClockedProperty):
             self._report_inaction(receipt, "does not answer its leader", rule=14)
             return
 
+        # The follower has to commit only if it is still in this term and its log matched the
+        # request. A later request may also have announced a lower index.
         index = _find_committable_index(request)
         latest_index = self._committable_indices[server.device]
         if request.term != server.term or server.commit_index >= min(index, latest_index):
@@ -279,7 +292,11 @@ class Reactions(ClockedProperty):
             self._report_inaction(receipt, problem, rule=14, attribute="commit_index")
 
     def _check_majority_committed(self, server: ServerState, receipt: MessageReceipt) -> None:
-        """Report a leader that has not committed what a majority had confirmed by a reply."""
+        """Report a leader that has not committed an entry that a majority has confirmed.
+
+        Only confirmations that had arrived by the time of `receipt` count, because the leader may
+        still be reacting to later ones.
+        """
         earlier, event, reply = receipt
         if not (earlier.is_leader and server.is_leader and server.term == reply.term):
             return
@@ -288,6 +305,7 @@ class Reactions(ClockedProperty):
         followers_needed = self.majority - 1  # The leader itself is part of the majority.
         if not 0 < followers_needed <= len(indices):
             return
+        # This is the highest index that enough followers have confirmed.
         index = indices[-followers_needed]
         if index > server.commit_index and server.term_at(index) == server.term:
             problem = f"does not commit index {index}, which a majority has stored"

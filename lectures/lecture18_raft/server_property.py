@@ -120,7 +120,11 @@ class ServerProperty(SharingProperty):
         """
 
     def follow(self, event: Event) -> Iterator[tuple[str, tuple[Any, ...]]]:
-        """Update the shared records, and yield the name and arguments of each handler to call."""
+        """Update the shared records, and yield the name and arguments of each handler to call.
+
+        Every event goes to its `before_...` handler first. Then a server's change goes to
+        `changed`, and a server's message goes to the handler for its class, such as `got_vote`.
+        """
         # This is the hot path: it runs for every change, send and receipt.
         kind = event.kind
         device = event.device
@@ -153,7 +157,10 @@ class ServerProperty(SharingProperty):
             self.crashed.add(event.device)
 
     def find_cause(self, server: ServerState) -> Event | None:
-        """Return the server's last receive event if it came at the time of the latest change."""
+        """Return the receive event that has caused a server's latest change, or None.
+
+        A receipt counts as the cause if it happened at the same time as the change.
+        """
         receipt = self._last_receipts.get(server.device)
         if receipt is not None and receipt.time == self._change_time:
             return receipt
@@ -178,6 +185,7 @@ class ServerProperty(SharingProperty):
         - `reason`, `hint` and `about` are as for `violated`.
         """
         events, notes = _sort_evidence(evidence)
+        # A mistake costs points only in the first task that can expose it.
         if self.task:
             if is_about_snapshots(self.servers.values(), events, at):
                 task = SNAPSHOTS

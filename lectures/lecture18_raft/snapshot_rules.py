@@ -174,7 +174,10 @@ class SnapshotRules(CommitProperty):
             self._check_changed_parts(previous, current, event)
 
     def _check_start(self, storage: _StorageState, event: Event) -> None:
-        """Check a server that sends its first message after a start or a restart."""
+        """Check the commit index of a server that sends its first message since a (re)start.
+
+        Also record that all of its stored parts belong to its current snapshot.
+        """
         device = event.device
         snapshot_index = storage.server.snapshot_index
         if storage.raw_commit_index < snapshot_index:
@@ -191,9 +194,11 @@ class SnapshotRules(CommitProperty):
     def _check_changed_parts(
         self, previous: _StorageState, current: _StorageState, event: Event
     ) -> None:
-        """Report a stored part that has changed only because a command was applied.
+        """Report a stored snapshot that shares data with the live store.
 
-        Such a part is a snapshot that shares data with the store.
+        `previous` and `current` are the server's storage at two consecutive sends. A part may
+        change along with `snapshot_index`, or because it is not a snapshot at all. If it has
+        changed when the server did nothing but apply a command, it is shared.
         """
         server = current.server
         has_applied = _get_last_apply_call(server) != _get_last_apply_call(previous.server)
@@ -306,7 +311,10 @@ def _has_same_raft_state(before: ServerState, now: ServerState) -> bool:
 
 
 def _find_unapplied_index(before: ServerState, now: ServerState) -> int | None:
-    """Return the first index of a command that a new snapshot covers but that was not applied."""
+    """Return the index of the first command that a new snapshot covers too early, or None.
+
+    A server may put only those commands into its snapshot that it has applied.
+    """
     if not now.applied_commands:  # The program may clear that list with each snapshot.
         return None
     for index in range(now.last_applied + 1, now.snapshot_index + 1):

@@ -56,7 +56,10 @@ class StoreRules(CommitProperty):
             self.executed_index += 1
 
     def _execute(self, operation: Operation, log_index: int) -> None:
-        """Apply an operation to the property's store and record its result, unless it is old."""
+        """Apply an operation to the reference store, and record its result.
+
+        An operation whose number the client has already used is a retry, and has no effect.
+        """
         client, number, name, key, value = operation
         if number <= self.last_executions.get(client, _NO_EXECUTION).number:
             return
@@ -73,7 +76,11 @@ class StoreRules(CommitProperty):
         self.operations[operation.client, operation.number] = operation
 
     def sent_reply(self, server: ServerState, event: Event, reply: Reply) -> None:
-        """Report an answer that has the wrong result, or that comes before its commit."""
+        """Report an answer that has the wrong result, or that comes before its commit.
+
+        A reply is checked only if the reference store has executed all that the server has
+        committed. A get need not be committed, since a program may keep reads out of the log.
+        """
         client = event.envelope.destination
         operation = self.operations.get((client, event.envelope.field("reply_to")))
         if not reply.ok or operation is None or self.executed_index < server.commit_index:

@@ -89,9 +89,11 @@ class TermRules(OpenRequestProperty):
     # -- received messages
 
     def _handle_receipt(self, server: ServerState, event: Event, message: _RaftMessage) -> None:
-        """Record the term of a message, and check its receiver unless that may be mid-change.
+        """Record the term of a received message, and check the receiver's term and vote.
 
-        It may be if it has yet to adopt a term that it has seen, or to send its vote requests.
+        The check is skipped while the receiver may be in the middle of a change. That is so if it
+        has yet to adopt a term that it has seen, or has voted for itself and may not have sent its
+        requests yet.
         """
         device = server.device
         if self.highest_seen_terms[device] <= server.term and server.voted_for != device:
@@ -202,6 +204,7 @@ class TermRules(OpenRequestProperty):
     ) -> ServerMistake | None:
         """Return the first mistake that a server has made in entering another term, or None."""
         has_voted_for_itself = now.voted_for == now.device
+        # A server may adopt any term that it has seen, and go one further to start an election.
         max_term = max(before.term, self.highest_seen_terms[now.device])
         if has_voted_for_itself:
             max_term += 1
@@ -232,7 +235,11 @@ class TermRules(OpenRequestProperty):
         return isinstance(voted_for, int) and voted_for in self.servers
 
     def _has_outdated_vote(self, server: ServerState) -> bool:
-        """Return whether a server's `voted_for` is a vote that it cannot have cast in its term."""
+        """Return whether a server's `voted_for` is a vote that it cannot have cast in its term.
+
+        A vote for itself needs a candidacy in this term. A vote for another server needs a request
+        from that server in this term.
+        """
         candidate = server.voted_for
         if candidate == server.device:
             was_candidate = self._candidacy_terms.get(server.device) == server.term
@@ -269,10 +276,11 @@ class TermRules(OpenRequestProperty):
 
 
 def _diagnose_reply(reply: _RaftReply, requests: list[MessageReceipt]) -> ServerMistake | None:
-    """Return what is wrong with a reply that answers no valid request of its own term, or None.
+    """Return the mistake in a reply whose term matches no valid open request, or None.
 
-    The only correct reply of that kind is the refusal of a request from an earlier term.
+    Such a reply is correct only if it refuses a request from an earlier term.
     """
+    # A reply must carry at least the term of its request, and the term that its sender was in.
     due_terms = [max(receipt.message.term, receipt.receiver.term) for receipt in requests]
     if reply.term < min(due_terms):
         return ServerMistake(

@@ -167,7 +167,11 @@ class TimerRules(ClockedProperty):
     got_install_snapshot = got_append_entries
 
     def sent_append_reply(self, server: ServerState, event: Event, reply: object) -> None:
-        """Record that a server which replies at once has also restarted its timer at once."""
+        """Narrow down when a follower has restarted its election timer.
+
+        A follower that replies in the instant in which a request arrives has handled that request
+        without delay. So its previous timeout is ruled out sooner.
+        """
         starts = self._timer_starts[server.device]
         if starts and starts[-1].time == event.time:
             starts[-1] = starts[-1]._replace(certain_after=event.time + _RACE_WINDOW)
@@ -212,7 +216,11 @@ class TimerRules(ClockedProperty):
     # -- elections that start too early
 
     def _record_start_at_vote(self, device: int, action: str, send: Event) -> None:
-        """Record a timer start between a server's change of vote and the `send` that shows it."""
+        """Record that a server has restarted its election timer by casting a vote.
+
+        The exact time is unknown. It lies between the change of the server's vote and `send`, the
+        event that reveals the vote.
+        """
         earliest_time = self._vote_change_times[device]
         start = _TimerStart(earliest_time, send.time + _RACE_WINDOW, action, send)
         self._timer_starts[device].append(start)
@@ -238,7 +246,11 @@ class TimerRules(ClockedProperty):
         )
 
     def _find_recent_start(self, device: int, time: int) -> _TimerStart | None:
-        """Return a start of a server's timer that rules out a timeout at `time`, or None."""
+        """Return a start of a server's timer that rules out a timeout at `time`, or None.
+
+        The start must be old enough to have canceled the previous timeout, and too recent for a new
+        one. It does not count if the server was made to time out since, or has not run normally.
+        """
         early_timeout_time = self._early_timeout_times.get(device, NEVER)
         for start in reversed(self._timer_starts[device]):
             earliest_timeout = start.time + _get_timeout_bounds(start.action).shortest
@@ -360,7 +372,7 @@ def _describe_missed_deadline(
 
 
 def _blame_message(event: Event | None) -> list[about.Subject]:
-    """Return the subject for a sent or received message in a list, or no subject for None."""
+    """Return a list with the report's subject for a send or a receipt, or [] for no event."""
     if event is None:
         return []
     if event.kind == "receive":

@@ -88,7 +88,7 @@ class VoteSafety(ServerProperty):
         self.vote_requests[server.device, got.source, got.term] = (server.log_end, event)
 
     def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
-        """Check that a granted vote is the only one, was asked for, and goes to a fit candidate."""
+        """Check a granted vote: it must be unique, requested, and for an up-to-date log."""
         if not vote.granted:
             return
         voter = server.device
@@ -112,7 +112,8 @@ class VoteSafety(ServerProperty):
     def _check_candidate_log(self, voter: ServerState, event: Event, term: int) -> None:
         """Report the vote in `event` if the candidate's log is less up to date than the voter's.
 
-        That must be so both when the request arrived and now, since the voter may use either log.
+        The voter may compare with its log as it was when the request arrived, or as it is now. So
+        the vote is wrong only if the candidate is behind both.
         """
         candidate = event.envelope.destination
         earlier_end, request = self.vote_requests[voter.device, candidate, term]
@@ -189,6 +190,7 @@ class VoteSafety(ServerProperty):
         if leader_vote is None or leader_vote.candidate != leader:
             self._report_missing_candidacy(leader, term, send)
 
+        # The report shows the latest votes, and blames the last one that must not count.
         recent_votes = self._vote_receipts[leader][-self.server_count :]
         invalid_votes = [event for event, note in recent_votes if note != _VALID_VOTE_NOTE]
         last_invalid_vote = invalid_votes[-1] if invalid_votes else None

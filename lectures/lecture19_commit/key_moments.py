@@ -56,7 +56,10 @@ class CommitMoments(KeyMoments):
             self._received_votes[vote.envelope.sender] = bool(vote.envelope.field("yes"))
 
     def _describe_decision(self, turn: Turn) -> _Captions:
-        """Yield a caption if the coordinator first sends its decision, or again after a restart."""
+        """Yield a caption if the coordinator announces its decision in this turn.
+
+        Only the first announcement gets a caption, and the first repetition after a restart.
+        """
         sends = turn.sent("Decision")
         if not sends:
             return
@@ -103,7 +106,11 @@ class CommitMoments(KeyMoments):
     # -- the banks
 
     def _describe_blocking(self, turn: Turn) -> _Captions:
-        """Yield a caption if a bank asks for the decision, and nobody that it asks can know it."""
+        """Yield a caption if an uncertain bank asks for the decision in vain.
+
+        That is so if the coordinator is down, and every running bank that is asked is waiting too.
+        One caption covers all waiting banks, so they get no further ones.
+        """
         questions = turn.sent("Ask")
         is_uncertain = turn.after
         if not questions or not is_uncertain or COORDINATOR not in turn.crashed:

@@ -166,9 +166,10 @@ class AllDecide(FaultTrackingProperty):
             self._check_silence(previous_send, event)
 
     def _check_silence(self, previous_send: Event, send: Event) -> None:
-        """Report it if an uncertain bank has waited too long between two consecutive sends.
+        """Report an uncertain bank if no device has sent anything for longer than the deadline.
 
-        Had the last fault ended at the start of that silence, the bank would have decided too late.
+        A silence that long is wrong even during a fault. Had the fault ended just as the silence
+        began, the bank would have decided too late.
         """
         silence = self._measure_silence(previous_send, send)
         waiting_banks = self._list_waiting_banks()
@@ -188,7 +189,11 @@ class AllDecide(FaultTrackingProperty):
         )
 
     def _measure_silence(self, previous_send: Event, send: Event) -> float:
-        """Return for how many seconds nothing has happened before `send`, by the slowest clock."""
+        """Return for how many seconds nothing has happened before `send`.
+
+        A send, a fault of a device and a journal entry each end a silence. The time is measured on
+        the slowest clock, in the program's favor.
+        """
         # Devices do not notice when a partition begins or ends, so that does not end a silence.
         faults = [fault for fault in self._device_faults if fault.kind not in ("partition", "heal")]
         earlier_events = [previous_send, *faults, *self._entry_events.values()]
@@ -234,7 +239,7 @@ class AllDecide(FaultTrackingProperty):
         return not _has_late_message_in_transit(run)
 
     def _list_latest_faults(self) -> list[Event]:
-        """Return the faults that a report shows: one of a message, and two of devices, at most."""
+        """Return the faults to show in a report: the last message fault and two device faults."""
         return self._message_faults[-1:] + self._device_faults[-2:]
 
     def _report_idle_bank(self, bank: int) -> None:

@@ -53,7 +53,7 @@ class Atomicity(AccountProperty):
         self._restarted_devices.add(event.device)
 
     def check_entry(self, bank: int, entry: str, event: Event) -> None:
-        """Report an entry that follows the bank's own decision, or contradicts that of another."""
+        """Report a bank that acts again after deciding, or that decides unlike another bank."""
         last_entry = self.last_entries.get(bank)
         # A bank that has aborted may abort again, since that is harmless.
         revokes_abort = last_entry in (ABORTED, REFUSED) and entry in (PREPARED, COMMITTED)
@@ -119,8 +119,9 @@ class Atomicity(AccountProperty):
     def _locate_causes(self, *entry_events: Event) -> list[about.Subject]:
         """Return what the report should trace back to explain some conflicting journal entries.
 
-        For each, that is the first `Decision` with its outcome. If nobody has sent one, the bank
-        has decided on its own. That is the likelier mistake, so such an entry comes first.
+        An entry is blamed on the first `Decision` with the same outcome. If nobody has sent such a
+        message, the bank has decided on its own, and the entry itself is blamed. Those entries come
+        first, because they are the likelier mistake.
         """
         unprompted_entries = []
         decisions = []

@@ -105,7 +105,7 @@ class CoordinatorRules(AccountProperty):
             self.acknowledging_banks.add(bank)
 
     def on_send(self, event: Event) -> None:
-        """Check a `Decision` of the coordinator against the votes, or against its first one."""
+        """Check that the first `Decision` fits the votes, and that later decisions repeat it."""
         if event.device != COORDINATOR:
             return
         outcome = _read_outcome(event.envelope)
@@ -130,6 +130,7 @@ class CoordinatorRules(AccountProperty):
     def _report_missing_yes(self, bank: int, decision: Event) -> None:
         """Report that the coordinator sends COMMIT in `decision` without a yes from `bank`."""
         subjects = [about.message(decision, "outcome")]
+        # A yes would have made the bank a willing one, so its votes are taken to be refusals.
         no_votes = [vote for vote in self._received_votes if vote.envelope.sender == bank]
         if no_votes:
             problem = "voted no"
@@ -290,7 +291,7 @@ class ParticipantRules(AccountProperty):
         self._first_votes.setdefault(bank, send)
 
     def _check_no_vote(self, bank: int, send: Event) -> None:
-        """Note a no, or report it if the bank has voted yes and has not been told to abort."""
+        """Record a no vote, or report a bank that takes back its yes without an ABORT."""
         if bank not in self.yes_voters:
             self._note_refusal(bank, send)
         elif (bank, ABORT) not in self.known_outcomes:
@@ -354,7 +355,10 @@ class ParticipantRules(AccountProperty):
         return "it has answered with ABORT"
 
     def _describe_guess(self, bank: int, action: str, outcome: str) -> str:
-        """Add to an action such as "commits" why the bank had no right to assume that outcome."""
+        """Describe the mistake of a bank that has acted on an outcome which it was not told.
+
+        `action` is a verb phrase such as "commits". The result is a sentence without its subject.
+        """
         opposite = _OPPOSITE_OUTCOME[outcome]
         if (bank, opposite) in self.known_outcomes:
             return f"{action}, but the decision is {opposite.upper()}"
@@ -368,6 +372,7 @@ class ParticipantRules(AccountProperty):
         For a send, `field` names the field of the message that is wrong.
         """
         bank = event.device
+        # The report shows the bank's last entry, first vote, last Decision and last restart.
         tables = (self._entry_events, self._first_votes, self._received_decisions, self._restarts)
         history = [table[bank] for table in tables if bank in table]
         history.sort(key=lambda earlier_event: earlier_event.time)
@@ -399,7 +404,7 @@ class KeptPromise(ParticipantRules):
     """
 
     def _check_no_vote(self, bank: int, send: Event) -> None:
-        """Note a no, but accept and ignore one that follows a yes."""
+        """Record a no vote, unless the bank has already voted yes. Never report it."""
         if bank not in self.yes_voters:
             self._note_refusal(bank, send)
 

@@ -119,7 +119,11 @@ class EventualProperty(OperationObserver):
     _has_ended_too_early = False
 
     def end(self, run: RunView) -> None:
-        """Check the final values, but withdraw a violation that the replicas may still repair."""
+        """Check the final values, but withdraw a violation that the replicas may still repair.
+
+        The replicas may still catch up if the network is partitioned, or if the run ends soon after
+        an update or a fault.
+        """
         self.check_final_values()
         if self.violation is None:
             return

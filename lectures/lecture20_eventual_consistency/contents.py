@@ -59,7 +59,11 @@ def _repeats_value(attribute: object, value: object) -> bool:
 
 
 def _iter_attributes(owner: object, depth: int = 0) -> Iterator[tuple[str, object]]:
-    """Yield the label and the value of each attribute to draw, descending into nested objects."""
+    """Yield the label and the value of each attribute to draw, descending into nested objects.
+
+    A student's object is replaced by its fields, labeled as in `clock.time`. A dictionary of
+    numeric lists is replaced by its rows, labeled as in `counts[0]`.
+    """
     for raw_name, attribute in peek.own_attributes(owner).items():
         is_provided = depth == 0 and raw_name in _PROVIDED_ATTRIBUTES
         if is_provided or callable(attribute):
@@ -102,7 +106,10 @@ def _is_numeric_table(collection: Any) -> bool:
 
 
 def _build_cells(collection: Any) -> object:
-    """Return a cell for each entry of a collection: in a list if they have an order, else a set."""
+    """Return a cell for each entry of a collection.
+
+    The cells of a list or a deque keep their order in a list. Other cells are returned as a set.
+    """
     # In a set, or in a dictionary of sets, numbers serve as tags that tell equal elements apart.
     if isinstance(collection, dict):
         has_tags = all(isinstance(members, _SETS) for members in collection.values())
@@ -113,7 +120,11 @@ def _build_cells(collection: Any) -> object:
 
 
 def _list_entries(collection: Any) -> list[Entry]:
-    """Return the entries of a collection. A dictionary repeats a key for each member under it."""
+    """Return the entries of a collection, each as a flat tuple.
+
+    A dictionary has an entry for each member under each key. For example, `{"tea": [1, 2]}` gives
+    `("tea", 1)` and `("tea", 2)`.
+    """
     if not isinstance(collection, dict):
         return [_flatten(member) for member in collection]
     entries: list[Entry] = []
@@ -145,7 +156,12 @@ def _flatten(value: Any, depth: int = 0) -> Entry:
 
 
 def _format_cell(entry: Entry, has_tag: bool) -> tuple[str, str] | str:
-    """Return the first string of an entry with the rest as a caption, or else a single line."""
+    """Return the text of an entry's cell, as a pair of an element and a caption if possible.
+
+    The first string is the element, and the other parts form the caption: `("tea", 0, 1)` gives
+    `("tea", "0,1")`. With `has_tag`, a caption of integers starts with "tag". An entry with no
+    string, or with only one part, becomes a single line.
+    """
     string_positions = [index for index, part in enumerate(entry) if isinstance(part, str)]
     if not string_positions or len(entry) == 1:
         return ",".join(map(str, entry))

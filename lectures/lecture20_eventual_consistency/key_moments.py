@@ -85,7 +85,11 @@ class ReplicaMoments(KeyMoments):
             yield from _describe_stand_in(turn)
 
     def _describe_replica(self, turn: Turn) -> Captions:
-        """Track what a replica learns in a turn, and caption its updates and its last merge."""
+        """Track what a replica learns in a turn, and caption its updates and its last merge.
+
+        A `State` message carries all updates that its sender knew when sending it. A receipt counts
+        as a merge if it brings an update that is new to the replica.
+        """
         old_knowledge = self._knowledge_by_replica[turn.actor]
         last_merge = None
         for event in turn.events:
@@ -151,7 +155,11 @@ class ReplicaMoments(KeyMoments):
         return self._explain_agreement(turn)
 
     def _explain_winning_add(self, turn: Turn, old_knowledge: Knowledge) -> str:
-        """Return a caption if a merge has just made an add win over a concurrent remove."""
+        """Return a caption if a merge has just made an add win over a concurrent remove.
+
+        `old_knowledge` has the updates that the replica knew before this turn. The winning element
+        is also recorded, for the caption of the next agreement.
+        """
         knowledge = self._knowledge_by_replica[turn.actor]
         new_updates = [self._updates[number] for number in sorted(knowledge - old_knowledge)]
         for update in new_updates:
@@ -168,7 +176,11 @@ class ReplicaMoments(KeyMoments):
         return ""
 
     def _find_winning_add(self, element: Any, knowledge: Knowledge) -> _ObservedUpdate | None:
-        """Return an add in `knowledge` that no remove has seen, and that is concurrent with one."""
+        """Return an add of `element` that wins over a concurrent remove, or None.
+
+        Only the updates in `knowledge` count. An add wins if no remove has seen it, and there is a
+        remove that the add has not seen either.
+        """
         adds = self._select_updates(knowledge, "add", element)
         removes = self._select_updates(knowledge, "remove", element)
         for number, add in adds.items():
@@ -201,7 +213,11 @@ class ReplicaMoments(KeyMoments):
         return f"device {turn.actor} keeps {choice}: of concurrent writes, one must win"
 
     def _list_latest_writes(self, knowledge: Knowledge) -> list[_ObservedUpdate]:
-        """Return the writes in `knowledge` that no other write in it has seen."""
+        """Return the writes in `knowledge` that have not been overwritten, oldest first.
+
+        Only each replica's last write can qualify, and only if no other write has seen it. So the
+        writes in the result are concurrent.
+        """
         last_by_replica = {self._updates[number].replica: number for number in sorted(knowledge)}
         candidates = set(last_by_replica.values())
         for number in last_by_replica.values():
@@ -209,7 +225,10 @@ class ReplicaMoments(KeyMoments):
         return [self._updates[number] for number in sorted(candidates)]
 
     def _explain_agreement(self, turn: Turn) -> str:
-        """Return a caption if all replicas know all updates and show the same value."""
+        """Return a caption if all replicas know all updates and show the same value.
+
+        In that case, also record that the agreement is announced, and forget the last winning add.
+        """
         update_count = len(self._updates)
         for replica in range(len(turn.devices)):
             if len(self._knowledge_by_replica[replica]) < update_count:

@@ -58,7 +58,10 @@ def _arrange_devices(devices: Sequence[object]) -> list[tuple[float, float]]:
 
 
 def _label_state(message: Any) -> str:
-    """Label a state or a delta with its attributes, because its value would hide removals."""
+    """Label a message that carries a state or a delta with the attributes of its data.
+
+    The value of the data would not do as a label, because it does not show removals.
+    """
     data = message.data
     fields = {name: data[name] for name in data if name not in _PROVIDED_FIELDS}
     if any(_is_collection(value) for value in fields.values()):

@@ -71,7 +71,10 @@ class UpdateHistory(OperationObserver):
         return [self.updates[number] for number in sorted(numbers)]
 
     def on_invoke(self, event: Event) -> None:
-        """Record an update. With `is_exact`, a read takes in all that has arrived before it."""
+        """Record a call if it is an update that has an effect.
+
+        With `is_exact`, a read makes the replica see the updates of all messages that have arrived.
+        """
         super().on_invoke(event)
         device = event.device
         is_read = event.subject.name == "read"
@@ -125,7 +128,10 @@ class UpdateHistory(OperationObserver):
         self.examine_result(event)
 
     def examine_result(self, response: Event) -> None:
-        """Check a value against the replica's updates, and learn from it which ones it has seen."""
+        """Check the value in a response against the updates that its replica may have seen.
+
+        A correct value may also prove that the replica has seen certain updates. Those become sure.
+        """
         device = response.device
         value = response.subject
         sure_updates = self.get_updates(self.surely_seen[device])
@@ -150,6 +156,7 @@ class UpdateHistory(OperationObserver):
         """
         events: list[Event] = []
         notes: list[str] = []
+        # An update has a call and a response. Its note goes beside the first that is shown.
         for update, note in sorted(objection.notes.items()):
             update_events = self._update_events[update.number]
             earlier_events = [event for event in update_events if event not in last]
@@ -271,7 +278,11 @@ class NoUpdateLost(EventualUpdateHistory):
     def _report_final_value(
         self, device: int, objection: Objection, required_updates: list[ReplicaUpdate]
     ) -> None:
-        """Blame the protocol if an update cannot have reached `device`, and else the data type."""
+        """Report a replica whose final value is wrong.
+
+        If one of the `required_updates` cannot have reached the replica, the report blames the
+        protocol. Otherwise it blames the data type, with `objection` as the reason.
+        """
         missed_updates = [
             update for update in required_updates if update.number not in self.possibly_seen[device]
         ]
@@ -355,7 +366,11 @@ class Convergence(EventualUpdateHistory):
                 self._report_divergence(first, other)
 
     def _report_divergence(self, first: int, second: int) -> None:
-        """Blame an update that has reached only one of two replicas, or else their merges."""
+        """Report two replicas whose final values differ.
+
+        If an update can have reached only one of them, the report blames the protocol. Otherwise it
+        blames their merges.
+        """
         reason = (
             f"in the end device {first} shows {in_words(self.get_value(first))} "
             f"and device {second} shows {in_words(self.get_value(second))}"

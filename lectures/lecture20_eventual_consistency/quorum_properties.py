@@ -137,7 +137,11 @@ class SiblingsAtHome(PutHistory, EventualProperty):
             )
 
     def _locate_stranded_value(self, value: str) -> list[about.Subject]:
-        """Return a subject for a node that still holds a value, or else for a stand-in in use."""
+        """Return what a report should blame for a value that has not reached a home node.
+
+        The first choice is a node that still holds the value. The second is a stand-in that has
+        held anything. The list has one subject at most.
+        """
         for node in _NODES:
             if value in self.select_put_values(self.last_results.get(node)):
                 return [about.device(node)]
@@ -214,7 +218,11 @@ class Quorums(Property):
         self.contacts_by_message[envelope.serial] = self.contacts_by_message[envelope.original]
 
     def on_receive(self, event: Event) -> None:
-        """Merge a message's knowledge of open calls into that of its receiver."""
+        """Let the receiver of a message learn which devices have heard of each open call.
+
+        A contact is a pair of a call's number and a device that has heard of that call. The
+        receiver becomes a contact itself, and drops the contacts of finished calls.
+        """
         receiver = event.device
         incoming_contacts = self.contacts_by_message[event.envelope.serial]
         open_contacts = set()

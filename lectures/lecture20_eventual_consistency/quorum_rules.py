@@ -100,7 +100,11 @@ class NodeRules(NodeContentsRule):
         )
 
     def _may_be_handed_off(self, value: str) -> bool:
-        """Return whether a home node may have a value or a successor, or lost it in a crash."""
+        """Return whether a stand-in may have been right to drop a value.
+
+        It was right if a home node holds the value, or a value that replaces it. After a crash, or
+        if a node cannot be read, the stand-in gets the benefit of the doubt.
+        """
         if self.crashed_devices:
             return True
         for node in HOME:
@@ -157,7 +161,10 @@ class GetRule(NodeContentsRule):
             values_by_node[event.device] = []
 
     def on_respond(self, event: Event) -> None:
-        """Report a get that a quorum has answered, but whose result covers too few of its nodes."""
+        """Report a get whose result leaves out values that the nodes of its quorum hold.
+
+        A client may ignore surplus replies, so the result has to reflect only `R` of the nodes.
+        """
         super().on_respond(event)
         values_by_node = self.required_values.pop(event.device, None)
         if values_by_node is None:

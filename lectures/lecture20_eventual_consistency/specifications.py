@@ -81,6 +81,7 @@ class Sum(Specification):
         """Object unless all updates in `surely`, plus any others in `perhaps`, sum to `value`."""
         sure_total = sum(_get_signed_amount(update) for update in surely)
         sure_numbers = {update.number for update in surely}
+        # The replica may have seen any subset of the other updates, so collect every such sum.
         possible_totals = {sure_total}
         for update in perhaps:
             if update.number not in sure_numbers:
@@ -126,7 +127,10 @@ class LastWrite(Specification):
         return None
 
     def infer_seen_updates(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
-        """If only one write has this value, return its number and those of all that it replaces."""
+        """Return the numbers of the write that has produced `value`, and of its predecessors.
+
+        If several writes have this value, it does not reveal which of them the replica has seen.
+        """
         writes = [write for write in perhaps if write.argument == value]
         if len(writes) != 1:
             return ()
@@ -197,7 +201,10 @@ def _select_updates(updates: Updates, method: str, element: Any) -> Updates:
 
 
 def _list_surviving_adds(element: Any, sure_updates: Updates, possible_updates: Updates) -> Updates:
-    """Return the adds of an element that a replica may have seen, unless it surely undid them."""
+    """Return the adds that could explain why a replica shows `element`.
+
+    These are the adds among `possible_updates` that no remove among `sure_updates` has undone.
+    """
     sure_removes = _select_updates(sure_updates, "remove", element)
     undone_numbers = _collect_predecessors(sure_removes)
     adds = _select_updates(possible_updates, "add", element)

@@ -107,8 +107,8 @@ class Cluster:
     def elect_quickly(self, group):
         """Make a group without a leader time out early, and return the first server that leads.
 
-        This needs `SHORT_LATENCY`. The servers take turns, and twice if necessary, because a server
-        may ignore candidates until its own timeout has passed.
+        The story must have set `SHORT_LATENCY`. The servers time out one after another. Each gets a
+        second try, because a voter may ignore candidates until its own timeout has passed.
         """
 
         def find_leader(devices):
@@ -174,7 +174,8 @@ class Cluster:
     def repeat_futile_messages(self, servers):
         """Send some servers copies of old messages that they have to refuse or ignore.
 
-        Of each class, a server gets only the last one from an earlier term and the last other one.
+        To keep the run short, a server gets at most two copies per message class: the last message
+        from an earlier term, and the last message from any other term.
         """
         last_sends = {}
         for send in self.story.sent(lambda message: message.destination in servers):
@@ -186,7 +187,10 @@ class Cluster:
         self.story.repeat(last_sends.values(), "old messages")
 
     def pester(self):
-        """Let the servers get only futile messages, which must not restart their timers."""
+        """For longer than any timeout, deliver only old messages that servers must disregard.
+
+        This exposes a server that wrongly restarts its election timer for such a message.
+        """
         story = self.story
         with story.told_as("for a while, the servers receive only outdated messages"):
             silence = story.lose(is_any_message, "all new messages")
@@ -235,6 +239,7 @@ class Cluster:
             group = self.servers
 
         def list_late_servers():
+            """Return the servers that have not applied the command. The leader gives its index."""
             applied_commands = self.inspect(leader).applied_commands
             indices = [index for index, other in applied_commands if other == command]
             if len(indices) < times:
@@ -326,7 +331,11 @@ class Cluster:
         return subjects
 
     def _locate_missing_answer(self, client):
-        """Return the subjects that explain why the latest leader has not answered a client."""
+        """Return the subjects that explain why the latest leader has not answered a client.
+
+        If the leader has applied the operation, it has failed to answer. Otherwise it has failed to
+        commit the request.
+        """
         states = [self.inspect(server) for server in self.servers]
         leader_state = max(states, key=lambda state: (state.is_leader, state.term))
         leader = leader_state.device

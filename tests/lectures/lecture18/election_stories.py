@@ -59,7 +59,11 @@ def the_leader_crashes(story, cluster):
 
 
 def partitions_come_and_go(story, cluster):
-    """The leader is cut off and comes back. Then there is no majority, and then a bare one."""
+    """The servers go through a series of partitions, and elect a leader whenever they can.
+
+    First the leader is cut off, and comes back. Next, no group has a majority. Then one server
+    joins the largest group, which gives that group a bare majority.
+    """
     first_leader = cluster.expect_leader()
     story.cut([first_leader])
     cluster.expect_leader(cluster.list_others(first_leader))
@@ -126,9 +130,11 @@ def a_vote_request_is_answered_from_later_terms(story, cluster):
 
 
 def answer_from_later_terms(story, cluster, request_class):
-    """Let a follower move through later terms, and answer a leader's old request from each.
+    """Make a leader learn of later terms only through replies.
 
-    Apart from these replies, the leader receives only futile messages.
+    A follower is made to time out again and again, which raises its term. Each time, it gets a copy
+    of the leader's last request of `request_class`, and replies with its new term. All other
+    messages to the leader are lost, or are old messages that it must ignore.
     """
     leader = cluster.expect_leader()
     start_time = story.now
@@ -164,7 +170,10 @@ def answer_from_later_terms(story, cluster, request_class):
 
 
 def two_candidates_share_a_term(story, cluster):
-    """Two servers are candidates in one term. The requests of one arrive when the other has won."""
+    """Two servers become candidates in the same term.
+
+    Their vote requests are delayed, so that the loser's arrive only after the winner is elected.
+    """
     leader = cluster.expect_leader()
     candidates = cluster.list_others(leader)[:2]
     next_term = cluster.inspect(leader).term + 1
@@ -191,7 +200,7 @@ def two_candidates_share_a_term(story, cluster):
 
 
 def find_rival_requests(sends, term):
-    """Return the sends of vote requests for a term, or None if they are all from one candidate."""
+    """Return the sends of vote requests for a term, or None unless two candidates have sent any."""
     vote_requests = [send for send in sends if isinstance(send.message, RequestVote)]
     requests = [send for send in vote_requests if send.message.term == term]
     candidates = {send.device for send in requests}
@@ -224,7 +233,11 @@ def votes_arrive_in_a_later_term(story, cluster):
 
 
 def find_outdated_majority(cluster, lost_votes):
-    """Return votes from earlier terms that would elect a candidate if it counted them, or None."""
+    """Return old votes that would wrongly elect a current candidate, or None.
+
+    `lost_votes` are the send events of granted votes. The result has one for each voter, all from
+    terms before the candidate's. With its own vote, they make a majority.
+    """
     for server in cluster.servers:
         state = cluster.inspect(server)
         votes_by_voter = {
@@ -238,7 +251,11 @@ def find_outdated_majority(cluster, lost_votes):
 
 
 def one_voter_at_a_time(story, cluster):
-    """A candidate among five gets one vote three times, and in a later term another one."""
+    """A candidate among five servers gets three copies of a single vote, in each of two terms.
+
+    The voter differs between the terms. This exposes a candidate that counts duplicates, or that
+    keeps the votes of an earlier term.
+    """
     candidate, *voters = cluster.servers
     cluster.silence_rivals(candidate)
     for voter in voters[:2]:

@@ -30,9 +30,9 @@ SNAPSHOT_OFFSET = 2
 
 
 def a_snapshot_arrives_after_its_entries(story, cluster):
-    """A follower gets a snapshot when it already has the entries that it covers, and one more.
+    """A follower gets a snapshot when its log already reaches one entry beyond that snapshot.
 
-    This needs a client for each entry.
+    The follower has not committed these entries yet. The run needs a client for each entry.
     """
     leader = cluster.expect_leader()
     follower = cluster.list_others(leader)[0]
@@ -61,9 +61,10 @@ def a_snapshot_arrives_after_its_entries(story, cluster):
 
 
 def withhold_entries_and_snapshot(story, cluster, leader, follower):
-    """Let a leader take a snapshot of all but its last entry, while a follower gets none of them.
+    """Let a leader take a snapshot of all but its last entry, while a follower gets no entries.
 
-    Return two lists of send events: those of the lost entries, and those of the lost snapshots.
+    All confirmations are lost, so that the story controls how far the leader commits. Return two
+    lists of send events: the entries that the follower has missed, and the snapshots.
     """
     heartbeats = list_last_heartbeat(story, follower)
     start_index = cluster.inspect(leader).last_index
@@ -104,7 +105,7 @@ def list_last_heartbeat(story, follower):
 
 
 def list_acks(rule, index):
-    """Return the sends that a rule for successful replies has caught, and that confirm `index`."""
+    """Return the lost replies that confirm at least `index`. `rule` is what has lost them."""
     return [send for send in rule.events if send.message.match_index >= index]
 
 
@@ -126,9 +127,10 @@ def wait_with_heartbeats(story, heartbeats, list_sends, max_copies=MAX_HEARTBEAT
 
 
 def a_snapshot_arrives_after_its_commit(story, cluster):
-    """A follower gets a snapshot when it has committed more, but its own snapshot covers less.
+    """A follower gets a snapshot that is newer than its own, but older than its commit index.
 
-    For that, it has to take its snapshots at other indices than its leader, or only when idle.
+    This can happen only if the follower takes its snapshots at other indices than the leader, or
+    only when it is idle. `SnapshotRace` has the steps for both kinds of program.
     """
     leader = cluster.expect_leader()
     follower = cluster.list_others(leader)[0]
@@ -140,10 +142,11 @@ def a_snapshot_arrives_after_its_commit(story, cluster):
         race.lose(RequestVote, "the requests for votes")
         snapshots = race.lose(InstallSnapshot, "the snapshots")
         first_snapshot_index = race.offset_first_snapshots()
-    if first_snapshot_index is None:
+    if first_snapshot_index is None:  # The snapshots are too frequent to fit another in between.
         return
     with story.told_as(f"the leader's next snapshot is lost, and server {follower} commits more"):
-        if first_snapshot_index:
+        takes_snapshots_while_busy = first_snapshot_index != 0
+        if takes_snapshots_while_busy:
             race.overtake_busy_snapshot(first_snapshot_index)
         else:
             race.overtake_idle_snapshot(snapshots)
@@ -218,9 +221,10 @@ class SnapshotRace:
         return first_index
 
     def overtake_busy_snapshot(self, first_index):
-        """Make the leader send the snapshot after the one at `first_index`, and then commit more.
+        """Make the leader send its next snapshot, and then let the follower commit beyond it.
 
-        The leader sends it because the follower's replies are lost, and so the follower seems slow.
+        `first_index` is the index of the leader's current snapshot. The follower's replies are lost
+        for a while, so the leader believes that the follower needs the next snapshot.
         """
         acks = self.lose(AppendReply, "the successful replies", is_ack)
         self._write_until(lambda leader: leader.snapshot_index > first_index)
@@ -231,9 +235,11 @@ class SnapshotRace:
         self._write_until(lambda leader: leader.commit_index > commit_index)
 
     def overtake_idle_snapshot(self, snapshots):
-        """Let the follower learn that a long log is committed only together with one more entry.
+        """Make an idle leader send a snapshot, and then let the follower commit beyond it.
 
-        In between, the idle leader takes a snapshot, which the rule `snapshots` catches.
+        The leader commits more entries than an idle log may hold, so it has to take a snapshot. The
+        follower does not hear of the last commit, and so takes no snapshot at that index.
+        `snapshots` is the rule that loses the leader's snapshots.
         """
         story = self._story
         story.wait(SNAPSHOT_TIME + ROUND_TRIP)
@@ -257,6 +263,7 @@ class SnapshotRace:
         acks.end()
         last_acks = acks.events[-1:]
         story.repeat(heartbeats + last_acks, "an old heartbeat and the last reply")
+        # With one more entry, the follower's commit index jumps past the lost snapshot.
         story.cue(self._client, "do", "append", "x", "a")
         story.wait(BEFORE_TIMEOUT)
         story.repeat(heartbeats, "an old heartbeat")

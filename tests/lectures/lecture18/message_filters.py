@@ -47,6 +47,7 @@ def is_futile(message, receiver):
         return False
     if message.term < receiver.term:
         return True
+    # Of the requests that are not stale, only a vote request can call for a refusal.
     if not isinstance(message, RequestVote):
         return False
     if message.term == receiver.term and receiver.voted_for not in (None, message.source):

@@ -36,10 +36,10 @@ def a_leader_in_a_minority_gets_a_read(story, cluster):
 
 
 def new_leader_gets_a_read(story):
-    """A new leader has a put in its log, but does not know that the client has its answer.
+    """A new leader is asked for a key before it knows that the last put is committed.
 
-    It has led before, so whatever it remembers of that term is misleading. Its only follower lacks
-    the put, and so can confirm the leader with a refusal, which commits nothing.
+    This server has led before, so whatever it remembers of that term is misleading. Its only
+    follower lacks the put. That follower's refusal confirms the leadership, but commits nothing.
 
     Return a function that delays the commit a little longer, and then expects the answer.
     """
@@ -111,12 +111,12 @@ def delay_commit(story, expect_answer):
 
 
 def deposed_leader_gets_a_read(story):
-    """A leader has just been replaced, and replies from the time before are still on their way.
+    """A leader gets a read just after it has been replaced, followed by outdated replies.
 
-    They answer a heartbeat, or whatever it has sent for another get that is still pending. All this
-    happens so fast that a lease would still be valid on the leader's own clock.
+    The replies answer an earlier heartbeat or an earlier get, so they do not prove that the server
+    still leads. Everything happens so fast that a lease would still be valid on its clock.
 
-    Return a function that gives the leader time to answer, although it must not.
+    Return a function that gives the old leader time to answer, although it must not.
     """
     cluster = Cluster(story)
     reader, writer, early_reader = cluster.clients
@@ -151,6 +151,9 @@ def deposed_leader_gets_a_read(story):
 
 
 def keep_last_of_each_class(sends):
-    """Return the last send of each message class, since every further one multiplies the orders."""
+    """Return only the last send of each message class.
+
+    Every additional message in transit would multiply the orders that a search has to try.
+    """
     last_by_class = {type(send.message): send for send in sends}
     return list(last_by_class.values())

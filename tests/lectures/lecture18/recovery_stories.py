@@ -13,7 +13,10 @@ CHURN_PAUSES = (0.02, 0.1, 0.5, 1.0)
 
 
 def all_servers_restart(story, cluster):
-    """All servers restart at once, and then again when only some of them have the last entry."""
+    """All servers crash and restart, twice.
+
+    The second time, a minority has missed the last entry, and comes back with only the leader.
+    """
     cluster.expect_agreement()
     story.crash(*cluster.servers)
     story.restart(*cluster.servers)

@@ -22,7 +22,7 @@ DUPLICATE_DELIVERY_TIME = 0.15
 
 
 def commands_in_a_calm_network(story, cluster):
-    """All servers apply two commands, and a follower refuses one. Return the leader."""
+    """All servers apply two commands. A follower refuses a command. Return the leader."""
     leader = cluster.expect_agreement()
     expect_refusal(story, cluster.list_others(leader)[0])
     cluster.expect_applied(cluster.submit(leader), leader)
@@ -30,7 +30,11 @@ def commands_in_a_calm_network(story, cluster):
 
 
 def unusual_commands(story, cluster):
-    """A leader gets many commands at once, and an empty one twice. A candidate is offered one."""
+    """Submit commands in ways that a program may not expect.
+
+    The leader gets five commands at once, and then the empty string twice. Finally, a follower is
+    cut off and becomes a candidate, and must still refuse a command.
+    """
     leader = commands_in_a_calm_network(story, cluster)
     cluster.expect_applied(cluster.submit(leader, commands=5), leader)
     for times in (1, 2):
@@ -128,7 +132,11 @@ def a_leader_returns_with_a_longer_log(story, cluster):
 
 
 def a_leader_returns_with_a_partly_right_log(story, cluster):
-    """A leader returns with many entries that were committed without it, and a few wrong ones."""
+    """A former leader comes back with a log of which only the end is wrong.
+
+    Its first entries have reached one follower, which is elected and commits them. Its last three
+    entries have reached nobody, and have to be overwritten.
+    """
     old_leader = cluster.expect_leader()
     heir = cluster.list_others(old_leader)[0]
     replicate_only_to(story, cluster, old_leader, heir)
@@ -189,9 +197,10 @@ def old_messages_are_duplicated(story, cluster):
 
 
 def replies_arrive_in_a_later_term(story, cluster):
-    """A follower's replies reach a leader in a later term, when other entries have those indices.
+    """A reelected leader gets copies of a follower's replies from its earlier term.
 
-    This needs five servers.
+    The entries that those replies confirmed have been overwritten since, so the leader must not
+    count the replies. This needs five servers.
     """
     leader = cluster.expect_agreement()
     minority = cluster.choose_minority_with(leader)
@@ -218,9 +227,10 @@ def replies_arrive_in_a_later_term(story, cluster):
 
 
 def fake_a_majority(story, cluster, leader, old_acks, log_length):
-    """Leave a leader with one live follower, and repeat another one's replies from an earlier term.
+    """Tempt a leader to commit with the help of `old_acks`, which are from an earlier term.
 
-    The leader's log is first filled up to `log_length`, so that the replies seem to confirm it.
+    The leader can reach only one follower, so it is one confirmation short of a majority. Its log
+    is filled up to `log_length`, so that the old replies seem to confirm the new entries.
     """
     old_follower = old_acks[0].device
     live_follower = cluster.list_others(leader, old_follower)[0]
@@ -260,7 +270,8 @@ def figure_8(story, cluster):
 def replicate_in_a_later_term(story, cluster, leader, entry_count):
     """Give a leader new entries that reach one follower only after the leader is elected again.
 
-    Return the send event of a lost reply that confirms some of them and nothing newer, or None.
+    The follower's confirmations are lost. Return the send event of a reply that confirms only
+    entries from the old term, or None if the current leader has no such reply.
     """
     follower = cluster.list_others(leader)[0]
     old_term = cluster.inspect(leader).term
@@ -304,7 +315,11 @@ def depose_and_restore(story, cluster, leader, follower, term):
 
 
 def followers_are_far_behind(story, cluster):
-    """One server has many conflicting entries. Among five, another one lacks as many entries."""
+    """Servers whose logs are far from the leader's must catch up after only a few refusals.
+
+    The old leader has many conflicting entries. With five servers, a second server has missed just
+    as many entries.
+    """
     entry_count = 2 * MOST_REFUSALS
     old_leader = cluster.expect_agreement()
     stragglers = cluster.choose_minority_with(old_leader)

@@ -27,7 +27,11 @@ def unusual_values(story, cluster):
 
 
 def answers_are_lost(story, cluster):
-    """A get and a put are retried after another client's write, and an append after a restart."""
+    """A client has to retry a get, a put and an append, because the answers are lost.
+
+    Each time, another client changes the key in between. Before the append is answered, all servers
+    also restart.
+    """
     _, second_client = cluster.clients
     cluster.expect_leader()
     retry_after_a_write(story, cluster, "get", "x")

@@ -51,7 +51,7 @@ def expect_short_logs(story, cluster):
 
 
 def expect_catching_up(story, cluster, server):
-    """Expect a leader, and then that `server` applies or installs all that it has committed."""
+    """Expect that a leader is elected, and that `server` catches up with its commit index."""
     leader = cluster.expect_leader()
     commit_index = cluster.inspect(leader).commit_index
     story.until(
@@ -74,9 +74,10 @@ def serve_from_snapshot(story, cluster, server, restarting_servers):
 
 
 def a_snapshot_meets_a_conflicting_log(story, cluster):
-    """A former leader has other entries than a snapshot, both up to its last index and after it.
+    """A former leader gets a snapshot that conflicts with its log, and ends before that log does.
 
-    This needs a client for each of those entries, and one more that writes to the majority.
+    The server has to discard its whole log. The run needs a client for each conflicting entry, and
+    one more client that writes to the majority.
     """
     old_leader = cluster.expect_leader()
     writer, *stranded_clients = cluster.clients

@@ -16,6 +16,7 @@ def the_uncertain_wait(run):
     crash = next(run.trace.of("crash"), None)
     if crash is None:  # The adversary strikes only once all accounts have prepared.
         return describe_missing_prepare(run)
+    # No bank may decide before the coordinator is back.
     for event in run.trace.of("log", "restart"):
         if event.kind == "restart":
             break

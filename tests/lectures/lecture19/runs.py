@@ -71,8 +71,8 @@ def require_promises_under_stress(submission, runs, **bounds):
 def inject_at_each_message(submission, faults, then=(), guarantees=None, **options):
     """Check a run without faults, and then one run for each of its messages and each of `faults`.
 
-    With `then`, each of those runs is repeated with a second fault: every one of that list, at
-    every later message. `guarantees` replaces the default, which is all that the algorithm
+    `then` is a list of second faults. Each faulty run is repeated with each second fault, at each
+    later message. `guarantees` are the properties to check; the default is all that the algorithm
     promises.
     """
     if guarantees is None:
@@ -81,7 +81,10 @@ def inject_at_each_message(submission, faults, then=(), guarantees=None, **optio
     runs = build_runs(submission.with_seeds(1), **options)
 
     def explore(fault_plan, fault_lists):
-        """Check a plan, and all plans that extend it by one fault from each list in turn."""
+        """Check the run with `fault_plan`, and recurse with one more fault added to the plan.
+
+        The first of `fault_lists` has the candidates for the next fault, and so on.
+        """
         targets = check_fault_plan(runs, fault_plan, guarantees)
         if not fault_lists:
             return
@@ -98,6 +101,7 @@ def check_fault_plan(runs, fault_plan, guarantees):
 
     Returns the numbers of the messages after the last fault at which another is worth trying.
     """
+    # The adversary fills this set during the run.
     targets = set()
     faulty_runs = replace(runs, adversary=lambda config: MessageFaultAdversary(fault_plan, targets))
     check_with_rules(faulty_runs, *guarantees)
@@ -122,7 +126,8 @@ def list_guarantees(submission):
 def require_every_vote(submission):
     """Fail a program that commits without the vote of a bank.
 
-    Timeouts belong to task 3, so a device may get stuck or fail while it waits for that vote.
+    Timeouts belong to task 3, so a device may get stuck or fail while it waits for that vote. Every
+    failure except a violation of safety is therefore ignored.
     """
     try:
         build_runs(submission, story=a_bank_is_never_asked).satisfy(*SAFETY)
@@ -135,6 +140,7 @@ def require_every_vote(submission):
 
 def require_blocking_scenario(submission, name, check):
     """Require that the student's scenario `BLOCKING[name]` of task 5 passes `check` safely."""
+    # This run serves only to load the student's file, and see if the scenario is filled in.
     for run in build_runs(submission, types=SYNC):
         scenarios = required(run.module, "BLOCKING")
         if isinstance(scenarios, dict) and not scenarios.get(name):

@@ -35,7 +35,10 @@ def an_account_is_closed_at_the_start(bank):
 
 
 def no_vote_and_no_decision_comes(story):
-    """The coordinator may ask bank 1 again, but must not commit, as it never gets that vote."""
+    """The vote of bank 1 never arrives, and all decisions are lost.
+
+    The coordinator may ask bank 1 again, but must not commit.
+    """
     withhold_vote_and_decisions(story)
     story.wait(PAST_DEADLINE + LONG)
 

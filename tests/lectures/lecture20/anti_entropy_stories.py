@@ -46,7 +46,10 @@ def elements_are_added_and_removed(story):
 
 
 def may_have_merged_removal(data, element):
-    """Return whether a set records the removal of an element, or is of a type that cannot tell."""
+    """Return False only if a replica's `data` has certainly missed the removal of `element`.
+
+    Only the provided `TwoPhaseSet` can be inspected, so any other data type passes.
+    """
     return not isinstance(data, TwoPhaseSet) or element in data.removed
 
 
@@ -61,9 +64,11 @@ def a_replica_is_cut_off_repeatedly(story):
 
 
 def update_during_partitions(story, seconds, writer_groups):
-    """Cut off the last replica once for each group, whose writers each add an element meanwhile.
+    """Cut off the last replica repeatedly, and expect all replicas to catch up each time.
 
-    A writer is a position in `story.devices`, so -1 is the replica that is cut off.
+    There is one partition of so many `seconds` for each group in `writer_groups`. During it, each
+    writer in the group adds a new element. A writer is a position in `story.devices`, so -1 is the
+    replica that is cut off.
     """
     take_over_replicas(story)
     last_replica = story.devices[-1].index
@@ -84,9 +89,10 @@ def update_during_partitions(story, seconds, writer_groups):
 
 
 def an_update_overtakes_the_answers(story):
-    """The answers to one update arrive after a second update, all messages about which are lost.
+    """Replica 0 gets the answers to its first update only after it has made a second update.
 
-    This exposes a replica that takes an old acknowledgment for one of its current state.
+    All messages about the second update are lost. This exposes a replica that mistakes an old
+    acknowledgment for an acknowledgment of its current state.
     """
     take_over_replicas(story)
     hold_rule = story.hold(lambda message: message.destination == 0, "the messages to replica 0")
