@@ -58,6 +58,7 @@ class PingMoments(KeyMoments):
         route = self._route_by_serial.pop(ping.serial, None)
         if route is None:
             return ""
+        # The device will pass on a foreign ping, and the ping that it sends continues this route.
         if route.origin != device:
             self._last_route_by_device[device] = route
         elif route.hops > 1:

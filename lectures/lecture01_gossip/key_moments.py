@@ -24,12 +24,18 @@ class GossipMoments(KeyMoments):
         self._informed_devices: set[int] = set()
 
     def read(self, device: Any) -> bool:
-        """Return whether a device knows every secret. A `Turn` has that in `before` and `after`."""
+        """Return whether a device knows every secret.
+
+        `describe` gets this result as `turn.before` and `turn.after`.
+        """
         secrets = peek_secrets(device) or set()
         return secrets.issuperset(range(peek.number_of_devices(device)))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """If a device learns its last secret in a turn, yield a caption for its last receipt."""
+        """Count the messages of a turn, and caption the receipt that completes a device's secrets.
+
+        Only the first and the last device to learn all secrets get a caption.
+        """
         knew_all = turn.before
         knows_all = turn.after
         decisive_receipt = None

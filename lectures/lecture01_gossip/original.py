@@ -61,7 +61,11 @@ def find_kept_secrets(run: GradedRun, index: int, secrets: set[Hashable]) -> set
 
 
 def may_hold_all_secrets(run: GradedRun, index: int) -> bool:
-    """Return whether a device may hold all secrets, when the messages do not show what they are."""
+    """Return whether a device may hold all secrets, judging only by how many it has.
+
+    This is for programs whose messages do not show the secrets. A device without the attribute
+    `_secrets` cannot be checked, and gets the benefit of the doubt.
+    """
     from lectures.lecture01_gossip.original_properties import find_held_secrets
 
     indices: set[Hashable] = set(range(run.config.devices))

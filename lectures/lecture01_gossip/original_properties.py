@@ -39,9 +39,10 @@ class EveryoneKnowsOrHasHeard(EveryoneKnowsAll):
 
 
 def find_held_secrets(device: Any, candidates: set[Hashable]) -> set[Hashable] | None:
-    """Return a device's `_secrets`, plus those `candidates` that are in its other collections.
+    """Return the secrets that a device stores, or None if it has no attribute `_secrets`.
 
-    Returns None if the device has no attribute `_secrets`.
+    A program may keep some secrets outside of `_secrets`. So any of the `candidates` that is found
+    in another set, list or dictionary of the device counts too.
     """
     secrets = get_secrets(device)
     if secrets is None:

@@ -92,7 +92,11 @@ class EveryoneKnowsAll(Property):
                 return
 
     def _report(self, index: int, missing_secrets: list[int], known_count: int) -> None:
-        """Report the secrets that a device lacks, or only their number if they are not known."""
+        """Report that device `index` does not know all secrets.
+
+        `missing_secrets` is empty if the secrets can only be counted. The report then says that the
+        device knows `known_count` of them.
+        """
         if missing_secrets:
             noun = "secret" if len(missing_secrets) == 1 else "secrets"
             reason = f"device {index} does not know {noun} {words.listed(missing_secrets)}"
@@ -124,7 +128,10 @@ class EveryoneKnowsAll(Property):
 
 
 def _are_secrets_indices(secrets_by_device: Mapping[int, set[Hashable]]) -> bool:
-    """Return whether at least half of the devices have their own index among their secrets."""
+    """Return whether at least half of the devices have their own index among their secrets.
+
+    If so, the program presumably uses the index of a device as its secret, as the template does.
+    """
     matches = [index for index, secrets in secrets_by_device.items() if index in secrets]
     return 2 * len(matches) >= len(secrets_by_device)
 

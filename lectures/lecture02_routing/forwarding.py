@@ -79,16 +79,22 @@ class Delivery(Property):
         self._message_count = 0
 
     def on_send(self, event: Event) -> None:
-        """Count a message that starts its route, or that a device forwards."""
+        """Count a routed message that starts its route, or that a device forwards.
+
+        This also updates the dead ends of the message: the events after which it may have got no
+        further. If the message never arrives, the report shows the last of them.
+        """
         key = self._identify(event.envelope)
         if key is None:
             return
         self._count_copies(event, key, 1)
+        # A device that has never had this message is its origin, so one more delivery is due.
         if (key, event.device) not in self.holders:
             self.holders.add((key, event.device))
             self.undelivered[key] += 1
             self._message_count += 1
         dead_ends = self._dead_ends.setdefault(key, [event])
+        # The device passes the message on, so its receipt of the message is no dead end after all.
         for position, dead_end in enumerate(dead_ends):
             if dead_end.kind == "receive" and dead_end.device == event.device:
                 del dead_ends[position]
@@ -101,7 +107,10 @@ class Delivery(Property):
             self._count_copies(event, key, 1)
 
     def on_receive(self, event: Event) -> None:
-        """Count a message as delivered at its final destination, and as held anywhere else."""
+        """Count a routed message as delivered if it has reached its final destination.
+
+        At any other device, the receipt is a dead end until that device forwards the message.
+        """
         key = self._identify(event.envelope)
         if key is None:
             return
@@ -113,7 +122,10 @@ class Delivery(Property):
             self._dead_ends.setdefault(key, []).append(event)
 
     def on_lose(self, event: Event) -> None:
-        """Remember that a lost message has got no further than its sender."""
+        """Remember that a lost message has got no further than its sender.
+
+        The send counts as a dead end, which the report may show if the message never arrives.
+        """
         envelope = event.envelope
         key = self._identify(envelope)
         if key is None:
@@ -237,6 +249,8 @@ class NoLoops(Property):
         hop = (key, sender, receiver)
         send_count = self.sends_by_hop.get(hop, 0) + 1
         self.sends_by_hop[hop] = send_count
+        # Equal messages cannot be told apart. A send that no receipt accounts for starts another
+        # message with this key, and each such message may use the link twice.
         if send_count > self.receipts_by_device[key, sender] + self.starts_by_hop[hop]:
             self.starts_by_hop[hop] += 1
             self.messages_by_key[key] += 1

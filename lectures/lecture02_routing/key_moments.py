@@ -25,7 +25,7 @@ class RoutingMoments(KeyMoments):
         self._hops_by_serial: dict[int, int] = {}
 
     def read(self, device: Any) -> _Routes:
-        """Return the routes of a device. A `Turn` has them in `before` and `after`."""
+        """Return a device's routes, which `describe` gets as `turn.before` and `turn.after`."""
         return _parse_routes(peek.attribute(device, "routing_table"))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
@@ -35,7 +35,11 @@ class RoutingMoments(KeyMoments):
             yield from _describe_route_changes(turn)
 
     def _describe_arrivals(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Count the hops of a turn's packets, and yield a caption for each that ends its route."""
+        """Yield a caption for each packet that reaches its last node in a turn, with its hops.
+
+        Each hop is a new message. So a packet that the device sends takes over the hop count of the
+        packet with the same first and last node that it has received in this turn.
+        """
         # The hops of the packets that were received in this turn, by their first and last node.
         hops_by_route: dict[tuple[object, object], int] = {}
         for event in _list_message_events(turn, "RoutableMessage"):
@@ -98,10 +102,11 @@ def _describe_route_changes(turn: Turn) -> Iterator[tuple[Event, str]]:
 def _describe_first_change(
     old_routes: _Routes, new_routes: _Routes, last_receipts: dict[int, Event]
 ) -> tuple[Event, str] | None:
-    """Return the receipt that has changed the distance of a route, and a caption for it.
+    """Find the first route whose distance has changed, and return its cause with a caption.
 
-    `last_receipts` has the latest table from each neighbor. The route to device 0 is preferred,
-    because the picture shows it.
+    The cause is the latest receipt of a table from the route's next hop, which `last_receipts` has
+    for each neighbor. The route to device 0 is tried first, because the picture shows it. Returns
+    None if no received table explains a change.
     """
     for destination in sorted(old_routes.keys() & new_routes.keys()):
         old_hop, old_distance = old_routes[destination]

@@ -33,17 +33,21 @@ EARLIER = EarlierTemplates(
 
 
 def choose_ring_sizes(submission: Submission, usual: Collection[int]) -> Collection[int]:
-    """Return the `usual` ring sizes, unless the file names a device that a small ring lacks."""
+    """Return the ring sizes on which to test a file from the original course.
+
+    These are the `usual` sizes, unless the file refers to a device that a small ring lacks. It then
+    gets the ring size from that course's text.
+    """
     if submission.needs_devices(_ORIGINAL_RING_SIZE, few=4):
         return (_ORIGINAL_RING_SIZE,)
     return usual
 
 
 def find_excused_rows(device: int, rows: Mapping[int, Any], size: int) -> set[int]:
-    """Return the destination, if any, that a "complete" table may lack on a ring of this size.
+    """Return the destinations (at most one) that a table may lack and still be called complete.
 
-    The rules in the original text expect `size - 1` rows. If one of these is the device's row for
-    itself, they do not notice that another one is missing.
+    The original course considers a table complete once it has `size - 1` rows. If `device` has a
+    row for itself, that count is reached while one real destination is still missing.
     """
     missing_destinations = set(range(size)) - set(rows)
     if device in rows and len(missing_destinations) == 1:

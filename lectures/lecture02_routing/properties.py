@@ -226,14 +226,16 @@ class ShortestRoutes(Property):
     def _diagnose_offer(
         self, tables: Tables, link: _Link, destination: int, best_offer: int
     ) -> _Diagnosis | None:
-        """Tell whether a neighbor's route to `destination` was ignored, or was never offered.
+        """Explain why a device lacks a route that its neighbor has: it was ignored or never sent.
 
-        Returns None if the neighbor does not know a route with the distance `best_offer`.
+        `link` is the pair (neighbor, device), and `best_offer` is the distance to `destination`
+        from a neighbor on a shortest path. Returns None if this neighbor has no such route.
         """
         neighbor, device = link
         wrong_row = _locate_row(device, destination)
         last_message = self._last_table_message.get(link)
         offered_row = self._offers.get(link, {}).get(destination)
+        # If the neighbor has offered the route, or is the destination, the device is at fault.
         if neighbor == destination or get_distance(offered_row) == best_offer:
             if last_message is None:
                 return _Diagnosis("", [wrong_row])
@@ -253,7 +255,11 @@ class ShortestRoutes(Property):
     def _diagnose_next_hop(
         self, neighbors: Collection[int], device: int, destination: int, row: Any
     ) -> _Diagnosis:
-        """Diagnose a wrong row that is not too long, by comparing it with its next hop's offer."""
+        """Explain why `row` is wrong, although its distance is not too large.
+
+        Either the next hop is not one of the `neighbors`, or the row does not follow from the last
+        table that the next hop has sent, or that table was wrong already.
+        """
         wrong_row = _locate_row(device, destination)
         if not isinstance(row, (list, tuple)):
             return _Diagnosis(_NEXT_HOP_HINT, [wrong_row])
@@ -264,6 +270,7 @@ class ShortestRoutes(Property):
         if link not in self._offers:
             return _Diagnosis("", [wrong_row])
         if get_distance(self._offers[link].get(destination)) == distance - 1:
+            # The row matches the offer, so the search for the cause starts at the next hop.
             return _Diagnosis("", [_locate_row(next_hop, destination), wrong_row])
         ignored_table = about.ignored(self._last_table_message[link])
         return _Diagnosis(_SHORT_ROUTE_HINT, [wrong_row, ignored_table])

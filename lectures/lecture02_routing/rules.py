@@ -53,7 +53,11 @@ class OfferRule(Property):
             offers[neighbor, destination] = min(distance, previous_offer)
 
     def on_send(self, event: Event) -> None:
-        """Report a row that no offer explains in a table that a device sends."""
+        """Report a row that no offer explains in a table that a device sends.
+
+        A table that the device sends before it has received any offer is not checked. It shows
+        instead whether the program uses the template's format.
+        """
         rows = {
             destination: row
             for destination, row in self._read_rows(event).items()
@@ -170,7 +174,11 @@ class WholeMerge(Property):
         return {}
 
     def _begin_merge(self, receipt: Event) -> None:
-        """Work out what a device can gain from a table, and keep that if it is several rows."""
+        """Record which rows of a received table are better than those that the device has.
+
+        `_check_merge` later looks whether the device has taken them. A merge with a single better
+        row is not recorded, because it cannot be done in part.
+        """
         device = receipt.device
         current_rows = self._read_current_rows(device)
         offers = _parse_rows(receipt.envelope.fields.get("table"))
@@ -182,6 +190,7 @@ class WholeMerge(Property):
             is_usable = device not in (destination, next_hop)
             if is_usable and _is_better(row, current_rows.get(destination)):
                 better_rows[destination] = row
+                # If the device takes this row, it can only be from this table.
                 if (device, destination, row) not in self._past_offers:
                     unique_rows[destination] = row
             self._past_offers.add((device, destination, row))
@@ -196,10 +205,13 @@ class WholeMerge(Property):
             for destination, row in merge.unique_rows.items()
             if current_rows.get(destination) == row
         ]
+        # Without a row that only this table has offered, the device may have postponed the merge.
         if not updated_destinations:
             return
         self._merge_count += 1
         for destination, row in merge.better_rows.items():
+            # A route that leads halfway around the ring or farther may be skipped, because the
+            # other direction is at least as short.
             is_less_than_halfway = 2 * get_distance(row) < self.number_of_devices
             if is_less_than_halfway and _is_better(row, current_rows.get(destination)):
                 device = merge.receipt.device

@@ -65,7 +65,11 @@ def make_table_reader(
 
 
 def _has_distance_first(tables: Tables, network: Network) -> bool:
-    """Return whether there are links, and the row for each neighbor is (1, neighbor)."""
+    """Return whether the program stores its rows as (distance, next hop).
+
+    The rows for direct neighbors show that, since each must then be (1, neighbor). The result is
+    False for a network without links.
+    """
     has_links = False
     for device, rows in tables.items():
         for neighbor in network[device]:

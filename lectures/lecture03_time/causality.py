@@ -88,9 +88,10 @@ class _StampProperty(Property):
         return f"{len(self.stamps)} stamps"
 
     def _list_other_events(self, event_id: _EventId) -> list[_EventId]:
-        """Return the other events that have a stamp: the direct causes, then the latest first.
+        """Return all other events that have a stamp, in the order in which to compare them.
 
-        With this order, a report shows two events that are close to each other.
+        The direct causes of `event_id` come first, and then the rest from newest to oldest. With
+        this order, a report shows two events that are close to each other.
         """
         candidates = dict.fromkeys([*self.direct_causes[event_id], *reversed(self.stamps)])
         return [other for other in candidates if other != event_id and other in self.stamps]
@@ -102,6 +103,7 @@ class _StampProperty(Property):
         direct_causes = self.direct_causes[last]
         if first in direct_causes:
             return [first, last]
+        # Step back to a direct cause that `first` leads to, preferring the smallest causal past.
         candidates = [cause for cause in direct_causes if first in self.all_causes[cause]]
         earliest_cause = min(candidates, key=lambda cause: len(self.all_causes[cause]))
         return [*self._find_chain(first, earliest_cause), last]
@@ -123,7 +125,11 @@ class _StampProperty(Property):
         hint: str,
         subjects: list[about.Subject],
     ) -> None:
-        """Report two events, and add the causal chain between them, or say that there is none."""
+        """Report a violation about two events, with the causal chain that connects them.
+
+        If the events are concurrent, the report says that there is no chain. For a violation about
+        a single event, `first` and `second` are equal.
+        """
         chain = self._find_chain(first, second)
         if not chain:
             chain = self._find_chain(second, first)

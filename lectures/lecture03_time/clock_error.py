@@ -99,6 +99,7 @@ def _predict_errors(exchange: Exchange, age: float) -> Iterator[tuple[float, str
     yield request_delay, f"the error equals the request's delay: {question}"
     if exchange.server_time > _MAX_DRIFT_ERROR:
         hint = "the time that the server was busy explains the error: where does it count?"
+        # The client may have added or subtracted half of the server's time, or all of it.
         for factor in (1 / 2, -1 / 2, 1, -1):
             yield asymmetry + factor * exchange.server_time, hint
 
@@ -164,6 +165,7 @@ class BoundedError(Property):
         extension = EXTENSION * self._count_failed_requests(reading)
         if reading.seconds < FIRST_READING + extension:
             return
+        # The subject of a reading is the time that the clock shows.
         error = reading.subject - self._get_true_time(reading)
         self._errors.append(abs(error))
         round_trip_error = self._bound_round_trip_error(reading.device)
@@ -200,7 +202,12 @@ class BoundedError(Property):
         return count
 
     def _bound_round_trip_error(self, client: int) -> float:
-        """Return the largest error that unequal delays can cause in a correct client's clock."""
+        """Return the largest error that unequal delays can cause in a correct client's clock.
+
+        By Cristian's bound, that is half of the round trip minus the shortest delay. The round trip
+        is the longest one that a client may have used, if it picks the fastest of `self.samples`
+        exchanges.
+        """
         exchanges = self._exchanges_by_client[client]
         if not exchanges:
             return 0.0
@@ -256,6 +263,8 @@ class BoundedError(Property):
         if diagnosis := self._find_miscalculation(reading, error):
             return diagnosis
 
+        # No known miscalculation fits. Look for an answer that has arrived after a newer request
+        # was sent, and otherwise show the slowest of the recent exchanges.
         recent_exchanges = exchanges[-2 * self.samples :]
         recent_exchanges.sort(key=lambda exchange: exchange.round_trip, reverse=True)
         requests = self._requests_by_client[reading.device]
@@ -281,9 +290,11 @@ class BoundedError(Property):
         return ""
 
     def _find_miscalculation(self, reading: Event, error: float) -> tuple[str, Exchange] | None:
-        """Return the hint for a common mistake, and an exchange in which it gives just this error.
+        """Look for a common mistake that would cause exactly this clock error.
 
-        The latest samples are tried first, beginning with the fastest, and then the older ones.
+        Each exchange of the client is tried as the one from which it has set its clock: the latest
+        samples first, beginning with the fastest, and then the older exchanges. Returns the hint
+        for the mistake together with the exchange, or None if no mistake fits.
         """
         exchanges = self._exchanges_by_client[reading.device]
         candidates = sorted(exchanges[-self.samples :], key=lambda exchange: exchange.duration)

@@ -21,7 +21,10 @@ class ClockMoments(KeyMoments):
         self._correction_narrator = _CorrectionNarrator()
 
     def read(self, device: Any) -> float | None:
-        """Return what a client adds to its clock. A `Turn` has that in `before` and `after`."""
+        """Return a client's clock correction, or None for a device that has none.
+
+        `describe` gets this result as `turn.before` and `turn.after`.
+        """
         correction: float | None = peek.attribute(device, "correction", (int, float))
         return correction
 
@@ -43,7 +46,11 @@ class _StampNarrator:
         self._past_by_message: dict[int, int] = {}
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield captions for the receipts of a turn, whose events have the device's last stamps."""
+        """Yield a caption for each receipt in a turn that moves the clock in a notable way.
+
+        A device appends one stamp for each send and receipt. So the events of this turn correspond
+        to the last entries of its list `stamps`.
+        """
         events = [event for event in turn.events if event.kind in ("send", "receive")]
         stamps = peek.attribute(turn.device, "stamps", list) or []
         first_position = len(stamps) - len(events)
@@ -62,6 +69,7 @@ class _StampNarrator:
 
         Returns whether it receives a message that is concurrent with the device's previous event.
         """
+        # A past is a bit set with one bit for each event, so `|` forms the union.
         device_past = self._past_by_device[event.device]
         message_past = self._past_by_message.pop(event.envelope.serial, 0)
         joint_past = device_past | message_past

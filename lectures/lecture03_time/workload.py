@@ -72,6 +72,7 @@ def _synchronize(client: Any) -> str:
     """End the client's current or next pause. Return a note for the user if it never pauses."""
     deadline = client.medium.now + _SYNCHRONIZE_TIMEOUT
     client.is_asked = True
+    # The client removes the attribute when it ends its pause, in `_pause_until_asked`.
     while hasattr(client, "is_asked") and client.medium.now < deadline:
         client.medium.wait_for_next_round()
     was_ignored = _take_synchronize_request(client)

@@ -115,7 +115,11 @@ class _SuzukiKasamiNarrator:
             self._requesters.remove(receiver)
 
     def _explain_handover(self, sender: int, receiver: int, queue: list[int]) -> str:
-        """Say why `receiver` gets the token before those in `queue`, or return an empty string."""
+        """Say why `receiver` is the next to get the token, or return an empty string if unclear.
+
+        `queue` has the devices that still wait in the token's queue. The provided algorithm serves
+        the queue in order, and appends new requesters in the order of their indices.
+        """
         if receiver not in self._requesters:
             return ""
         action = f"device {receiver} gets the token"
@@ -175,9 +179,11 @@ class _MaekawaNarrator:
             yield event, f"{words.devices(cycle)} each wait for a vote that {holder} has"
 
     def _find_cycle(self, voter: int) -> list[int]:
-        """Return devices that wait for each other, one of them for the vote of `voter`.
+        """Return the sorted devices of a cycle in which each waits for a vote that another holds.
 
-        The search is breadth-first, so the cycle is a shortest one. If there is none, it is empty.
+        The cycle must include the holder of `voter`'s vote, and a device that waits for this vote.
+        The search is breadth-first, so it finds a shortest cycle. The result is empty if there is
+        none.
         """
         holder = self._holders[voter]
         # In a chain, each device waits for a vote that the one before it holds.

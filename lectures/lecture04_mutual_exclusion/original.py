@@ -29,9 +29,10 @@ def _load_properties() -> Sequence[Declared]:
 
 
 def satisfy_in_one_type(runs: Callable[..., Runs], *judgements: Judgement) -> None:
-    """Require the checks to hold in either type of network, and else report the synchronous run.
+    """Require the checks to hold in the synchronous or the asynchronous network.
 
-    `runs` is a function that takes the keyword `types`, and returns the runs to check.
+    If they fail in both, the synchronous failure is raised. `runs` is a function that takes the
+    keyword `types`, and returns the runs to check.
     """
     from emulators.api.suites import Failed
 

@@ -46,7 +46,7 @@ def _annotate_grants(device: object, label: str, needed_count: int) -> Marks:
 
 
 def _annotate_pinger(device: object) -> Marks:
-    """Show how many pings each check of a device has found."""
+    """Show a `Pinger`'s list `heard`: how many pings it has found each time that it has looked."""
     ping_counts = peek.attribute(device, "heard", list) or []
     return {"cells": {"heard": ping_counts}}
 

@@ -64,9 +64,10 @@ class CarriesOn(Property):
                 self._check_deadline(run, device, self._last_entries.get(device))
 
     def _check_deadline(self, run: RunView, device: int, waits_since: Event | None) -> None:
-        """Report a device if the run has gone on too long after its wait began.
+        """Report a device that has waited for more than `REPAIR` seconds when the run ends.
 
-        The wait begins at the event `waits_since` or at the ring's last change, whichever is later.
+        `waits_since` is its last entry or its open request, if any. The wait starts over whenever a
+        device fails or joins the ring.
         """
         events = [event for event in (self._last_ring_change, waits_since) if event is not None]
         start_time = max((event.time for event in events), default=0)

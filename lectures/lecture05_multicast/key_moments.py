@@ -109,7 +109,10 @@ class MulticastMoments(KeyMoments):
             yield receipts[-1], captions[0]
 
     def _note_send(self, device: int, payload: str) -> None:
-        """Record the sender and the causes of a payload, which is a cause of the sender's next."""
+        """Record who has sent a payload, and which payloads are its direct causes.
+
+        The payload in turn becomes a cause of the next payload that this device sends.
+        """
         self._senders[payload] = device
         self._causes[payload] = self._next_causes[device]
         self._next_causes[device] = [payload]
@@ -119,14 +122,18 @@ class MulticastMoments(KeyMoments):
         self._next_causes[device].append(payload)
 
     def _find_missing_cause(self, device: int, payload: str) -> str:
-        """Return a direct cause of a payload that a device has not delivered, if there is one."""
+        """Return a payload's direct cause that a device has yet to deliver, or an empty string."""
         for cause in self._causes.get(payload, ()):
             if cause not in self._delivered_payloads[device]:
                 return cause
         return ""
 
     def _explain_delivery(self, turn: Turn, payload: str) -> str:
-        """Say what is notable about the delivery of a payload, or return an empty string."""
+        """Say what is notable about the delivery of a payload, or return an empty string.
+
+        A delivery is notable if it comes before that of a cause, if it overtakes a payload that has
+        arrived earlier, or if another device has relayed or resent the payload.
+        """
         action = f"device {turn.actor} delivers {payload}"
         cause = self._find_missing_cause(turn.actor, payload)
         # With groups, a cause need not be addressed to this device.
@@ -157,7 +164,11 @@ class MulticastMoments(KeyMoments):
         return ""
 
     def _explain_detour(self, turn: Turn, payload: str) -> str:
-        """Say who has resent or relayed a payload that is delivered at once, if anybody has."""
+        """Return a caption for a delivered payload that was resent or relayed, or an empty string.
+
+        The caption is given only if the turn has a single receipt and the device has no hold-back
+        queue, because only then that receipt is known to have caused the delivery.
+        """
         receipts = turn.received()
         if len(receipts) != 1 or peek_hold_back_queue(turn.device) is not None:
             return ""

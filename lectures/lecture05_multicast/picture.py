@@ -41,9 +41,10 @@ def _list_delivered_payloads(device: object) -> list[Any] | None:
 
 
 def _is_undelivered(message_id: Any, delivery_counts: list[Any], receiver: int | None) -> bool:
-    """Return whether a (sender, number) names another device's message that is not delivered yet.
+    """Return whether the device `receiver` has yet to deliver a message from another device.
 
-    `delivery_counts` says how many messages the device `receiver` has delivered from each sender.
+    `message_id` should be a (sender, number) pair, and `delivery_counts` says how many messages
+    `receiver` has delivered from each sender. The result is False if either has another form.
     """
     if not _is_pair(message_id):
         return False

@@ -62,7 +62,10 @@ class RisingProposals(Property):
             self.message_ids[payload] = None
 
     def _note_vote(self, vote: Event, number: int) -> None:
-        """Record and check the number that a device proposes, unless it has voted on it before."""
+        """Record the number that a device proposes for a message, and check that proposal.
+
+        A repeated vote of the same device on the same message is ignored.
+        """
         message_id = frozen(vote.envelope.fields.get("_message_id"))
         if (vote.device, message_id) in self.cast_votes:
             return
@@ -88,7 +91,10 @@ class RisingProposals(Property):
             )
 
     def on_call(self, event: Event) -> None:
-        """Note a delivered payload if its number is the highest that its device has delivered."""
+        """Note a delivered payload if its number is the highest that its device has delivered.
+
+        The largest number that was proposed for a payload stands in for its agreed number.
+        """
         observation = multicast.seen_among(multicast.CONTENTS, event, self.message_ids)
         if observation is None:
             return

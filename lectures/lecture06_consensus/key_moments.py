@@ -84,7 +84,10 @@ class ConsensusMoments(KeyMoments):
             self._promises_by_number[_peek_number(promise)].append(promise)
 
     def _describe_adoption(self, turn: Turn) -> Moments:
-        """If a proposer gives up its own value for one in a promise, say who has accepted that."""
+        """Yield a caption if a proposer sends a value from a promise instead of its own value.
+
+        The caption names the acceptor whose promise has reported that value.
+        """
         requests = turn.sent("RequestAcceptMessage")
         if not requests:
             return
@@ -119,6 +122,7 @@ class ConsensusMoments(KeyMoments):
 
 def _describe_rejections(turn: Turn) -> Moments:
     """Say which requests an acceptor leaves unanswered because it has promised a larger number."""
+    # The promise may rise during the turn, so it is followed from one receipt to the next.
     promised_number = turn.before.promised_number
     final_number = turn.after.promised_number
     if promised_number is None or final_number is None:

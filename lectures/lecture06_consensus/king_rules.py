@@ -157,8 +157,9 @@ class KingRules(Property):
             )
 
     def _check_value_after_phase(self, event: Event, value: int, phase: int) -> None:
-        """Report a device that must not have `value` after a phase. `event` is its next vote or
-        its decision.
+        """Report a device if the rules do not allow it to hold `value` after a phase.
+
+        `event` is where the device shows that value: its next vote, or its decision.
         """
         device = event.device
         tally = self._count_votes(device, phase)
@@ -206,7 +207,11 @@ class KingRules(Property):
         return ""
 
     def _check_early_decision(self, call: Event, value: int, last_phase: int) -> None:
-        """Report a device that skips phases, unless its decision may have a strong majority."""
+        """Report a device that decides `value` before all f + 1 phases are over.
+
+        That is allowed only if the value may have had a strong majority in `last_phase`, the last
+        phase that the device has completed.
+        """
         device = call.device
         completed_phases = last_phase + 1
         if completed_phases >= self._phase_count:
@@ -236,7 +241,10 @@ class KingRules(Property):
         return receipts[0] if receipts else None
 
     def _count_votes(self, device: int, phase: int) -> Tally:
-        """Return the votes that a device has received in a phase."""
+        """Return the votes that a device has received in a phase.
+
+        The vote of a sender that is missing or not credible counts as uncertain.
+        """
         round_number = _to_voting_round(phase)
         receipts_by_sender = self._receipts.get((device, round_number), {})
         votes = [
@@ -257,7 +265,11 @@ class KingRules(Property):
         )
 
     def _seems_honest(self, sender: int, receiver: int, round_number: int) -> bool:
-        """Return whether an honest `sender` could have sent what `receiver` got in one round."""
+        """Return whether an honest `sender` could have sent what `receiver` got in one round.
+
+        An honest device sends exactly one integer in a voting round. In a king's round, the king
+        does so, and all other devices are silent.
+        """
         receipts = self._list_receipts(receiver, sender, round_number)
         is_king_round = _is_king_round(round_number)
         king = _to_phase(round_number)

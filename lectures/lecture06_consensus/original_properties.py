@@ -34,7 +34,10 @@ def count_tolerated_liars(number_of_devices: int) -> int:
 
 
 def _read_vote(event: Event) -> Hashable:
-    """Return the field `value` of an event's message, or None. Of a list, the last item counts."""
+    """Return the vote in the message of an event: its field `value`, or None if it has none.
+
+    If that field is a sequence such as (phase, vote), the vote is its last item.
+    """
     value = event.envelope.field("value")
     if isinstance(value, (list, tuple)) and value:
         return frozen(value[-1])
@@ -98,7 +101,11 @@ class ObservedConsensus(consensus.Consensus):
             self._infer_proposal(event, vote)
 
     def _infer_proposal(self, send: Event, vote: Hashable) -> None:
-        """Take a device's first vote as its proposal, unless it sends the application's value."""
+        """Record a device's first `vote` as its proposal.
+
+        If the device has asked its application for a value and the message carries that value, the
+        application's value remains the proposal.
+        """
         application_value = self.proposals.get(send.device)
         parts = (frozen(part) for part in send.envelope.carried())
         if application_value is None or application_value not in parts:
@@ -132,9 +139,11 @@ class ObservedConsensus(consensus.Consensus):
         }
 
     def _exempt_liars(self) -> None:
-        """Exempt the devices that the program itself makes lie, provided that they are few.
+        """Exempt the devices that the program itself makes lie.
 
-        If they and the faulty devices of the run are more than King tolerates, nothing is checked.
+        If there are more of them than King tolerates, the program is simply wrong, and no device is
+        exempt. If they are too many only together with the run's faulty devices, King promises
+        nothing, and all devices are exempt.
         """
         liars = self._known_liars | self._find_equivocators()
         max_liars = count_tolerated_liars(self.number_of_devices)
@@ -190,7 +199,8 @@ def _find_logged_decisions(index: int) -> list[str]:
 def _parse_decisions(text: str, index: int, votes: Mapping[str, Hashable]) -> list[Hashable]:
     """Return the values that a text printed by device `index` may name as its decision.
 
-    These are the number that it reports, and then its last word that is a key of `votes`.
+    The first candidate is the number that the text reports as a result. The second is the value of
+    its last word that names a vote; `votes` maps such words to their values.
     """
     from emulators.api.suites import result_in
 

@@ -58,16 +58,18 @@ def _get_report(promise: Event) -> Report:
 
 
 def _is_justified(value: Any, reports: Sequence[Report], majority: int) -> bool:
-    """Return whether any `majority` of the acceptors' reports allow a proposer to propose `value`.
+    """Return whether the acceptors' `reports` allow a proposer to propose `value`.
 
-    They do if all of them are empty, or if the newest has that value. Any majority is safe, and a
-    proposer need not handle its promises in the order of their arrival.
+    A report is what an acceptor has last accepted, or None. The proposer may go by any `majority`
+    of the reports. If these are all None, it may propose anything. Otherwise, it must propose the
+    value of the newest one, which has the largest number.
     """
     proposals = [report for report in reports if report is not None]
     empty_count = len(reports) - len(proposals)
     if empty_count >= majority:
         return True
     for candidate in proposals:
+        # The candidate is the newest of a majority if enough reports remain without the newer ones.
         newer_proposals = [other for other in proposals if candidate.number < other.number]
         if candidate.value == value and len(reports) - len(newer_proposals) >= majority:
             return True
@@ -234,7 +236,11 @@ class ProposerRules(Property):
     def _list_possible_reports(
         self, request: Event, promises: Sequence[Event]
     ) -> list[list[Report]]:
-        """Return each list of reports that a proposer may have had when it sent its request."""
+        """Return each list of reports that a proposer may have had when it sent its request.
+
+        The `promises` that it has received give one list. A proposer that sends itself no
+        `PrepareMessage` may also have read the state of its own acceptor, which adds a report.
+        """
         reports = [_get_report(promise) for promise in promises]
         if not self.is_strict or request.device in self.self_asking_proposers:
             return [reports]
@@ -291,6 +297,7 @@ class AcceptorRules(Property):
             return
 
         largest_number = get_number(largest_answer)
+        # The original template's acceptor may promise a smaller number, but must not accept one.
         is_checked = self.is_strict or verb == "accepts"
         if is_checked and number < largest_number:
             past_verb = "accepted" if largest_answer.envelope.is_a("AcceptMessage") else "promised"

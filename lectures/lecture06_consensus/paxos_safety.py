@@ -67,6 +67,7 @@ class SafeProposals(Property):
         supporter_count = 0
         for acceptor in range(self.number_of_devices):
             has_accepted = (acceptor, number) in self._acceptances
+            # An acceptor may still accept the number unless it has promised a larger one.
             if has_accepted or self._largest_numbers.get(acceptor, number) <= number:
                 supporter_count += 1
         return 2 * supporter_count > self.number_of_devices

@@ -141,7 +141,10 @@ def _annotate_device(device: object) -> Marks:
 
 
 def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    """Put a few devices in a row, or in a column if they have cells. Leave many unplaced."""
+    """Return the positions of the devices: a row, or a column if they show lists of values.
+
+    For many devices, the result is empty, which leaves them to the default layout.
+    """
     from emulators.api.lectures import layout
 
     if len(devices) > _MAX_DETAILED_DEVICES:

@@ -116,7 +116,10 @@ class DecisionOfAMajority(consensus.Decision):
         super().end(run)
 
     def undecided(self, device: int) -> list[about.Subject]:
-        """Return the subjects that explain why a device has not decided, a new attempt first."""
+        """Return the subjects from which a report explains why a device has not decided.
+
+        The likeliest cause is that it makes no new attempt, so the missing requests come first.
+        """
         return [
             about.missing(device, "PrepareMessage"),
             about.missing(device, "RequestAcceptMessage"),

@@ -36,7 +36,10 @@ def _can_change_order(device: object) -> bool:
 
 
 def _change_proposal(device: Any, value: int) -> None:
-    """Make a device propose `value`. It is constructed again, since `__init__` may read that."""
+    """Make a device propose `value`.
+
+    The device is initialized again, because its `__init__` may have read the old proposal.
+    """
     application = _set_proposal(device, value)
     type(device).__init__(
         device, device.index, device.number_of_devices, device.medium, application=application
@@ -76,6 +79,7 @@ def _suggest_values(device: object) -> Sequence[int]:
 
 def _refuse_second_proposal(device: object) -> str:
     """Return why a device cannot propose, or an empty string if its proposer is still muted."""
+    # Muting hides the method `check_prepare` behind an instance attribute of the same name.
     is_muted = "check_prepare" in vars(attribute(device, "proposer"))
     if is_muted:
         return ""

@@ -44,7 +44,11 @@ class BullyMoments(KeyMoments):
             self._leaders.add(device)
 
     def _start_election(self, turn: Turn, sends: list[Event]) -> Iterator[tuple[Event, str]]:
-        """Record a new election, and yield a caption if it follows a vain wait for a leader."""
+        """Record whom a device asks in a new election, and yield a caption if it is a retry.
+
+        It is a retry if a larger device has answered last time, but the device has then timed out
+        without any leader being announced.
+        """
         device = turn.actor
         earlier_responders = self._responders.pop(device, set())
         self._addressees[device] = {event.envelope.destination for event in sends}

@@ -68,7 +68,12 @@ class ElectionRules(Property):
         self._duties: dict[_Duty, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Remove the duties that a vote fulfills, and check a device's first announcement."""
+        """Remove the duties that a vote fulfills, and check a device's first announcement.
+
+        A duty is an answer, an election or an announcement that the device owes to a smaller
+        device. A vote is an announcement if it is `decided`, and otherwise a question if it goes to
+        a larger device.
+        """
         self._observe_message(event)
         if self._has_other_messages:
             return
@@ -82,6 +87,7 @@ class ElectionRules(Property):
                 self._record_victory(event)
             self._duties.pop(_Duty(device, _ANNOUNCEMENT, receiver), None)
         elif receiver > device:
+            # Asking again starts a new election, in which the earlier answer no longer counts.
             self._addressees.setdefault(device, set()).add(receiver)
             self._valid_answers.get(device, {}).pop(receiver, None)
             self._release(device, _ELECTION)

@@ -50,9 +50,11 @@ def everybody_learns_everything(run):
 
 
 def check_secrets_are_kept(run, index, own_secrets):
-    """Return a violation if a device lacks a secret at the end. `own_secrets` has one per device.
+    """Return a violation if device `index` lacks a secret at the end of the run.
 
-    The original course does not say where secrets are kept, so its files get more leeway.
+    `own_secrets` has a set for each device, which contains its secret, or is empty if no message
+    shows that secret. The original course does not say where secrets are kept, so its files get
+    more leeway.
     """
     if run.is_original and all(own_secrets):
         all_secrets = set().union(*own_secrets)
@@ -65,6 +67,7 @@ def check_secrets_are_kept(run, index, own_secrets):
     lost_owners = [owner for owner, secret in enumerate(own_secrets) if secret - kept_secrets]
     if lost_owners:
         return describe_lost_secrets(run, index, lost_owners, own_secrets[lost_owners[0]])
+    # Secrets that no message shows can only be counted.
     if len(kept_secrets) < len(own_secrets):
         share = f"{len(kept_secrets)} of {len(own_secrets)}"
         reason = f"device {index} has only {share} secrets in _secrets"
@@ -190,12 +193,15 @@ def fewest_between_devices(run):
     """No more messages than necessary go from one device to another."""
     if len(list_sends_between_devices(run)) <= count_necessary_messages(run.config.devices):
         return None
+    # There are too many in total as well, so that check supplies the violation.
     return as_few_as_possible(run)
 
 
 def no_extra_message_to_itself(run):
     """No more messages are sent than necessary, even counting those to the sender itself."""
-    if fewest_between_devices(run):  # That check fails, and reports the excess as a guarantee.
+    # If there are too many messages even without those to the sender itself, the check
+    # `fewest_between_devices` reports that, and this one need not repeat it.
+    if fewest_between_devices(run):
         return None
     return as_few_as_possible(run)
 

@@ -44,12 +44,18 @@ def limit_floods(submission):
 
 
 def measure_budget(submission):
-    """Return the seconds of a run and its messages per pair of devices, based on pilot runs."""
+    """Return the limits for a program: the seconds of a run, and its messages per pair of devices.
+
+    A program that ends by itself gets the full budget. Any other program would use up its limits in
+    every run, so two pilot runs find out whether lower limits are enough to judge it. If a device
+    fails in a pilot run, that run is None, and the program gets the full budget too.
+    """
     run = build_brief_run(submission, devices=7).pilot()
     if run is None or run.ended == "done":
         return FULL_TIME, FULL_MESSAGES_PER_PAIR
     seconds = SHORT_TIME if is_spread_at_once(run) else FULL_TIME
 
+    # A program that does not even end with two devices is flooding the network.
     limits = Limits(time=FULL_TIME, messages=8_000)
     pair_run = submission.runs(types=ASYNC, devices=(2,), seeds=1, limits=limits).pilot()
     if pair_run is None:
@@ -102,9 +108,10 @@ def require_learning(submission):
 
 
 def list_termination_checks(submission, earlier_tasks):
-    """Return the check for termination in a list, or no check if it has cost a point already.
+    """Return `[Termination]`, or an empty list if not ending has cost the program a point already.
 
-    That happens if one class does not end, and is also graded as an algorithm in `earlier_tasks`.
+    One class may be submitted for several tasks. If this class is also graded for one of the
+    algorithms in `earlier_tasks` and does not terminate, it has lost the point there.
     """
     class_name = submission.name_of(submission.algorithm)
     if any(submission.name_of(algorithm) == class_name for algorithm in earlier_tasks):

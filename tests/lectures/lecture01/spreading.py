@@ -60,7 +60,11 @@ def trace_secret_owners(run, own_secrets):
 
 
 def select_carried_owners(send, owners, own_secrets):
-    """Return those of the devices in `owners` whose secrets a sent message may carry."""
+    """Return those of the devices in `owners` whose secrets a sent message may carry.
+
+    `owners` are the devices whose secrets the sender can know. `own_secrets` has the secret of each
+    device as a set, which is empty if no readable message shows the secret.
+    """
     secrets = read_message_secrets(send)
     if secrets is None:  # The message is opaque.
         return set(owners)
@@ -101,6 +105,9 @@ def locate_stopped_secret(run, receiver, owner, secret):
     """Return the subjects that show where the secret of `owner` stopped on its way to `receiver`.
 
     The explanation of the failure starts from these subjects.
+
+    `secret` is a set that contains the secret of `owner`. If no message to `receiver` has it, the
+    subjects are the last message that could have had it, and the last device to learn it.
     """
     sends = list_sends_to(run, receiver)
     for send in sends:
@@ -122,15 +129,18 @@ def locate_stopped_secret(run, receiver, owner, secret):
     if missed_chances:
         subjects.append(about.message(missed_chances[-1], "secrets"))
     if first_arrivals:
-        latest = max(reversed(first_arrivals.values()), key=lambda arrival: arrival.time)
-        subjects += [about.ignored(latest), about.device(latest.device)]
+        latest_arrival = max(reversed(first_arrivals.values()), key=lambda arrival: arrival.time)
+        subjects += [about.ignored(latest_arrival), about.device(latest_arrival.device)]
     else:
         subjects.append(about.device(owner))
     return subjects
 
 
 def suggest_why_secret_stopped(run, receiver, owner, secret):
-    """Return a hint on why the secret of `owner` has not reached `receiver`, or an empty string."""
+    """Return a hint on why the secret of `owner` has not reached `receiver`, or an empty string.
+
+    `secret` is a set that contains the secret of `owner`.
+    """
     sends = list_sends_to(run, receiver)
     if not sends:
         return f"device {receiver} is never sent a message"
@@ -139,6 +149,8 @@ def suggest_why_secret_stopped(run, receiver, owner, secret):
     if not list_events_with_secret(run, "send", secret):
         return ""  # No readable message has the secret, so its path is unknown.
 
+    # Look at the devices that could have passed the secret on: they learn it at some time, and they
+    # send to the receiver.
     senders = {send.device for send in sends}
     learners = {event.device for event in list_events_with_secret(run, "receive", secret)}
     informed_senders = (learners & senders) - {owner}
@@ -164,7 +176,7 @@ def locate_needless_message(run):
         secrets = read_message_secrets(event)
         if secrets is None:  # An opaque message may contain anything.
             continue
-        if secrets <= known_secrets[event.device]:
+        if secrets.issubset(known_secrets[event.device]):
             return [about.message(event)]
         known_secrets[event.device] |= secrets
     sends = list(run.trace.of("send"))

@@ -103,10 +103,12 @@ def routes_come_from_offers(run):
 def check_routes_are_heard(run, device, routes, senders_by_device):
     """Return a violation if a device has a route that it cannot have learned on a split ring.
 
-    `senders_by_device` has, for each device, those from which it has received a message.
+    `routes` maps destinations to (next hop, distance) pairs. `senders_by_device` maps each device
+    to the devices from which it has received a message.
     """
     ring = build_ring_of_size(run.config.devices)
-    # A device can know of all from which a chain of messages leads to it, and of their neighbors.
+    # An informant is a device from which a chain of messages leads to this device. Only the
+    # informants and their neighbors can be known here.
     knowable_devices = set()
     for informant in compute_distances(senders_by_device, device):
         knowable_devices.add(informant)
@@ -172,7 +174,11 @@ def the_link_has_worked(run):
 
 
 def make_link_usage_checks():
-    """Return a property that records all tables, and a check that a route in them uses the link."""
+    """Return a property that records all tables, and a check that a route in them uses the link.
+
+    That link joins device 0 and the last device. Both results must be applied to the same run,
+    because the check reads the tables that the property has recorded.
+    """
     history = []
 
     def a_route_uses_the_link(run):

@@ -61,7 +61,11 @@ def not_complete_at_first(run):
 
 
 def make_early_completion_checks():
-    """Return a property that records all tables, and a check that shows them to the rule."""
+    """Return a property and a check that test whether a table is called complete too early.
+
+    The property records each routing table during a run. Afterward, the check calls the program's
+    `routing_table_complete` on those tables, so both must be applied to the same run.
+    """
     history = []
 
     def never_complete_too_early(run):
@@ -72,15 +76,18 @@ def make_early_completion_checks():
 
 
 def check_unfinished_tables(run, history):
-    """Return a violation if the rule accepts an unfinished table, or one with a detour.
+    """Return a violation if `routing_table_complete` accepts a table with a wrong or missing row.
 
-    `history` has each send event of the run, with the table that its device had at the time.
+    The method is tried on the tables in `history`, which pairs each send event of the run with the
+    table that its device had at the time, and on made-up tables that contain a detour.
     """
     read_table = make_ring_reader(run)
     rule_name = find_rule_name(run)
     for device in run.devices:
         correct_table(run, device, read_table)
+    # The method may say yes only once, so its device's attributes are reset before each trial.
     flags = [choose_flags(device, rule_name) for device in run.devices]
+    # A trial has a device, a table, and the event at which the device had that table, if any.
     trials = [(event.device, rows, event) for event, rows in history]
     trials += [(0, rows, None) for rows in build_tables_with_detours(run)]
 
@@ -124,7 +131,10 @@ def find_rule_name(run):
 
 
 def acts_as_rule(run, name):
-    """Return whether a method says True for device 0's final table, and False for an empty one."""
+    """Return whether the method `name` behaves like `routing_table_complete`.
+
+    It must return True for the final table of device 0, and False for an empty table.
+    """
     device = run.devices[0]
     final_answer = try_method(device, name, table(device, "routing_table"))
     empty_answer = try_method(device, name, {})
@@ -132,7 +142,10 @@ def acts_as_rule(run, name):
 
 
 def try_method(device, name, rows):
-    """Call a method as the rule of a new device with these rows. Return None if it raises."""
+    """Return what the method `name` says on a new copy of a device whose table is `rows`.
+
+    This may be any method of the student's class, so an exception only gives the result None.
+    """
     try:
         new_device = recreate_device(device)
         new_device._medium = None  # A method that is not the rule must neither send nor wait.
@@ -155,7 +168,12 @@ def ask_rule(device, rule_name, flags):
 
 
 def call_rule(device, name):
-    """Return a rule's answer. It may be a property, a method, or a method that takes the table."""
+    """Return what a device's completeness rule, the attribute `name`, says about its table.
+
+    Students write the rule as a property, as a method without parameters, or as a method that takes
+    the table. The forms are tried in this order. A `TypeError` from the call itself means that the
+    form does not fit, whereas one from inside the rule is the student's error.
+    """
     rule = getattr(device, name)
     if not callable(rule):
         return rule
@@ -185,7 +203,12 @@ def read_initial_flags(device):
 
 
 def choose_flags(device, rule_name):
-    """Return a device's initial flags if its rule says yes with them, or else its current ones."""
+    """Return the values to give to a device's flags so that its completeness rule can say yes.
+
+    Flags are integer and Boolean attributes, and the device must have a complete table. A rule that
+    says yes only once needs the initial values. If the rule says no with those, it depends on what
+    the device has counted during the run, and needs the current values.
+    """
     initial_flags = read_initial_flags(device)
     current_flags = {name: vars(device)[name] for name in initial_flags}
     return initial_flags if ask_rule(device, rule_name, initial_flags) else current_flags
@@ -228,7 +251,11 @@ def has_impossible_route(run, device, rows):
 
 
 def correct_table(run, device, read_table):
-    """Give a device the right table if its own is wrong, since that is not the rule's fault."""
+    """Replace the wrong rows in a device's routing table with the true routes on the ring.
+
+    A mistake in the merge should not count against `routing_table_complete`. `read_table` converts
+    between the program's form of rows and (next hop, distance) pairs.
+    """
     rows = table(device, "routing_table")
     index = index_of(device)
     if describe_wrong_row(run, index, read_table(rows)):

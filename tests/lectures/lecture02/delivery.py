@@ -80,6 +80,7 @@ def all_arrive(run):
     was_stopped = run.ended != "done"
     for event, ends in list_undelivered_messages(run):
         if was_stopped and event.time > run.statistics.time - TRAVEL_TIME:
+            # This message and all later ones have started too late to be sure to arrive.
             break
         if was_stopped and pending_hops[ends] > 0:  # It may be queued behind many tables.
             continue
@@ -116,9 +117,10 @@ def list_undelivered_messages(run):
 
 
 def locate_last_hop(run, ends):
-    """Return the subjects of a report about a stranded message between these `RouteEnds`.
+    """Return the subjects that show where a message between the nodes `ends` got stuck.
 
-    They are its last event and, if that is a send, the device that has never read it.
+    The report points at the last send or receipt of such a message. After a send, it also points at
+    the addressee, which has never read the message.
     """
     events = [
         event

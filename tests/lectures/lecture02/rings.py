@@ -51,15 +51,17 @@ def set_table(device, rows):
 
 
 class RingNeighbors:
-    """A descriptor for `neighbors`: once a device has assigned some, it reads the right ones.
+    """A descriptor that makes a device's attribute `neighbors` return its true ring neighbors.
 
-    This also repairs a program that assigns its neighbors later, in `run`.
+    They replace whatever non-empty collection the program has assigned, even if it does so only
+    later, in `run`.
     """
 
     def __set__(self, device, neighbors):
         vars(device)["neighbors"] = neighbors
 
     def __get__(self, device, owner):
+        """Return the ring neighbors, in the type of collection that the program has assigned."""
         if device is None or "neighbors" not in vars(device):
             raise AttributeError(f"{owner.__name__!r} object has no attribute 'neighbors'")
         neighbors = vars(device)["neighbors"]
@@ -95,7 +97,10 @@ def close_the_ring(devices):
 
 
 def replace_neighbor_rows(device, old_neighbors):
-    """If a device has the template's rows for `old_neighbors`, swap them for its new neighbors."""
+    """Replace the table rows for a device's `old_neighbors` with rows for its current neighbors.
+
+    The table is left alone unless each old row is (neighbor, 1), as in the template.
+    """
     rows = table(device, "routing_table")
     for neighbor in old_neighbors:
         if not isinstance(neighbor, int) or rows.get(neighbor) != (neighbor, 1):

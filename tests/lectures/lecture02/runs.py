@@ -37,8 +37,8 @@ SAME_IN_ALL_RUNS = "the other runs are alike"
 def build_runs(submission, devices, seeds, limits, repair=None, **options):
     """Return runs of a submission, but fewer and shorter ones if it floods even a small ring.
 
-    One flood shows as much as a hundred, and one case is about floods. `repair` is a function that
-    changes the devices before each run.
+    Floods are slow to simulate, and a few of them show as much as many. `repair` is a function that
+    changes the devices before each run. `options` are those of `Submission.runs`.
     """
     if submission.is_original:
         devices = original.choose_ring_sizes(submission, devices)
@@ -82,6 +82,7 @@ def satisfy_despite_early_routing(usual_runs, delayed_runs, checks, rules):
     except Failed as failure:
         if "KeyError" not in failure.happened:
             raise
+        # Check again, without the runs that fail for that reason.
         all_runs = usual_runs + delayed_runs
         configs = [
             config for config in all_runs.configs if not routes_too_early(config, all_runs.repair)

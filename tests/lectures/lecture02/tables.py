@@ -10,12 +10,16 @@ from tests.lectures.lecture02.rings import build_line, build_ring_of_size
 
 
 def make_ring_reader(run):
-    """Return a reader for the tables of a run on the whole ring."""
+    """Return a function that converts the tables of a run to (next hop, distance) pairs."""
     return make_table_reader(run.devices, build_ring_of_size(run.config.devices))
 
 
 def make_line_reader(run):
-    """Return a reader for a run in which the link from the last device to device 0 may fail."""
+    """Return a function that converts the tables of a run to (next hop, distance) pairs.
+
+    Unlike `make_ring_reader`, it does not rely on the link from the last device to device 0, which
+    may have failed.
+    """
     return make_table_reader(run.devices, build_line(range(run.config.devices)))
 
 

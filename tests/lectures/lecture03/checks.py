@@ -29,7 +29,10 @@ CAUSES_BY_STAMP = {
 
 
 def make_determinism_check():
-    """Return a check that a device with the same history has the same stamp in all runs."""
+    """Return a check that a device with the same history has the same stamp in all runs.
+
+    The check remembers the stamps from one run to the next, so apply the same one to all runs.
+    """
     stamps_by_history = {}
 
     def stamps_follow_from_own_events(run):

@@ -62,9 +62,10 @@ def require_exact_vectors(submission):
 
 @contextmanager
 def excusing_wrong_vectors(submission):
-    """If the block fails and the student's vectors are wrong, check with correct ones instead.
+    """Excuse a failed test of `happened_before` in the block if the student's vectors are wrong.
 
-    No comparison can be right with wrong stamps, and those have cost their points already.
+    No comparison can be right with wrong stamps, and those have cost their points already. The
+    method is then tested on correct stamps from the suite instead.
     """
     try:
         yield

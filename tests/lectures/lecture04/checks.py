@@ -31,7 +31,11 @@ def everyone_works(run):
 
 
 def is_coordinator(run, index):
-    """Return whether a device never asks to enter, and is either no worker or a star's center."""
+    """Return whether a device only coordinates the others, and so need not enter.
+
+    A coordinator never asks to enter. It is also either not a `WorkerDevice`, or the sender or the
+    receiver of every message in the run.
+    """
     if any(event.device == index for event in run.trace.of("ask")):
         return False
     if not isinstance(run.devices[index], WorkerDevice):
@@ -74,9 +78,10 @@ def describe_long_wait(run, request):
 
 
 def find_overtaken_receipt(run, request):
-    """Return the first receipt after a request in which a message of its device is out of order.
+    """Return the first receipt of a message from the requester that a newer one has overtaken.
 
-    Returns None if all of them arrive in the order in which they were sent.
+    `request` is the event in which that device asks to enter, and earlier receipts are ignored.
+    Returns None if each receiver gets the device's messages in the order of sending.
     """
     newest_serials = {}  # by receiver
     for receipt in run.trace.of("receive"):

@@ -52,4 +52,5 @@ def is_token_ring_with_heartbeats(submission):
     if submission.algorithm != "TokenRing":
         return False
     ring_submission = replace(submission, algorithm=RING)
+    # `choose_ring_class` returns another submission only if `TokenRing` stands in for task 5.
     return choose_ring_class(ring_submission) is not ring_submission

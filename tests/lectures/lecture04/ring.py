@@ -89,7 +89,11 @@ def summarize_message(event):
 
 
 def choose_ring_class(submission):
-    """Return the submission, with `TokenRing` standing in if the heartbeats were added to it."""
+    """Return the submission with which to test task 5, the token ring with heartbeats.
+
+    Some students add the heartbeats to the provided `TokenRing` instead of the class for this task.
+    If `TokenRing` sends heartbeats in either type of network, it is tested in that class's place.
+    """
     for network_type in ("async", "sync"):
         submission = submission.or_improved(
             "TokenRing",
@@ -132,7 +136,11 @@ def has_own_late_joiner(submission):
 
 
 def require_heartbeats(submission):
-    """Fail a ring without heartbeats. If it survives failures anyway, it only breaks a rule."""
+    """Fail a ring that sends no heartbeats.
+
+    If the ring survives failures by other means, the missing heartbeats count only as a broken
+    rule, and the case goes on.
+    """
     try:
         require_sending_when_alone(choose_ring_class(submission))
     except Failed:
@@ -143,7 +151,11 @@ def require_heartbeats(submission):
 
 
 def require_sending_when_alone(submission):
-    """Fail unless some device keeps sending when all others are down, as no provided class does."""
+    """Fail unless some device keeps sending while all other devices are down.
+
+    That shows heartbeats, because the provided ring sends only when it has the token. Each device
+    gets a turn as the lone survivor.
+    """
     size = 3
     for survivor in range(size):
         crashes = [{"device": index, "at": "0s"} for index in range(size) if index != survivor]
@@ -174,6 +186,7 @@ def sends_repeatedly(run, survivor):
 
 def survives_failures(submission):
     """Return whether the ring goes on after a crash in a few runs, however it notices the crash."""
+    # This is only a trial, which should not appear in the report of the case.
     probe = replace(submission.aside().quietly(), until_failure=True)
     try:
         check_ring(probe, those_that_live_go_on, devices=(3,), seeds=3, network=crash_at(2))

@@ -22,6 +22,7 @@ MIN_STAR_SIZE = 4
 
 def nobody_enters_unheard(run):
     """Without messages, only a device that has the right from the start can enter."""
+    # All messages are lost in this run, so no second device can ever get the right to enter.
     entries = run.trace.of("enter")
     first_entry = next(entries, None)
     for entry in entries:
@@ -44,6 +45,7 @@ def has_no_coordinator(run):
     linked_devices = set().union(*links)
     if len(linked_devices) < MIN_STAR_SIZE:
         return None
+    # A coordinator is the center of a star: it is at one end of every link.
     centers = set.intersection(*links)
     if not centers:
         return None
@@ -54,6 +56,7 @@ def has_no_coordinator(run):
 
 def needs_every_permission(run):
     """As in RicartAgrawala, a device enters only with the permission of all others."""
+    # `DOWN_DEVICE` has crashed at the start of this run, so any entry lacks its permission.
     entry = next(run.trace.of("enter"), None)
     if entry is None:
         return None
@@ -154,7 +157,11 @@ def is_responsive(watcher):
 
 
 def choose_threaded_class(submission):
-    """Return the submission, with the provided class standing in if the task was solved in it."""
+    """Return the submission with which to test a threaded class, such as `AsyncTokenRing`.
+
+    Some students add the thread to the provided class, such as `TokenRing`, instead. That class is
+    then tested, provided that it can handle messages while it is in the critical section.
+    """
     candidate = submission.or_improved(submission.algorithm.removeprefix("Async"))
     if candidate is not submission and is_responsive(watch_work(candidate)):
         return candidate
@@ -169,7 +176,11 @@ def require_responsiveness(submission):
 
 
 def require_worker_thread(submission):
-    """Fail a class without a worker thread. If it is responsive anyway, it only breaks a rule."""
+    """Fail a class that does not do the work of its critical section in a thread.
+
+    If the class handles messages during that work by other means, the missing thread counts only as
+    a broken rule. The class must then show that it still is the algorithm of its task.
+    """
     watcher = watch_work(submission)
     if has_worker_thread(watcher):
         return

@@ -89,6 +89,7 @@ class MostIsDelivered(multicast.Multicast):
 
     def end(self, run):
         """Report a run in which nothing is delivered, or most payloads miss some device."""
+        # A payload is due if it was sent long enough before the end to have been delivered.
         due_payloads = [
             payload for payload in self.senders if self.is_old(run, self.sending(payload))
         ]
@@ -188,7 +189,11 @@ class NoFixedTurns(multicast.Multicast):
     MIN_SENDING_LEAD = 4
 
     def end(self, run):
-        """Report senders whose payloads strictly take turns, although one of them was far ahead."""
+        """Report a run in which the senders' payloads are delivered strictly in turns.
+
+        That counts only if one sender was far ahead of another in sending, so that the order of
+        delivery cannot have come from the messages.
+        """
         size = self.number_of_devices
         delivery_order = [
             self.senders[payload] for payload in self.given if payload in self.senders
@@ -237,7 +242,11 @@ class AgreementInProvidedGroups(AgreementInGroups):
     sentence = AgreementInGroups.sentence
 
     def members(self, run, content):
-        """Return a payload's visible group, or else the provided one nearest its deliverers."""
+        """Return the devices that have to deliver a payload.
+
+        These are its addressees, if the messages show them. Otherwise, they are the provided group
+        that differs least from the set of devices that have delivered the payload.
+        """
         if visible_group := super().members(run, content):
             return visible_group
         deliverers = set(self.given.get(content, ()))
@@ -305,7 +314,11 @@ class AllHaveAVote(multicast.Multicast):
         self.votes_by_message[event.envelope.serial] = self.votes[event.device]
 
     def on_receive(self, event):
-        """Let the receiver learn the votes in a message, and vote on all that its sender knows."""
+        """Update which votes can have reached the receiver of a message.
+
+        The receiver learns all votes that the sender could know. It has now also heard of every
+        payload that the sender had voted on, so it can have voted on these payloads itself.
+        """
         super().on_receive(event)
         carried_votes = self.votes_by_message.pop(event.envelope.serial)
         self.votes[event.device] = tuple(
@@ -371,9 +384,10 @@ class NoSequencer(multicast.Multicast):
                 positions.setdefault(value, len(positions))
 
     def iter_dispute_winners(self):
-        """Yield the winners of each dispute: a pair of payloads that arrives in both orders.
+        """Yield a set of winning devices for each dispute about the order of two payloads.
 
-        The winners are the devices that received the two in the order in which they were delivered.
+        There is a dispute if some devices have received the two payloads in one order, and some in
+        the other. The winners have received them in the order in which they were delivered.
         """
         for first, second in combinations(self.given, 2):  # in the order of delivery
             winners = set()

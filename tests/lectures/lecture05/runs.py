@@ -36,8 +36,9 @@ def slow_down_one_link(devices, seed):
 
 def has_payload_limit(submission):
     """Return whether the applications can be told how many payloads to send."""
-    limit = submission.constant("CONTENTS", usual=-1)  # It is -1 if the program has none.
-    return limit >= 0
+    no_limit = -1  # The result of `constant` if the program does not define `CONTENTS`.
+    max_payloads = submission.constant("CONTENTS", usual=no_limit)
+    return max_payloads >= 0
 
 
 def add_two_digit_runs(runs, submission):
@@ -65,7 +66,8 @@ def require_some_delivery(submission, size):
 def require_reliability(submission, devices, agreement="agreement"):
     """Fail unless every payload is delivered exactly once, without waiting for a later one.
 
-    `agreement` is the check of that property for the first series, which may be a stricter one.
+    `devices` are the sizes of the first, short runs. `agreement` is the property that checks
+    agreement in those runs, so that a case can pass a stricter one than the lecture's.
     """
     short_runs = submission.runs(devices=devices, seeds=2, limits=SHORT)
     add_two_digit_runs(short_runs, submission).satisfy("integrity", "validity", agreement)
@@ -81,10 +83,10 @@ def require_reliability(submission, devices, agreement="agreement"):
 
 
 def require_order(submission, order, *, devices=(3, 5), rules=(), delivery=MostIsDelivered):
-    """Fail unless the property `order` holds with fast and slow messages, and rare payloads.
+    """Fail unless the property `order` holds, with short, long and very long message delays.
 
-    `devices` are the sizes of the runs with late messages. `delivery` checks first that enough is
-    delivered for an order to mean something; otherwise the case is not tested.
+    `devices` are the network sizes for the long delays. The property `delivery` checks first that
+    enough is delivered for an order to mean something. If it fails, the case is not tested.
     """
     try:
         submission.runs(devices=(3,), seeds=2, mix=(), **LATE).satisfy(delivery)

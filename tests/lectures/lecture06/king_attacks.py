@@ -28,12 +28,14 @@ def require_integrity_despite_liars(submission, lies):
             submission, consensus.ByzantineIntegrity, faulty=liars, network=scenario, **options
         )
 
+    # Each device in turn is the only liar, in networks of these sizes.
     sizes_by_liar = {0: (5, 9), 1: (5, 9), 4: (5, 9), 2: (5,), 3: (5,)}
     has_checked_any = False
     for liar, sizes in sizes_by_liar.items():
         has_checked_any |= check_integrity(
             byzantine.Divider, [liar], devices=sizes, seeds=2, decisions=propose_same_bit
         )
+    # Then the first two kings lie together, in a network that tolerates two liars.
     single_value = build_few_values_options(submission, value_count=1)
     has_checked_any |= check_integrity(
         byzantine.Stubborn, [0, 1], devices=(10,), seeds=2, **single_value
@@ -60,9 +62,10 @@ def require_agreement_on_split_votes(submission, lies):
 
 
 def require_agreement_whoever_lies(submission, lies, seeds):
-    """Require consensus and the rules of King against random lies, with `seeds` for a lying king.
+    """Require consensus and the rules of King against random lies, whichever device tells them.
 
-    Other liars are less dangerous, so they get a third as many seeds.
+    `seeds` is the number of seeds for a liar that is a king (device 0 or 1). Other liars are less
+    dangerous, so they get a third as many.
     """
     fewer_seeds = seeds // 3
     seeds_by_liar = {0: seeds, 1: seeds, 2: fewer_seeds, 3: fewer_seeds, 4: fewer_seeds}
@@ -97,6 +100,7 @@ def require_agreement_despite_pretender(submission):
 
     That course does not expect such messages, so only a disagreement counts as a failure.
     """
+    # If the file has a liar of its own, use that device, so that there still is only one.
     liar = min(find_built_in_liars(submission, devices=5), default=4)
     scenario = build_liar_scenario(byzantine.Pretender, find_lies(submission), [liar])
     close_votes = build_few_values_options(submission, value_count=2)

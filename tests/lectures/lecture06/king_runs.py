@@ -91,7 +91,11 @@ def find_built_in_liars(submission, devices):
 
 
 def satisfy_with_rules(runs, checks, rule_use):
-    """Require that runs of King pass the checks, and treat its rules as `rule_use` says."""
+    """Require that `runs` pass the `checks`, and apply the rules of King as `rule_use` says.
+
+    With `IGNORE`, the rules are not checked. With `REQUIRE`, they are checked along with the
+    checks. With `EXPLAIN`, they are checked only if a check fails, to give a better reason.
+    """
     if rule_use is RuleUse.IGNORE:
         runs.satisfy(*checks)
         return
@@ -138,6 +142,7 @@ def require_messages(submission):
     if submission.is_original:  # Its devices may choose their values freely.
         return
     default_value = submission.constant("DEFAULT_VALUE", 0)
+    # A device may decide the default value without a message, so neither side proposes it.
     left_value, right_value, *_ = [value for value in (7, 4, 5) if value != default_value]
     left_side, right_side = SIDES
     proposals = [left_value] * len(left_side) + [right_value] * len(right_side)

@@ -150,10 +150,10 @@ def build_random_search(submission, story, moves):
 
 @contextmanager
 def excusing_single_attempt(submission):
-    """Return a context manager for runs in which a crash may call for a second attempt.
+    """Excuse a file from the original course that does not decide after a crash in the block.
 
-    The original course does not ask for one. If a file from that course does not decide in the
-    block, but survives a crash at the very start, the outcome is only *not implemented yet*.
+    That course does not ask for a second attempt, which a crash may call for. If the file at least
+    survives a crash at the very start, the failure becomes *not implemented yet*.
     """
     try:
         yield

@@ -66,16 +66,18 @@ def wait_for_next_proposer(story, prepare_holds):
         latest_prepare = prepare_holds[proposer].events[-1]
         return latest_prepare.envelope.required("uid")
 
+    # Give all proposers a moment to ask, so that their numbers can be compared.
     story.wait(0.2, until=are_all_waiting)
     proposers = story.reach(waiting_proposers, PROPOSER_TIMEOUT, "a proposer asks for promises")
     return min(proposers, key=get_latest_number) if proposers else None
 
 
 def take_turn(story, proposer, prepare_holds, request_hold):
-    """Let a proposer's prepare requests through until it proposes, and return whether it does.
+    """Give a proposer its turn, and return whether it proposes a value in that turn.
 
-    Its rule is removed from `prepare_holds`. `request_hold` is a rule that catches at least one of
-    its accept requests.
+    `prepare_holds` has the rule that holds back each waiting proposer's prepare requests. This
+    proposer's rule is ended and removed, and once it has proposed, a new rule stops its further
+    attempts. `request_hold` catches an accept request, which shows that it has proposed.
     """
 
     def has_proposed(devices):

@@ -17,7 +17,10 @@ def make_all_propose(value):
 
 
 def propose_same_bit(devices, seed):
-    """Return random numbers under which all devices propose 0, or all 1. Liars use these, too."""
+    """Return random numbers under which all devices propose 0, or all propose 1.
+
+    These are the two values that liars send, too.
+    """
     bit = seed % 2
     return [bit] * (2 * devices)
 

@@ -146,6 +146,7 @@ def all_know_a_leader(run):
     """All devices that are alive know a leader, whether or not it is the right one."""
     if all(find_leader(run, device) is not None for device in list_living_devices(run)):
         return None
+    # That check must fail too, and it explains why a device knows no leader.
     return the_largest_alive_wins(run)
 
 
@@ -178,6 +179,8 @@ def failures_are_found_by_asking(run):
     winner_sends = list_sends_to_smaller_devices(run, winner)
     if find_leader(run, winner) != winner or not winner_sends:
         return None
+    # The winner's last message to a smaller device is taken as its announcement. Every larger
+    # device that was down from the start must have been asked before then, by any device.
     last_send = winner_sends[-1]
     announcement_ids = {event.envelope.original for event, _ in list_announcements(run)}
     asked_devices = {

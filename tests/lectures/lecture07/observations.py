@@ -67,7 +67,11 @@ def list_received_votes(run, device):
 
 
 def trace_informants(run):
-    """Return a set for each device: itself, and all from which a chain of messages leads to it."""
+    """Return a list with the set of informants of each device.
+
+    The informants of a device are itself, and every device from which a chain of messages leads to
+    it.
+    """
     informants_by_device = [{device} for device in range(run.config.devices)]
     informants_by_message = {}
     for event in run.trace.of("send", "receive"):

@@ -120,7 +120,11 @@ def require_election_despite_crashes(submission):
 
 
 def require_that_answers_count(submission):
-    """Fail a program whose starter wins at the same time, whether or not it gets an answer."""
+    """Fail a program whose starter, device 0, ignores an answer from a larger device.
+
+    Two runs are compared: device 1 answers and then crashes, or it is down from the start. After an
+    answer, device 0 must wait for an announcement, so it cannot act alike in both runs.
+    """
     if submission.is_original:
         return
     answered_runs = build_lone_survivor_run(submission, crash_round=5)
@@ -164,7 +168,10 @@ def require_election_without_starter(submission):
 
 
 def stress_election(submission, *, runs, devices, rules):
-    """Check the election in rounds against the adversary, which original files are spared."""
+    """Check the election's `rules` in synchronous runs against the adversary.
+
+    Files from the original course are spared.
+    """
     if submission.is_original:
         return
     settings = choose_settings(submission)
