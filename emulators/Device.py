@@ -142,8 +142,9 @@ class Device:
         - `"values": {"term": 4}` shows names with their values. If the devices are lined up, the
           values form a table.
         - `"dots": {"knows": {0, 2}}` draws a dot for each device. The dot is hollow if the device
-          is not in the set.
-        - `"pips": {"votes": (2, 5)}` draws five boxes, labeled "2 of 5".
+          is not in the set. With more than 8 devices, it draws a progress bar instead.
+        - `"pips": {"votes": (2, 5)}` draws five boxes, labeled "2 of 5". If the total is above 8,
+          it draws a progress bar instead.
         - `"cells": {"log": (entries, 2)}` draws a row of entries, of which the first 2 are final.
           If you pass a plain list, no entry is final. An entry such as `("B", "term 2")` has a
           caption.

@@ -15,7 +15,7 @@ from emulators.inspection.attributes import has_static_attribute
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.properties.guarded_calls import interrupt_endless_loop
 from emulators.simulation.read_only import only_reading
-from emulators.visualization.annotations import parse_annotations
+from emulators.visualization.annotations import get_kind, parse_annotations
 
 
 def as_number(value: object) -> float | None:
@@ -68,18 +68,16 @@ def read_device_numbers(device: Any, picture: Picture) -> dict[str, float]:
 
 
 def _annotation_values(appearance: Any) -> dict[str, object]:
-    """Return the ``values`` of a device's appearance, and a count for its pips and dots, by name.
+    """Return the ``values`` of an appearance, and the numbers of its other annotations, by name.
 
-    Pips show progress such as "2 of 5", which counts as 2. Dots show a set of devices, which counts
-    as its size.
+    Each kind decides what its number is. For example, pips that show "2 of 5" count as 2.
     """
     declared_values = appearance.get("values") or {}
     values = {str(name): value for name, value in declared_values.items()}
     for mark in parse_annotations(appearance):
-        if mark.kind == "pips":
-            values[mark.name] = mark.numbers[0]
-        elif mark.kind == "dots":
-            values[mark.name] = len(mark.numbers)
+        number = get_kind(mark).measure(mark)
+        if number is not None:
+            values[mark.name] = number
     return values
 
 

@@ -30,8 +30,7 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.channels import CLOCK_READ_TICKS, fields_of, serial_of
 from emulators.stress.moves import cue_calls_of
 from emulators.stress.trial import Trial
-from emulators.visualization.annotations import parse_annotations
-from emulators.visualization.description import Mark
+from emulators.visualization.annotations import get_kind, parse_annotations
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -483,23 +482,6 @@ def _one_line(text: str) -> str:
 
 
 def _format_appearance(appearance: object) -> str:
-    """Return the role, the values and the cells of a device's `appearance` as text."""
-    parts = []
-    for mark in parse_annotations(appearance):
-        if mark.kind == "role":
-            parts.append(mark.text)
-        elif mark.kind == "values":
-            parts.append(f"{mark.name} {mark.text}")
-        elif mark.kind == "cells" and mark.cells:
-            parts.append(_format_cells(mark))
-    return ", ".join(parts)
-
-
-def _format_cells(mark: Mark) -> str:
-    """Return a row of cells, such as ``log a b | c``. The cells before the bar are final."""
-    texts = [cell.text for cell in mark.cells]
-    final_cells = sum(mark.numbers)  # `numbers` holds that count, or nothing
-    final_cells_shown = final_cells - mark.skipped  # the first cells may be left out
-    if final_cells_shown > 0:
-        texts.insert(final_cells_shown, "|")
-    return " ".join(text for text in [mark.name, *texts] if text)
+    """Return a summary of a device's annotations, such as ``leader, term 4, log a b | c``."""
+    summaries = [get_kind(mark).summarize(mark) for mark in parse_annotations(appearance)]
+    return ", ".join(summary for summary in summaries if summary is not None)

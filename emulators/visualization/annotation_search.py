@@ -1,4 +1,4 @@
-"""Finds the next step that changes a mark, for a condition that is one word, such as ``leader``.
+"""Finds the next step that changes an annotation, for a one-word condition such as ``leader``.
 
 A step shows a device as it is when it next stops. The real run has not come that far yet, so the
 search reads the steps of a copy that runs ahead.
@@ -26,7 +26,7 @@ _KEY_MOMENT = "key moment"
 
 
 def find_changed_annotations(step: Step) -> dict[str, str]:
-    """Return the search words for the marks that a step changes, each with an explanation."""
+    """Return the search words for the annotations that a step changes, each with an explanation."""
     explanations = {}
     for device in step.devices:
         for mark in device.marks:
@@ -38,7 +38,7 @@ def find_changed_annotations(step: Step) -> dict[str, str]:
 
 
 def _get_search_word(mark: Mark) -> str:
-    """Return what a user types to search for a mark: the role itself, or else the mark's name."""
+    """Return what a user types to search for an annotation: a role's text, or else its name."""
     word = mark.text if mark.kind == "role" else mark.name
     return word.lower()
 
@@ -66,7 +66,7 @@ def iter_coming_steps(
 
 
 def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
-    """Search for the next step that changes the mark `word`, and yield that step's number last.
+    """Search for the next step that changes the annotation `word`, and yield its number last.
 
     None is yielded for each step before it, so that the caller can show progress or cancel.
     Raises `UsageError` if there is no such step.
@@ -98,8 +98,8 @@ def _advise_on_failed_search(
 ) -> str:
     """Say why the search for a word has found nothing, or what to search for instead.
 
-    `known_words` are all marks and message types that the search has seen, and `changing_words`
-    are the marks that have changed.
+    `known_words` are all annotations and message types that the search has seen, and
+    `changing_words` are the annotations that have changed.
     """
     if word in known_words:
         return "it does not change"

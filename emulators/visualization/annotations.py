@@ -1,39 +1,68 @@
-"""Marks are the annotations of a device or a message, such as its role, its term or its log.
+"""Annotations are what is shown beside a device or a message, such as its role, term or log.
 
 They come from the dictionary that ``appearance()`` or a lecture's declaration returns. This module
 checks that dictionary and turns it into `Mark` values, finds out what a step has changed in them,
-and describes them in words. `network/annotation_tiles.py` draws them.
+and describes them in words. The class is called `Mark` because stored stories contain that name.
+
+To add a kind of annotation:
+
+1. Add a row to `_KINDS`, at the end of this module. The row decides how the kind is parsed, and
+   what the terminal, headlines, stress reports and measures make of it.
+2. Draw it in `draw_annotation_value`, in network/annotation_tiles.py. Without a branch there, only
+   its `Mark.text` is drawn. The HTML player receives finished shapes, and needs no change.
+3. If it is more than text, fit it into the lecture view's table: `draw_column_value` and
+   `draw_note` in network/table_rows.py, and `_measure_annotation` in network/table_survey.py.
+4. Describe it in the docstring of `Device.appearance`, which becomes the manual. If it uses
+   `Mark.numbers`, say what they mean in description.py.
+5. In tests/framework/visualization/, add it to `_all_marks` in networks.py, and to `OUTPUTS` in
+   test_annotation_kinds.py. That test fails until the kind appears in every output.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from msgspec.structs import replace
 
+from emulators.base.phrases import listed
 from emulators.base.usage_error import closest_match
 from emulators.events.value_text import format_phrase
 from emulators.visualization.description import Cell, Mark
 
-ANNOTATION_KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
 STYLE_KEYS = ("text", "color", "shape", "name")
-"""The keys of an appearance that are not marks, but change how the device itself looks."""
+"""The keys of an appearance that are not annotations, but change how the device itself looks."""
 NO_VALUE = "–"
 MAX_ANNOTATIONS = 24
 MAX_CELLS = 200
-"""A mark keeps only its last cells, and counts the earlier ones."""
+"""An annotation keeps only its last cells, and counts the earlier ones."""
 _MAX_LISTED_ITEMS = 12
-_KINDS_WITH_DEVICES = ("dots", "points")
-"""The kinds of marks whose `numbers` are the indices of devices."""
-_EXAMPLES = {
-    "holds": '["token"]',
-    "values": '{"term": 4}',
-    "dots": '{"knows": {0, 2}}',
-    "pips": '{"votes": (2, 5)}',
-    "cells": '{"log": ["A", "B"]}',
-    "points": '{"vote": 3}',
-}
+
+
+@dataclass(frozen=True, kw_only=True)
+class AnnotationKind:
+    """What one kind of annotation means, apart from how it is drawn.
+
+    No field has a default, so that a new kind cannot be left out of an output by accident.
+    """
+
+    example: str
+    """A valid entry in Python syntax, for error messages."""
+    parse: Callable[[Any], list[Mark]]
+    """Converts the kind's entry in an appearance. It raises `TypeError`, `ValueError` or
+    `AttributeError` if the entry is malformed."""
+    has_devices: bool
+    """Whether `Mark.numbers` are the indices of devices."""
+    describe: Callable[[Mark], str]
+    """Returns the value as text without the name, such as ``2 of 5``."""
+    describe_gain: Callable[[Mark], str]
+    """Returns what a step has added, for a headline, or an empty string if it has added nothing."""
+    summarize: Callable[[Mark], str | None]
+    """Returns the text for a stress report, or None if the report leaves the annotation out."""
+    measure: Callable[[Mark], int | None]
+    """Returns the number that experiments can measure, or None if there is none."""
 
 
 class InvalidAnnotationError(ValueError):
@@ -41,9 +70,9 @@ class InvalidAnnotationError(ValueError):
 
 
 def parse_annotations(appearance: object, devices: int | None = None) -> tuple[Mark, ...]:
-    """Return the marks in the result of ``appearance()``, or raise `InvalidAnnotationError`.
+    """Return the annotations in the result of ``appearance()``, or raise `InvalidAnnotationError`.
 
-    `devices` is the number of devices in the run. If it is given, marks must not name others.
+    `devices` is the number of devices in the run. If it is given, annotations must not name others.
     """
     if not isinstance(appearance, Mapping):
         raise InvalidAnnotationError('it must return a dictionary, such as {"role": "leader"}')
@@ -55,14 +84,15 @@ def parse_annotations(appearance: object, devices: int | None = None) -> tuple[M
             try:
                 marks += _parse_entry(key, value, bold=bool(appearance.get("bold")))
             except (TypeError, ValueError, AttributeError):
-                raise InvalidAnnotationError(f'"{key}" must look like {_EXAMPLES[key]}') from None
+                example = _KINDS[key].example
+                raise InvalidAnnotationError(f'"{key}" must look like {example}') from None
     if devices is not None:
         _reject_unknown_devices(marks, devices)
     return tuple(marks[:MAX_ANNOTATIONS])
 
 
 def _reject_misspelled_key(key: object) -> None:
-    """Raise an error if an unknown key resembles a kind of mark. Other keys are ignored."""
+    """Raise an error if an unknown key resembles a kind of annotation. Other keys are ignored."""
     if key in STYLE_KEYS or key == "bold":
         return
     if suggestion := closest_match(str(key), ANNOTATION_KINDS):
@@ -72,22 +102,33 @@ def _reject_misspelled_key(key: object) -> None:
 def _reject_unknown_devices(marks: Iterable[Mark], device_count: int) -> None:
     for mark in marks:
         highest_index = max(mark.numbers, default=0)
-        if mark.kind in _KINDS_WITH_DEVICES and highest_index >= device_count:
+        if get_kind(mark).has_devices and highest_index >= device_count:
             raise InvalidAnnotationError(
                 f'"{mark.name}" names device {highest_index}, which does not exist'
             )
 
 
 def _parse_entry(kind: str, entry: Any, bold: bool) -> list[Mark]:
-    """Return the marks in one entry of an appearance, such as ``"values": {"term": 4}``."""
-    if kind == "role":
-        if entry == "":
-            return []
-        return [Mark(kind="role", name="role", text=format_annotation_value(entry), bold=bold)]
-    if kind == "holds":
-        return [Mark("holds", format_annotation_value(name)) for name in _to_list(entry)]
-    parse = _PARSERS[kind]
-    return [parse(format_annotation_value(name), value) for name, value in entry.items()]
+    """Return the annotations in one entry of an appearance, such as ``"values": {"term": 4}``."""
+    marks = _KINDS[kind].parse(entry)
+    if kind == "role" and bold:
+        return [replace(mark, bold=True) for mark in marks]
+    return marks
+
+
+def _parse_role(role: Any) -> list[Mark]:
+    if role == "":
+        return []
+    return [Mark(kind="role", name="role", text=format_annotation_value(role))]
+
+
+def _parse_held_items(items: Any) -> list[Mark]:
+    return [Mark("holds", format_annotation_value(name)) for name in _to_list(items)]
+
+
+def _parse_named(parse_item: Callable[[str, Any], Mark], entry: Any) -> list[Mark]:
+    """Parse a dictionary such as ``{"term": 4}``, which has one annotation for each name."""
+    return [parse_item(format_annotation_value(name), value) for name, value in entry.items()]
 
 
 def _parse_value(name: str, value: Any) -> Mark:
@@ -149,15 +190,6 @@ def _parse_cell(entry: object) -> Cell:
     return Cell(format_annotation_value(entry))
 
 
-_PARSERS: dict[str, Callable[[str, Any], Mark]] = {
-    "values": _parse_value,
-    "dots": _parse_dots,
-    "pips": _parse_pips,
-    "cells": _parse_cells,
-    "points": _parse_pointers,
-}
-
-
 def _parse_device_indices(value: Any) -> tuple[int, ...]:
     """Return the distinct devices in an index or a collection of them. Negative ones mean none."""
     items = _to_list(value)
@@ -196,12 +228,12 @@ def format_annotation_value(value: object) -> str:
 
 
 def count_cells(mark: Mark) -> int:
-    """Return the length of a log or queue, including the early cells that its mark has skipped."""
+    """Return the length of a log or queue, including the early cells that were skipped."""
     return mark.skipped + len(mark.cells)
 
 
 def is_log(mark: Mark) -> bool:
-    """Return whether a mark is a log, whose cells can become final, unlike those of a queue."""
+    """Return whether an annotation is a log, whose cells, unlike a queue's, can become final."""
     return mark.kind == "cells" and bool(mark.numbers)
 
 
@@ -211,24 +243,30 @@ def count_final_cells(mark: Mark) -> int:
 
 
 def has_held_item(marks: Iterable[Mark]) -> bool:
-    """Return whether the marks say that a device or message holds something, such as a token."""
+    """Return whether a device or message with these annotations holds something, like a token."""
     return any(mark.kind == "holds" for mark in marks)
 
 
 def describe_annotation_value(mark: Mark) -> str:
-    """Return what a mark shows, without its name, such as ``2 of 5`` or ``{0, 2}``."""
-    if mark.kind == "pips":
-        count, total = mark.numbers
-        return f"{count} of {total}"
-    if mark.kind == "dots":
-        return "{" + _join_last_items(mark.numbers) + "}"
-    if mark.kind == "points":
-        return f"→ {_join_last_items(mark.numbers)}" if mark.numbers else NO_VALUE
-    if mark.kind == "cells":
-        return _describe_cells(mark)
-    if mark.kind == "holds":
-        return "held"
+    """Return what an annotation shows, without its name, such as ``2 of 5`` or ``{0, 2}``."""
+    return get_kind(mark).describe(mark)
+
+
+def _get_text(mark: Mark) -> str:
     return mark.text
+
+
+def _describe_pips(mark: Mark) -> str:
+    count, total = mark.numbers
+    return f"{count} of {total}"
+
+
+def _describe_dots(mark: Mark) -> str:
+    return "{" + _join_last_items(mark.numbers) + "}"
+
+
+def _describe_pointers(mark: Mark) -> str:
+    return f"→ {_join_last_items(mark.numbers)}" if mark.numbers else NO_VALUE
 
 
 def _describe_cells(mark: Mark) -> str:
@@ -251,28 +289,60 @@ def _join_last_items(items: Sequence[object], skipped_count: int = 0) -> str:
     return ", ".join(texts)
 
 
-def merge_annotations(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
-    """Combine the marks that a lecture has `declared` with a device's `own` ones.
+def _describe_gained_pips(mark: Mark) -> str:
+    return _describe_pips(mark) if _count_filled_pips(mark) else ""
 
-    If two marks have the same kind and name, the device's wins.
+
+def _count_filled_pips(mark: Mark) -> int:
+    count, _total = mark.numbers
+    return count
+
+
+def _list_new_devices(mark: Mark) -> str:
+    return listed(mark.new)
+
+
+def _list_new_cells(mark: Mark) -> str:
+    return listed(mark.cells[index].text for index in mark.new)
+
+
+def _summarize_cells(mark: Mark) -> str | None:
+    """Return a text such as ``log a b | c``, or None if empty. Cells before the bar are final."""
+    if not mark.cells:
+        return None
+    texts = [cell.text for cell in mark.cells]
+    visible_final_count = count_final_cells(mark) - mark.skipped
+    if visible_final_count > 0:
+        texts.insert(visible_final_count, "|")
+    return " ".join(text for text in [mark.name, *texts] if text)
+
+
+def _leave_out(_mark: Mark) -> None:
+    """Stand in `_KINDS` for an output in which a kind does not appear."""
+
+
+def merge_annotations(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
+    """Combine the annotations that a lecture has `declared` with a device's `own` ones.
+
+    If two annotations have the same kind and name, the device's wins.
     """
     marks_by_key = {(mark.kind, mark.name): mark for mark in (*declared, *own)}
     return tuple(marks_by_key.values())
 
 
 def flag_changes(before: Iterable[Mark], now: Iterable[Mark]) -> tuple[Mark, ...]:
-    """Return the marks in `now`, each with a record of how it differs from the one in `before`."""
+    """Return the annotations in `now`, each with a record of how it has changed since `before`."""
     old_marks = {(mark.kind, mark.name): mark for mark in before}
     return tuple(_flag_change(old_marks.get((mark.kind, mark.name)), mark) for mark in now)
 
 
 def _flag_change(old_mark: Mark | None, mark: Mark) -> Mark:
-    """Return a mark with its fields `changed` and `new` set, if it differs from the old one."""
+    """Return an annotation with `changed` and `new` set, if it differs from the old one."""
     if old_mark == mark:
         return mark
     if old_mark is None:
         old_mark = Mark(mark.kind, mark.name)
-    if mark.kind in _KINDS_WITH_DEVICES:
+    if get_kind(mark).has_devices:
         new_devices = tuple(index for index in mark.numbers if index not in old_mark.numbers)
         return replace(mark, changed=True, new=new_devices)
     if is_log(mark) and not mark.is_set:
@@ -324,3 +394,80 @@ def _find_new_cells(old_mark: Mark, mark: Mark) -> list[int]:
         else:
             new_indices.append(index)
     return new_indices
+
+
+_KINDS = {
+    "role": AnnotationKind(
+        example='"leader"',
+        parse=_parse_role,
+        has_devices=False,
+        describe=_get_text,
+        describe_gain=_get_text,
+        summarize=_get_text,
+        measure=_leave_out,
+    ),
+    "holds": AnnotationKind(
+        example='["token"]',
+        parse=_parse_held_items,
+        has_devices=False,
+        describe=lambda _mark: "held",
+        describe_gain=lambda mark: mark.name,
+        summarize=_leave_out,
+        measure=_leave_out,
+    ),
+    "values": AnnotationKind(
+        example='{"term": 4}',
+        parse=partial(_parse_named, _parse_value),
+        has_devices=False,
+        describe=_get_text,
+        describe_gain=_get_text,
+        summarize=lambda mark: f"{mark.name} {mark.text}",
+        measure=_leave_out,  # Experiments read the value itself, not its text.
+    ),
+    "dots": AnnotationKind(
+        example='{"knows": {0, 2}}',
+        parse=partial(_parse_named, _parse_dots),
+        has_devices=True,
+        describe=_describe_dots,
+        describe_gain=_list_new_devices,
+        summarize=_leave_out,
+        measure=lambda mark: len(mark.numbers),
+    ),
+    "pips": AnnotationKind(
+        example='{"votes": (2, 5)}',
+        parse=partial(_parse_named, _parse_pips),
+        has_devices=False,
+        describe=_describe_pips,
+        describe_gain=_describe_gained_pips,
+        summarize=_leave_out,
+        measure=_count_filled_pips,
+    ),
+    "cells": AnnotationKind(
+        example='{"log": ["A", "B"]}',
+        parse=partial(_parse_named, _parse_cells),
+        has_devices=False,
+        describe=_describe_cells,
+        describe_gain=_list_new_cells,
+        summarize=_summarize_cells,
+        measure=_leave_out,
+    ),
+    "points": AnnotationKind(
+        example='{"vote": 3}',
+        parse=partial(_parse_named, _parse_pointers),
+        has_devices=True,
+        describe=_describe_pointers,
+        describe_gain=_list_new_devices,
+        summarize=_leave_out,
+        measure=_leave_out,
+    ),
+}
+ANNOTATION_KINDS = tuple(_KINDS)
+"""The names of the kinds, which are also their keys in an appearance."""
+
+
+def get_kind(mark: Mark) -> AnnotationKind:
+    """Return the row for an annotation's kind.
+
+    A stored story may have a kind that this version does not know, which is treated as a value.
+    """
+    return _KINDS.get(mark.kind, _KINDS["values"])

@@ -49,7 +49,10 @@ class Cell(Struct, frozen=True):
 
 
 class Mark(Struct, frozen=True):
-    """An annotation on a device or a message, such as a role, a value or a log."""
+    """An annotation on a device or a message, such as a role, a value or a log.
+
+    Stored stories contain the name of this class, and of the fields called `marks`.
+    """
 
     kind: str
     """One of the kinds that the module `annotations` defines."""
@@ -62,7 +65,7 @@ class Mark(Struct, frozen=True):
     cells: tuple[Cell, ...] = ()
     bold: bool = False
     changed: bool = False
-    """Whether the mark has changed in this step."""
+    """Whether the annotation has changed in this step."""
     new: tuple[int, ...] = ()
     """The devices, or the indices of the cells, that this step has added."""
     skipped: int = 0
@@ -117,7 +120,7 @@ class DeviceView(Struct, frozen=True):
     place: Place | None = None
     changed: tuple[Change, ...] = ()
     changes: tuple[str, ...] = ()
-    """A summary of `changed`, for a run that has no marks."""
+    """A summary of `changed`, for a run that has no annotations."""
     related: tuple[int, ...] = ()
     """The devices that this one deals with."""
     text: str = ""
@@ -290,7 +293,7 @@ class Step(Struct, frozen=True):
     is_rule: bool = False
     """Whether `above` says what the algorithm does, rather than being an aside."""
     changes_mark: bool = False
-    """Whether a mark changes in this step. A key moment counts as such a change."""
+    """Whether an annotation changes in this step. A key moment counts as such a change."""
     is_inner: bool = False
     """Whether the step is in the middle of a broadcast or a batch."""
     broadcast: Broadcast | None = None

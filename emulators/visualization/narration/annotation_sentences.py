@@ -1,7 +1,7 @@
-"""Fills in the sentence that a lecture declares for a step that changes a mark.
+"""Fills in the sentence that a lecture declares for a step that changes an annotation.
 
-The keys of `Picture.sentences` are patterns for the names of marks. For a log, a key may end in
-``:final`` or ``:replaced``, and is then about the entries that have become final or were replaced.
+The keys of `Picture.sentences` are patterns for the names of annotations. For a log, a key may end
+in ``:final`` or ``:replaced``, and is then about entries that have become final or were replaced.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from fnmatch import fnmatchcase
 
 from emulators.base.device_names import Names, list_devices
 from emulators.base.phrases import listed
-from emulators.visualization.annotations import NO_VALUE
+from emulators.visualization.annotations import NO_VALUE, get_kind
 from emulators.visualization.description import DeviceView, Mark, Part, Sentence
 from emulators.visualization.sentences import fill_template, name_device
 
@@ -22,7 +22,7 @@ _LIST_OF_NUMBERS = re.compile(r"\d{1,9}((, | and )\d{1,9})*")
 def describe_changed_annotation(
     view: DeviceView, templates: Mapping[str, str], names: Names
 ) -> Sentence:
-    """Fill in the first template whose key fits a changed mark of a device, if there is one."""
+    """Fill in the first template whose key fits a changed annotation of a device, if any."""
     changed_marks = [mark for mark in view.marks if mark.changed]
     for key, template in templates.items():
         for mark in changed_marks:
@@ -40,9 +40,10 @@ def describe_changed_annotation(
 
 
 def _describe_new_value(key: str, mark: Mark, names: Names) -> Part | None:
-    """Return what is new in a mark, or None if nothing is or a template's `key` does not fit.
+    """Return what is new in an annotation, or None if nothing is or the `key` does not fit.
 
-    The key is a pattern for the mark's name. For a log, it may end in ``:final`` or ``:replaced``.
+    A template's key is a pattern for the name. For a log, it may end in ``:final`` or
+    ``:replaced``.
     """
     pattern, _, aspect = key.rpartition(":")
     if mark.kind == "cells" and aspect in ("final", "replaced"):
@@ -53,14 +54,14 @@ def _describe_new_value(key: str, mark: Mark, names: Names) -> Part | None:
 
     if not _matches_annotation(key, mark):
         return None
-    if mark.kind == "points":  # The mark points at devices, and `new` has their indices.
+    if mark.kind == "points":  # The annotation points at devices, and `new` has their indices.
         return name_device(mark.new[0], names) if mark.new else None
-    gain = _describe_gain(mark)
+    gain = get_kind(mark).describe_gain(mark)
     return None if gain in ("", NO_VALUE) else Part(gain)
 
 
 def _matches_annotation(pattern: str, mark: Mark) -> bool:
-    """Return whether a pattern fits the name of a mark, or is the text of a role."""
+    """Return whether a pattern fits the name of an annotation, or is the text of a role."""
     return fnmatchcase(mark.name, pattern) or (mark.kind == "role" and mark.text == pattern)
 
 
@@ -71,20 +72,6 @@ def _list_newly_final_cells(mark: Mark) -> str:
     end = max(0, final_count - mark.skipped)
     start = max(0, end - mark.newly_final)
     return listed(cell.text for cell in mark.cells[start:end] if cell.text)
-
-
-def _describe_gain(mark: Mark) -> str:
-    """Return what a mark has gained, or an empty string if it has only lost something."""
-    if mark.kind == "pips":
-        count, total = mark.numbers
-        return f"{count} of {total}" if count else ""
-    if mark.kind in ("dots", "cells"):
-        if mark.cells:
-            return listed(mark.cells[index].text for index in mark.new)
-        return listed(mark.new)
-    if mark.kind == "holds":
-        return mark.name
-    return mark.text
 
 
 def _reword_as_devices(value: Part, actor: int, names: Names) -> Part:

@@ -118,7 +118,7 @@ def _list_changed_annotations(view: DeviceView) -> list[str]:
         if not mark.changed:
             continue
         name = mark.name or f"its {mark.kind}"
-        if mark.kind in ("values", "role") and mark.text:
+        if mark.text:
             phrases.append(f"{name} to {mark.text}")
         else:
             phrases.append(name)

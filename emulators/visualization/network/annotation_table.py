@@ -1,4 +1,4 @@
-"""A table shows the marks of devices that stand in a line, so that their values can be compared.
+"""A table shows the annotations of devices in a line, so that their values can be compared.
 
 `row_table` builds tables for devices that stand side by side, and `column_table` for devices that
 stand below each other. This module has what the two share.
@@ -29,12 +29,12 @@ class Table(Struct, frozen=True):
 
     is_row: bool
     legend: Tile
-    """The names of the marks. In a column, its width is that of the part of the table in use."""
+    """The names of the annotations. In a column, it is as wide as the part of the table in use."""
     size: tuple[float, float]
     """The width and height of one strip."""
     strips: tuple[tuple[Spot, ...], ...]
     rests: tuple[tuple[Rows, ...], ...]
-    """For each device, the marks that its strip leaves out, in variants that get ever shorter."""
+    """For each device, the annotations that its strip leaves out, in ever shorter variants."""
     band: tuple[float, ...] = ()
     """The x and the width of the cells at which logs conflict, if a failure highlights them."""
     pitch: float = 0.0
@@ -46,19 +46,19 @@ class Table(Struct, frozen=True):
 
 
 class AnnotationKey(NamedTuple):
-    """Identifies the marks of different devices that share a row or a column of a table."""
+    """Identifies the annotations of different devices that share a row or a column of a table."""
 
     kind: str
     name: str = ""
 
 
 def get_annotation_key(mark: Mark) -> AnnotationKey:
-    """Return the key under which a table groups a mark with those of other devices."""
+    """Return the key under which a table groups an annotation with those of other devices."""
     return AnnotationKey(mark.kind, mark.name)
 
 
 def find_annotation(marks: Iterable[Mark], key: AnnotationKey) -> Mark | None:
-    """Return the first mark that has the kind and name in `key`, or None."""
+    """Return the first annotation that has the kind and name in `key`, or None."""
     for mark in marks:
         if (mark.kind, mark.name) == key:
             return mark

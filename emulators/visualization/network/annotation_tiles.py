@@ -1,4 +1,4 @@
-"""Draws a mark of any kind within a given width, for cards, tables and messages.
+"""Draws an annotation of any kind within a given width, for cards, tables and messages.
 
 Cells take the most work, and have their own module, `cell_tiles`.
 """
@@ -56,7 +56,7 @@ _MISSING_DOT = Tile(LINE_HEIGHT, LINE_HEIGHT, (_MISSING_DOT_OUTLINE,))
 
 
 class AnnotationContext(NamedTuple):
-    """What drawing the marks of one device needs to know about the other devices.
+    """What drawing the annotations of one device needs to know about the other devices.
 
     `labels` are those of all devices. `focus_indices` pairs the name of each log with the index
     around which all devices show it. It is not a dictionary, because a context is a cache key.
@@ -72,18 +72,18 @@ class AnnotationContext(NamedTuple):
 
 @lru_cache(maxsize=4096)
 def draw_annotation(mark: Mark, width: float, company: AnnotationContext) -> Rows:
-    """Draw a mark with its name, as clickable rows. `company` describes the other devices."""
+    """Draw an annotation with its name, as clickable rows. `company` is the other devices."""
     return tuple(make_clickable(row, mark) for row in _draw_name_and_value(mark, width, company))
 
 
 def make_clickable(tile: Tile, mark: Mark) -> Tile:
-    """Cover a tile with an invisible box, so that a click on it selects the mark."""
+    """Cover a tile with an invisible box, so that a click on it selects the annotation."""
     area = Shape("box", (0, 0, tile.width, tile.height, 0), text=mark.name)
     return Tile(tile.width, tile.height, (*tile.shapes, area))
 
 
 def _draw_name_and_value(mark: Mark, width: float, context: AnnotationContext) -> Rows:
-    """Draw the name of a mark followed by its value. A role needs no name."""
+    """Draw the name of an annotation followed by its value. A role needs no name."""
     if mark.kind == "role":
         return draw_annotation_value(mark, width, context)
     name = "holds" if mark.kind == "holds" else mark.name
@@ -105,7 +105,7 @@ def _draw_name_and_value(mark: Mark, width: float, context: AnnotationContext) -
 def draw_annotation_value(
     mark: Mark, width: float, company: AnnotationContext, lines: int = 3
 ) -> Rows:
-    """Draw a mark without its name, as parts that are each no wider than `width`.
+    """Draw an annotation without its name, as parts that are each no wider than `width`.
 
     `company` describes the other devices. Texts and cells take at most `lines` lines.
     """

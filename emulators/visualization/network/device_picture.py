@@ -28,7 +28,7 @@ HEAL_BUTTON = _draw_button("Heal", width=3.6, height=1.6)
 
 
 class AnnotationArea(NamedTuple):
-    """The box in which a device shows the mark of some name."""
+    """The box in which a device shows the annotation of some name."""
 
     box: Box
     device: int
@@ -78,7 +78,7 @@ class DevicePicture:
         ]
 
     def iter_annotation_areas(self) -> Iterator[AnnotationArea]:
-        """Yield the clickable area of each mark in the picture, the frontmost first."""
+        """Yield the clickable area of each annotation in the picture, the frontmost first."""
         for piece in reversed(self.pieces):
             if piece.owner == NOBODY:
                 continue
@@ -90,7 +90,7 @@ class DevicePicture:
                     yield AnnotationArea(box, piece.owner, shape.text)
 
     def find_annotation_at(self, point: Point) -> tuple[int, str] | None:
-        """Return the device and the name of the mark at a point, or None if there is no mark."""
+        """Return the device and the name of the annotation at a point, or None if there is none."""
         for area in self.iter_annotation_areas():
             if area.box.contains(point):
                 return area.device, area.name
