@@ -69,7 +69,12 @@ class SnapshotMoments(KeyMoments):
                     yield receipt, f"the bank is open, with a total of {money} in its nodes"
 
     def _describe_record(self, turn: Turn, snapshot: int, record: object) -> Captions:
-        """Yield captions for what has changed in a node's record since its previous turn."""
+        """Yield captions for what has changed in a node's record since its previous turn.
+
+        A new record means that the node has just recorded its balance. An existing record may have
+        gained money in transit. Once the records of all nodes are complete, their total gets a
+        caption too.
+        """
         old_record = self._records.get(snapshot, {}).get(turn.actor)
         if old_record is not None and old_record.is_complete:
             return
@@ -127,6 +132,7 @@ def _describe_money_in_transit(
     for transfer in turn.received("Transfer"):
         sender = transfer.envelope.sender
         amount = transfer.envelope.field("amount")
+        # The transfer was recorded if the sum for its channel has grown by at least its amount.
         increase = new_record.in_transit.get(sender, 0) - old_record.in_transit.get(sender, 0)
         if isinstance(amount, int) and 0 < amount <= increase:
             action = f"device {turn.actor} records {amount} as in transit"

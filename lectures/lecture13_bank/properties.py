@@ -44,11 +44,15 @@ class ConsistentCut(SnapshotProperty):
     def _report_early_arrival(
         self, cut: Event, snapshot: int, channel: Channel, position: int
     ) -> None:
-        """Report the transfer at `position` in a channel, which crosses the cut backward."""
+        """Report a transfer sent after its sender's cut, but received before its receiver's cut.
+
+        `position` is the number of earlier transfers on the channel.
+        """
         source, node = channel
         amount = self.sent_amounts[channel][position]
         transfer = self._transfer_sends[channel][position]
         token = self._first_token_sends.get((snapshot, channel))
+        # Serial numbers follow the order of sending. Was the token missing or late?
         if token is None or token.envelope.serial > transfer.envelope.serial:
             hint = "rules 1 and 2: a node sends its tokens as soon as it has recorded its balance"
         else:
@@ -124,7 +128,11 @@ class ChannelStates(SnapshotProperty):
     def _check_channel(
         self, event: Event, snapshot: int, channel: Channel, recorded_amounts: list[int]
     ) -> None:
-        """Report a channel that is complete too early, or whose sorted amounts are wrong."""
+        """Check that the amounts recorded for a channel are those that were in transit at the cut.
+
+        `recorded_amounts` must be sorted. They come from a complete record, so both ends of the
+        channel must have recorded their balances by now.
+        """
         source, node = channel
         channel_name = self.format_channel(channel)
         if (snapshot, source) not in self.cuts or (snapshot, node) not in self.cuts:
@@ -217,7 +225,11 @@ class Conservation(SnapshotProperty):
         return self.record_totals.get(snapshot, {}).keys() == self.participants[snapshot].keys()
 
     def _locate_wrong_total(self, snapshot: int) -> list[about.Subject]:
-        """Return the subjects for the first channel or balance that does not fit the transfers."""
+        """Return what a report should point to when a snapshot does not add up.
+
+        The first choice is a wrongly recorded channel, and the second a wrongly recorded balance.
+        If neither is found, the report points to the whole record of the last node.
+        """
         reporting_nodes = sorted(self.record_totals[snapshot])
         nodes = [node for node in reporting_nodes if (snapshot, node) in self.cuts]
         if not nodes:
@@ -233,11 +245,16 @@ class Conservation(SnapshotProperty):
     def _locate_wrong_channel(
         self, snapshot: int, node: int, sources: list[int]
     ) -> list[about.Subject]:
-        """Return the subjects for the first wrong channel from `sources` to a node, if any."""
+        """Return what a report should point to if a node has recorded an incoming channel wrongly.
+
+        Only the channels from `sources` are inspected. The result is empty if all of them are
+        right.
+        """
         for source, amounts in self._records[snapshot, node].channels.items():
             if source not in sources:
                 continue
             channel = (source, node)
+            # Money that was sent after the cut has arrived before it, so the token is to blame.
             if self.list_early_arrivals(snapshot, channel):
                 record = about.value(node, "records", snapshot)
                 return [self.locate_token(snapshot, channel), record]
@@ -310,9 +327,10 @@ class CompleteRecords(SnapshotProperty):
         self._first_live_cuts: dict[int, Event] = {}  # by snapshot, for those begun in a live run
 
     def on_live(self, event: Event) -> None:
-        """Note that the run is live, so that nobody collects the records any more.
+        """Note that the run is live, which means that the user starts the snapshots.
 
-        Instead, a node sends each record as soon as it is complete.
+        The observer then no longer asks for records. Each node sends its record once it is
+        complete.
         """
         self._is_live = True
 
@@ -382,7 +400,11 @@ class CompleteRecords(SnapshotProperty):
             )
 
     def _locate_defect(self, snapshot: int, node: int) -> list[about.Subject]:
-        """Return the subjects that explain why a node's record is missing or incomplete."""
+        """Return what a report should point to when a node's record is missing or incomplete.
+
+        If the record waits for a token that was never sent, the node at the other end of that
+        channel is to blame. If the token was sent, this node has failed to close the channel.
+        """
         record = self.read_record(self._record_sends[snapshot, node])
         if record is None or not record.open_sources:
             return self._locate_missing_tokens(snapshot, node)
@@ -394,9 +416,10 @@ class CompleteRecords(SnapshotProperty):
         return [self.locate_token(snapshot, channel), open_channels]
 
     def _locate_missing_tokens(self, snapshot: int, node: int) -> list[about.Subject]:
-        """Return the subjects that explain why a node has not sent its tokens for a snapshot.
+        """Return what a report should point to when a node has sent no tokens for a snapshot.
 
-        They start with the first token for that node, which should have made it send them.
+        If another node has sent this node a token, that token comes first in the result, because it
+        should have made the node record and send its own tokens.
         """
         subjects = [about.missing(node, "SnapshotToken"), about.value(node, "records", snapshot)]
         for (number, channel), token_send in self._first_token_sends.items():

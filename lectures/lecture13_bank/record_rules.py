@@ -104,7 +104,11 @@ class RecordRule(MarkerRule):
         self._step_starts.setdefault(node, event)
 
     def on_receive(self, event: Event) -> None:
-        """Check the node's previous step, and work out what it should do with this message."""
+        """Check the node's previous step, and work out what it should do with this message.
+
+        A step is all that a node does between two messages that it receives. So this receipt ends
+        one step, whose result can now be checked, and begins the next.
+        """
         node = event.device
         if node in self.nodes_to_check and not self.stop_reason:
             self.check_step(self._step_starts[node], self.summary(node, _read_accounts))
@@ -126,7 +130,10 @@ class RecordRule(MarkerRule):
         self.stop_reason = NOT_IMPLEMENTED
 
     def _remove_from_channel(self, receipt: Event) -> None:
-        """Remove the oldest message from a channel. Stop checking if another one was received."""
+        """Remove a received message from the list of those in transit on its channel.
+
+        The rules assume FIFO channels, so checking stops if the message was not the oldest.
+        """
         channel = (receipt.envelope.sender, receipt.device)
         serials = self.serials_in_transit[channel]
         if not serials or serials[0] != receipt.envelope.serial:

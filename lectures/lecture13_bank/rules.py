@@ -72,7 +72,10 @@ class TokenRules(MarkerRule):
                 self._expect_record(snapshot, cause=event)
 
     def on_cut(self, event: Event) -> None:
-        """Note that a node records its balance. Even if nobody has asked it to, tokens are due."""
+        """Note that a node records its balance, which obliges it to send its tokens.
+
+        This also applies if neither a command nor a token has made the node record.
+        """
         snapshot = event.subject
         self._expect_record(snapshot, cause=event)
         self.record_keys.add((snapshot, event.device))
@@ -92,14 +95,21 @@ class TokenRules(MarkerRule):
             self.stop_reason = NOT_IMPLEMENTED
 
     def _expect_record(self, snapshot: int, cause: Event) -> None:
-        """Note that the node of `cause` has to record and send tokens, unless it has done so."""
+        """Note that a node must record its balance and send its tokens in its current step.
+
+        `cause` is the node's event that requires this. A node records only once for each snapshot.
+        """
         node = cause.device
         if node in self.node_numbers and (snapshot, node) not in self.record_keys:
             self.due_snapshots.setdefault(node, set()).add(snapshot)
             self._causes.setdefault((snapshot, node), cause)
 
     def _check_step(self, node: int, next_action: Event) -> None:
-        """Report a node that goes on to `next_action` while a record or a token is still due."""
+        """Check that a node has recorded and sent its tokens for each snapshot that was due.
+
+        `next_action` is the receipt or the transfer with which the node moves on to other work. By
+        then, each other node must have been sent a token.
+        """
         tokens = self.sent_tokens.pop(node, ())
         if self.stop_reason:
             return

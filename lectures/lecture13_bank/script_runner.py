@@ -194,7 +194,7 @@ class Master(CommandingDevice):
         self._money += balance
 
     def _check_nothing_is_open(self) -> None:
-        """Raise `CommandError` if a snapshot is incomplete, because no node can join then."""
+        """Raise `CommandError` while any snapshot is incomplete, since no node may join then."""
         for number, snapshot in enumerate(self._snapshots, start=1):
             # Collect into a copy, so that the script still has to use CollectState.
             if not snapshot.is_collected and self._lacking(number, replace(snapshot)):
@@ -302,7 +302,11 @@ class Master(CommandingDevice):
             raise CommandError(f"snapshot {number} is not complete: {reason}; use ReceiveAll first")
 
     def _lacking(self, number: int, snapshot: Snapshot, rounds: int = 0) -> list[Lack]:
-        """Collect a snapshot, waiting up to `rounds` rounds. Return the incomplete records."""
+        """Have the observer collect the records of snapshot `number`, and store them in `snapshot`.
+
+        The observer waits for up to `rounds` rounds for records that are incomplete. The result
+        lists the records that are still incomplete after that.
+        """
         reply = self.ask(self._observer, "Collect", number, snapshot.nodes, rounds)
         return snapshot.collect(reply.values)
 
@@ -335,7 +339,12 @@ class Master(CommandingDevice):
     # -- without a script
 
     def _run_freely(self, balance: int, transfers: int, snapshots: int) -> None:
-        """Open the bank, start snapshots at random nodes and times, and finally collect them."""
+        """Open the bank, start snapshots at random nodes and times, and finally collect them.
+
+        Each node starts with `balance`, and makes this many random `transfers`. In a live run
+        (`_is_by_hand`), the user asks for transfers and snapshots instead. `mix` replaces a random
+        or default value with an edge case if a test asks for that.
+        """
         for node in range(self.number_of_devices - 2):  # all but the observer and the master
             if node == 0:
                 self._create_node(node, balance)

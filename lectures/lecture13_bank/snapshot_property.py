@@ -154,7 +154,10 @@ class SnapshotProperty(BankProperty):
             self._first_token_sends.setdefault((snapshot, channel), event)
 
     def on_duplicate(self, event: Event) -> None:
-        """Give a duplicate of a transfer the same position, so that the first to arrive counts."""
+        """Give the duplicate of a transfer the same position in its channel as the original.
+
+        The transfer then counts as received when the first of the two copies arrives.
+        """
         duplicate = event.envelope
         position = self.positions_in_transit.get(duplicate.original)
         if position is not None:
@@ -224,7 +227,11 @@ class SnapshotProperty(BankProperty):
     # -- the subjects that a report traces back to the program
 
     def locate_token(self, snapshot: int, channel: Channel) -> about.Subject:
-        """Return the subject for a snapshot's token on a channel: its effect, or its absence."""
+        """Return what a report should point to for a snapshot's token on a channel.
+
+        If the token was sent, the question is how its receiver has handled it. Otherwise, the
+        question is why the channel's source has not sent it.
+        """
         token_send = self._first_token_sends.get((snapshot, channel))
         if token_send is not None:
             return about.ignored(token_send)
@@ -240,6 +247,7 @@ class SnapshotProperty(BankProperty):
         """
         source, node = channel
         channel_state = about.value(node, "records", snapshot, "channels", source)
+        # Cross off each amount that was in transit. Whatever remains was recorded by mistake.
         surplus = list(recorded_amounts)
         for position in self.list_in_transit(snapshot, channel):
             amount = self.sent_amounts[channel][position]

@@ -35,7 +35,11 @@ class MonitorMoments(KeyMoments):
         return _MonitorSnapshot(counter, buffer, false_predicates)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield a caption for what a device does when it gets the token."""
+        """Yield a caption for what a device does when it gets the token.
+
+        The states after each task and in each token are stored, so that the caption for a later
+        task can say what that task has changed.
+        """
         receipts = turn.received("MonitorToken")
         if peek.is_a(turn.device, "SafeMonitorDevice") and not receipts:
             yield from self._describe_safe_monitor(turn)
@@ -60,7 +64,12 @@ class MonitorMoments(KeyMoments):
                 yield entries[0], caption
 
     def _describe_safe_monitor(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield a caption by comparing a task with the previous one, whatever the token is like."""
+        """Yield a caption for a turn in a fault-tolerant monitor, whose token may be any message.
+
+        The state in such a token cannot be read. So the state after a task is compared with the
+        state after the previous task, if another device has executed that. An unchanged counter
+        shows that the earlier increment was lost.
+        """
         entries = turn.of_kind("enter")
         if not entries:
             if _has_false_predicate(turn):

@@ -67,7 +67,7 @@ def _annotate_without_token(device: object) -> dict[str, Any]:
 
 
 def _annotate_task_count(device: object) -> dict[str, Any]:
-    """Show how many tasks a device has done, except with a buffer, whose items say more."""
+    """Show how many tasks a device has done. A program with a buffer shows its items instead."""
     entries = peek.attribute(device, "entries", int)
     uses_buffer = peek.attribute(device, "received", list) is not None
     if entries is None or uses_buffer:

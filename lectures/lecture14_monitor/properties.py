@@ -126,10 +126,13 @@ class NoStarvation(Property):
     on_crash = on_end
 
     def on_enter(self, event: Event) -> None:
-        """Count an entry against each open request that all running devices have received."""
+        """Count this entry as overtaking each waiting device, and report too many overtakes.
+
+        An entry counts only if all running devices have received the waiting device's request.
+        """
         entrant = event.device
         for waiter, entry_counts in self.overtakes.items():
-            is_known_to_all = self.unaware_devices[waiter] <= self.stopped_devices
+            is_known_to_all = self.unaware_devices[waiter].issubset(self.stopped_devices)
             if waiter == entrant or not is_known_to_all:
                 continue
             entry_counts[entrant] = entry_counts.get(entrant, 0) + 1
@@ -154,7 +157,12 @@ class NoStarvation(Property):
         )
 
     def _locate_unfair_choice(self, waiter: int, entrant: int) -> list[about.Subject]:
-        """Return subjects that ask why the token has bypassed `waiter`, or stays with `entrant`."""
+        """Return what a report should point to when `entrant` keeps overtaking `waiter`.
+
+        If the token has moved since the request, its last sender has chosen the wrong destination.
+        Otherwise, `entrant` has kept the token. The report also shows how that device has handled
+        the request.
+        """
         request = self._evidence[waiter][0]
         token_receipt = self._last_token_receipt
         # Messages are numbered in the order in which they are sent.
@@ -256,7 +264,10 @@ class StateOfAll(Property):
         self._last_send = event
 
     def _report_wrong_state(self, send: Event, problem: str) -> None:
-        """Report a token, and ask what its sender did with the state that it had received."""
+        """Report the sending of a token whose state is wrong, as `problem` describes.
+
+        The report also points to the previous token, whose state the sender should have taken over.
+        """
         subjects = [about.message(send, "state")]
         if self._last_send is not None:
             subjects.insert(0, about.ignored(self._last_send))

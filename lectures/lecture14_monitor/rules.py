@@ -35,7 +35,11 @@ class RequestRule(Property):
         self._last_sends: dict[int, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Start to track a device's next request, or check any other request that it sends."""
+        """Check the number of a request, and note which devices it has been sent to.
+
+        A request with the next number starts a new broadcast, by when the previous request must
+        have gone to all other devices. Any other request has to be a copy of the current one.
+        """
         device = event.device
         envelope = event.envelope
         if not envelope.is_a("MonitorRequest") or envelope.destination == device:
@@ -63,7 +67,11 @@ class RequestRule(Property):
         self._check_destinations(event.device)
 
     def _check_repetition(self, send: Event, number: Any) -> None:
-        """Report a message that starts no new request, unless it is a copy of the current one."""
+        """Report a request whose number is wrong, given that it does not start a new broadcast.
+
+        Such a request must have the sender's current number. It is allowed while the sender still
+        waits for the token, or if its destination has not been asked yet.
+        """
         device = send.device
         last_number = self.request_numbers.get(device, 0)
         next_number = last_number + 1
@@ -217,7 +225,7 @@ class TokenRules(Property):
         self._check_queue(send, queue)
 
     def _check_served_number(self, send: Event, device: int, number: Any, is_in_line: bool) -> None:
-        """Check a token in which `ln[device]` is `number`.
+        """Check that `number`, the token's `ln[device]`, is that device's last served request.
 
         A device `is_in_line` if it is the token's destination or in its queue. Its open request may
         then already count as served.
@@ -240,7 +248,11 @@ class TokenRules(Property):
         )
 
     def _check_queue(self, send: Event, queue: Any) -> None:
-        """Report a request that is missing from the queue, if the program queues as rule 4 does."""
+        """Report a waiting device that the token's sender knows of, but has left out of the queue.
+
+        A correct program may use the queue differently from rule 4, or not at all. So nothing is
+        reported unless the run has shown that the program queues waiting devices.
+        """
         has_arrived_empty = not self.last_queue
         self._record_queue(queue)
         if not self.uses_queue or not self.queues_only_waiters:
@@ -253,7 +265,11 @@ class TokenRules(Property):
                 self._report_unqueued_request(send, waiter)
 
     def _record_queue(self, queue: Any) -> None:
-        """Learn from the queue in a token how the program uses that queue."""
+        """Update what is known about how the program uses the token's queue.
+
+        The questions are whether it uses the queue at all, whether it queues only waiting devices,
+        and whether it ever adds to a queue that is not empty.
+        """
         if queue:
             self.uses_queue = True
         waiters = list(self.open_requests)  # A list, since the queue's items need not be hashable.

@@ -51,7 +51,11 @@ class NodeAnswer(NamedTuple):
 
     @property
     def consulted_nodes(self) -> list[int]:
-        """The answering node, and those that it has heard from since they knew of the request."""
+        """The nodes that have taken part in this answer, including the answering node.
+
+        Another node has taken part if it learned of the request, and news of that has reached the
+        answering node, directly or through other nodes.
+        """
         nodes = {self.node}
         for device, (latest_request, _value_count) in enumerate(self.knowledge):
             if device != GATEWAY and latest_request >= self.request_number:
@@ -114,7 +118,11 @@ class AnswerRule(NodeRule):
     # -- the operations of the clients
 
     def on_invoke(self, event: Event) -> None:
-        """Note how many values are completed when an operation begins."""
+        """Note that a client begins an operation, and how many values are completed by then.
+
+        A value is completed once a read or a write of it has returned. All such values are older
+        than the value that this operation writes or reads.
+        """
         value = event.subject.argument
         completed_count = len(self.completion_ranks)
         self.invocations[event.device] = _Invocation(value, completed_count)
@@ -125,7 +133,11 @@ class AnswerRule(NodeRule):
         super().on_invoke(event)
 
     def on_respond(self, event: Event) -> None:
-        """Note that a value is completed. A read may show that more values are older than it."""
+        """Note that a client has finished reading or writing a value, which is now completed.
+
+        All values that were completed before the operation began are older than this value. If a
+        read adds to those older values, earlier answers with its value are checked again.
+        """
         invocation = self.invocations.get(event.device, _Invocation())
         is_read = invocation.written_value is None
         value = event.subject if is_read else invocation.written_value
@@ -217,9 +229,11 @@ class AnswerRule(NodeRule):
     # -- for subclasses
 
     def require_stored(self, answer: NodeAnswer, *later_events: Event) -> None:
-        """Report an answer if, as far as its node knew, a majority had only older values.
+        """Report an answer whose value a later majority might not find.
 
-        `later_events` are any events after the answer that have shown those values to be older.
+        That is the case if, as far as the answering node knew, more than half of the nodes had only
+        older values. An answer that passes is stored, because a later read may prove more values to
+        be older. When such an answer is checked again, `later_events` has that read's response.
         """
         value = answer.value
         if not self.are_values_visible:  # The nodes may encode values, so nothing can be said.
@@ -240,25 +254,35 @@ class AnswerRule(NodeRule):
         self.report_answer(answer, reason, self.storage_hint, *later_events)
 
     def _is_stale(self, node: int, answer: NodeAnswer) -> bool:
-        """Return whether, as far as the answering node knew, `node` had only older values."""
+        """Return whether `node` had only values older than the answer's, as far as was known.
+
+        The answer's vector clock says how many of the values that `node` has received were known to
+        the answering node. Only those values count.
+        """
         _, value_count = answer.knowledge[node]
         known_values = self.received_values[node][:value_count]
         # The latest values are the most likely ones not to be older, so try them first.
         return all(self._is_older(value, answer.value) for value in reversed(known_values))
 
     def _is_older(self, value: int, other_value: int) -> bool:
-        """Return whether the clients' operations prove that `value` is older than `other_value`."""
+        """Return whether the clients' operations prove that `value` is older than `other_value`.
+
+        They do if a read or a write of `value` had returned before a read or a write of
+        `other_value` began. The age of a value that was written twice is unknown.
+        """
         if value == other_value or value in self.repeated_values:
             return False
         rank = self.completion_ranks.get(value)
+        # Values are ranked in the order of completion, so the older ones have the lowest ranks.
         return rank is not None and rank < self.older_counts[other_value]
 
     def report_answer(
         self, answer: NodeAnswer, reason: str, hint: str, *later_events: Event
     ) -> None:
-        """Report an answer that comes too early. `reason` continues "node 4 …".
+        """Report that a node has answered the gateway too early.
 
-        `later_events` are any events after the answer that have shown its value to be the newer.
+        `reason` is the rest of a sentence that starts with "node 4". `later_events` are any events
+        after the answer that prove its value to be newer than the values of the other nodes.
         """
         answer_send = self._answer_sends[answer.request_number]
         events = [answer_send, *later_events]

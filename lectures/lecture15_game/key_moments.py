@@ -95,9 +95,11 @@ class RegisterMoments(KeyMoments):
         return self._describe_write(turn, value, nodes)
 
     def _describe_discovery(self, turn: Turn, receipt: Event) -> str:
-        """Return a caption if a message shows a reading node a write that it has missed.
+        """Return a caption if a node that serves a read hears of a write that it has missed.
 
-        That write must have been confirmed before the read began. Otherwise the result is empty.
+        The message in `receipt` must carry its sender's stored value. That value must be newer than
+        the receiver's, and its write must have been confirmed before the read began. In all other
+        cases, the result is an empty string.
         """
         read_receipt = self._current_reads.get(turn.actor)
         if read_receipt is None:
@@ -133,7 +135,11 @@ class RegisterMoments(KeyMoments):
         return f"device {turn.actor} confirms the write: {share} stores {value}"
 
     def _describe_read(self, turn: Turn, request: _OpenRequest, answer: Event) -> str:
-        """Return a caption if a node answers a read with a value from others, or else nothing."""
+        """Return a caption if a node answers a read with a value that it got from other nodes.
+
+        The value must have arrived during the read, and differ from what the node stored before.
+        Otherwise, the result is an empty string.
+        """
         value = answer.envelope.field("value")
         if type(value) is not int or value == request.stored_value:
             return ""

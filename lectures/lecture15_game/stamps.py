@@ -78,7 +78,11 @@ class OwnStamps(NodeRule):
         """By the numbers in a stamp and a value, the first request with them that has arrived."""
 
     def on_receive(self, event: Event) -> None:
-        """Note a request from a node, and the ties that its receiver has had to break by now."""
+        """Store a request from another node until it is answered.
+
+        The receiver's ties so far are stored with the request. A tie is a pair of values that the
+        receiver has confirmed with the same stamp, and its reply may show which value it has kept.
+        """
         node = event.device
         message = event.envelope
         number = message.fields.get("number")
@@ -92,7 +96,11 @@ class OwnStamps(NodeRule):
         self.pending_requests.setdefault((node, message.sender, number), request)
 
     def on_send(self, event: Event) -> None:
-        """For a reply to a node, check the value in it, and note the value that it confirms."""
+        """Handle a node's reply to a request from another node.
+
+        A value in the reply may show how the node has broken an earlier tie between equal stamps. A
+        value in the request counts as confirmed by the reply, and may cause a new tie.
+        """
         node = event.device
         number = event.envelope.fields.get("answers")
         requester = event.envelope.destination
@@ -119,7 +127,11 @@ class OwnStamps(NodeRule):
         return StampedValue(value, extract_stamp(message, value), stamp_numbers)
 
     def _note_confirmation(self, node: int, contents: StampedValue) -> None:
-        """Note a value that a node confirms. It ties with each earlier one of the same stamp."""
+        """Note that a node has confirmed a value with a certain stamp.
+
+        If the node has confirmed other values with the same stamp, each of those values forms a tie
+        with the new value.
+        """
         earlier_values = self.confirmed_values.setdefault((node, contents.stamp), set())
         if contents.value in earlier_values:
             return
@@ -131,7 +143,12 @@ class OwnStamps(NodeRule):
         earlier_values.add(contents.value)
 
     def _check_reply(self, event: Event, request: _PendingRequest) -> None:
-        """Check each earlier tie of which a node's reply to a request shows the winner."""
+        """Find out from a node's reply which value the node has kept in its earlier ties.
+
+        A tie is a pair of values that the node has confirmed with the same stamp. If the reply
+        carries either value together with that stamp, the node has kept that value. This choice is
+        then compared with the choices of the other nodes.
+        """
         reply = self._read_stamped_value(event.envelope)
         if reply is None:
             return
@@ -139,11 +156,14 @@ class OwnStamps(NodeRule):
             return  # The reply may only echo the request, and says nothing about the node's copy.
         for tie in request.earlier_ties:
             has_tied_value = reply.value in (tie.first_value, tie.second_value)
-            if has_tied_value and tie.stamp_numbers <= reply.stamp_numbers:
+            if has_tied_value and tie.stamp_numbers.issubset(reply.stamp_numbers):
                 self._check_winner(event, reply, tie)
 
     def _check_winner(self, event: Event, reply: StampedValue, tie: StampTie) -> None:
-        """Note that the value in a node's reply has won a tie. Report a node where it has lost."""
+        """Store which value of a tie a node has kept, and report if another node kept the other.
+
+        The winner is the value in `reply`, which the node sends in `event`.
+        """
         node = event.device
         if reply.value == tie.first_value:
             winner = tie.first_value

@@ -80,7 +80,10 @@ def _finish(device: Any) -> None:
 
 
 def _route_next_request(gateway: Any, node: int) -> None:
-    """Make the gateway choose `node` next. It adds 1 to `forwarded`, and uses that as an index."""
+    """Make the gateway send its next request to `node`.
+
+    The gateway adds 1 to its counter `forwarded`, and uses the result as an index into its nodes.
+    """
     gateway.forwarded = gateway.nodes.index(node) - 1
 
 

@@ -58,6 +58,7 @@ def _describe_inquiry(turn: Turn) -> Iterator[tuple[Event, str]]:
         return
     inquiry = inquiries[-1]
     rival = _find_oldest_request(turn.device)
+    # Requests are ordered by age, so the smaller request is the older.
     if rival is None or rival >= candidate or inquiry.envelope.destination != candidate.device:
         return
     action = f"device {turn.actor} asks device {candidate.device} for its vote back"
@@ -69,6 +70,7 @@ def _describe_moved_vote(turn: Turn) -> Iterator[tuple[Event, str]]:
     """Yield a caption if a voter gets its vote back, and gives it to an older request."""
     loser = turn.before
     winner = turn.after
+    # These are the requests that have the vote before and after the turn. Smaller means older.
     if loser is None or winner is None or winner >= loser:
         return
     relinquishes = [

@@ -164,14 +164,21 @@ class OldestFirst(VotingProperty):
         self.fresh_arrivals.add((voter, StampedRequest(timestamp, requester)))
 
     def _close_served_requests(self, voter: int, requester: int) -> None:
-        """Forget a device's served requests. A newer one may have overtaken its Release."""
+        """Handle a Release at a voter: forget the requests for which `requester` has been inside.
+
+        A newer request of the same device may have overtaken the Release, and has to stay open.
+        """
         queue = self.open_requests.setdefault(voter, {})
         served_timestamp = self.served_timestamps.get(requester, _NO_TIME)
         timestamps = queue.get(requester, ())
         queue[requester] = tuple(stamp for stamp in timestamps if stamp > served_timestamp)
 
     def _advance_to(self, time: int) -> None:
-        """Set the current time. Requests that have arrived at another time are no longer fresh."""
+        """Set the current time, and forget which requests have arrived at an earlier time.
+
+        A voter need not have handled a request yet in the instant of its arrival. `fresh_arrivals`
+        holds such requests until the time changes.
+        """
         if time != self._now:
             self._now = time
             self.fresh_arrivals = set()
@@ -209,6 +216,7 @@ class OldestFirst(VotingProperty):
             return
 
         chosen_request = requests[candidate]
+        # The voter may not yet have handled a request that has arrived in this very instant.
         known_requests = [
             request for request in requests.values() if (voter, request) not in self.fresh_arrivals
         ]

@@ -35,9 +35,11 @@ class _TemplateRules(Property):
         self._checked_count = 0
 
     def _classify_message(self, event: Event) -> str:
-        """Return the kind of an event's message, or an empty string if it is not to be checked.
+        """Return the kind of an event's message, such as "Yes", or "" if it is not to be checked.
 
-        A message to the sender itself is skipped. One that is not the template's ends all checking.
+        A message from a device to itself is skipped. A message whose class or fields are not in the
+        template shows that the student has designed another protocol. It sets `follows_template` to
+        false, so that no later message is checked either.
         """
         envelope = event.envelope
         if not self.follows_template or envelope.sender == envelope.destination:
@@ -100,12 +102,15 @@ class VoteRules(_TemplateRules):
     def _classify_first_copy(self, event: Event) -> str:
         """Return the kind of a message if this event is its first sending or its first receipt.
 
-        Returns an empty string for a further copy, an acknowledgment, or a message that is skipped.
+        The result is an empty string for a further copy, an acknowledgment, or a message that is
+        not checked. The receipt of a further copy is stored, because a report may show it as a
+        cause.
         """
         kind = self._classify_message(event)
         if not kind or kind == "Received":
             return ""
         envelope = event.envelope
+        # Copies share their channel's number, or else the serial number of the original message.
         number = envelope.fields["number"] if self.is_numbered else envelope.original
         timestamp = envelope.field("timestamp")
         key = (event.kind, envelope.sender, envelope.destination, kind, number, timestamp)
@@ -117,7 +122,11 @@ class VoteRules(_TemplateRules):
         return ""
 
     def on_receive(self, event: Event) -> None:
-        """Note what a message allows its receiver to do."""
+        """Count a received message, because it entitles its receiver to one action.
+
+        A Request allows one Yes, an Inquire allows one Relinquish, and a Yes counts toward one
+        entry. A Relinquish or a Release frees the receiver's vote.
+        """
         kind = self._classify_first_copy(event)
         receiver = event.device
         sender = event.envelope.sender
@@ -176,7 +185,7 @@ class VoteRules(_TemplateRules):
             self._report(action, "the rule for Inquire: one Relinquish per Inquire", send)
 
     def on_enter(self, event: Event) -> None:
-        """Use up the votes of a device that enters, and report one that it has not received."""
+        """Use up one vote from each voter of a device that enters, and report a missing vote."""
         if not self.follows_template:
             return
         for device, voter in self.unused_votes:
@@ -316,7 +325,11 @@ class ChannelRules(_TemplateRules):
             self._check_receipt(event)
 
     def _check_receipt(self, receipt: Event) -> None:
-        """Report copies that get no acknowledgment for a long time, although an earlier one did."""
+        """Report a receiver that has acknowledged a message, but ignores its further copies.
+
+        The first acknowledgment may have been lost, so every copy needs an answer. A receiver may
+        acknowledge several copies together, so only many copies over a long time are reported.
+        """
         key = _identify_message(receipt.envelope)
         self._owed_acks[key] += 1
         receipts = self._receipts_since_ack.setdefault(key, [])

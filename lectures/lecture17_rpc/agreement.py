@@ -48,7 +48,11 @@ class BackupAgrees(NumberedCallProperty):
         self.call_counts[operation] = self.call_counts.get(operation, 0) + 1
 
     def on_log(self, event: Event) -> None:
-        """Note an execution by the backup."""
+        """Note a line that the current backup logs when it executes a request.
+
+        A backup that had a role in an earlier view is ignored, because it may still be executing
+        requests of that view.
+        """
         if event.device == self.view.backup and event.device not in self.former_members:
             self.backup_lines.add(event.subject)
             self._log_events[event.subject] = event
@@ -72,6 +76,7 @@ class BackupAgrees(NumberedCallProperty):
         if not self.is_for_open_call(client, reply):
             return
         operation = self.open_calls[client]
+        # The log cannot tell equal calls apart, so only an append that is called once is compared.
         if operation.name != "append" or self.call_counts[operation] > 1:
             return
         prefix = format_execution_prefix(operation)

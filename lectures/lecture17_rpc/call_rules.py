@@ -89,9 +89,11 @@ class ClientRules(NumberedCallProperty):
         """Report a call that returns a result from nowhere, or never had a number of its own."""
         client = event.device
         if client in self.call_numbers:
+            # A message of the student's own class may have carried the result instead of a Reply.
             is_from_reply = repr(event.subject) in self.received_results[client]
             if not is_from_reply and client not in self.clients_with_custom_message:
                 self._report_result(client, event)
+        # The client has sent only the request of its previous call, so that was no late retry.
         elif client in self.repeating_clients:
             problem = f"gives two calls the number {self.previous_calls[client].number}"
             request = self._last_requests.pop(client)  # Otherwise, the report would show it twice.
@@ -99,9 +101,10 @@ class ClientRules(NumberedCallProperty):
         super().on_respond(event)
 
     def _report_send(self, problem: str, rule: str, send: Event, field: str = "") -> None:
-        """Report a message that breaks a rule, after the client's last request.
+        """Report a message of a client that breaks a rule.
 
-        `field` names the field of the message that is wrong.
+        The report shows the client's last request before the message, for comparison. `field` names
+        the field of the message that is wrong.
         """
         client = send.device
         events = []
@@ -250,7 +253,11 @@ class ServerRules(NumberedCallProperty):
             self._report_reply("which is not its result", _NEW_REQUEST_RULE, reply)
 
     def _report_reply(self, problem: str, rule: str, reply: Event) -> None:
-        """Report a wrong reply, after the call's first reply and its last request."""
+        """Report a reply with a wrong result.
+
+        The report also shows the first reply to the same call, and the last request that a server
+        has received for that call.
+        """
         client = reply.envelope.destination
         tables = (self._first_replies, self._last_requests)
         earlier_events = [table[client] for table in tables if client in table]

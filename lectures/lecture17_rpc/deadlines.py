@@ -75,11 +75,16 @@ class DeadlineProperty(NumberedCallProperty):
         self._exempt_devices: set[int] = set()
 
     def set_deadline(self, duty: Duty, trigger: Event, receiver: int | None = None) -> None:
-        """Give the device of the event `trigger` a duty, unless it has it already or is exempt."""
+        """Require the device of the event `trigger` to fulfill a duty within the duty's time limit.
+
+        `receiver` is the device to which the required message must go, or None if any will do. A
+        deadline that is already running is not extended, and an exempt device gets none.
+        """
         device = trigger.device
         key = (duty, device, receiver)
         if key in self._deadlines or device in self._exempt_devices:
             return
+        # The limit applies to the device's own clock, which may run fast or slow.
         allowed_seconds = duty.within / (1 + self.clock_of(device).drift)
         if self.in_real_time:
             allowed_seconds += _REAL_TIME_SLACK
@@ -127,7 +132,11 @@ class DeadlineProperty(NumberedCallProperty):
     on_swap = on_pick
 
     def check_deadlines(self, now: int) -> None:
-        """Report the earliest deadline if it has passed."""
+        """Report the earliest deadline if it has passed.
+
+        This is called for every message, so `_next_check_time` stores a time before which no
+        deadline can pass. The deadlines are searched only after that time.
+        """
         if now <= self._next_check_time or self.has_own_clocks:
             return
         if not self._deadlines:
@@ -245,8 +254,9 @@ class ReplicasInTime(DeadlineProperty):
     def _note_send_to_backup(self, send: Event) -> None:
         """Expect a primary to resend a message to its backup, if it needs an acknowledgment.
 
-        The student defines these messages, so only timing can tell. A message needs one if it is
-        sent the moment that a request or a view arrives, or if it is a resend itself.
+        The student defines these messages, so only their timing shows what they are for. A message
+        needs an acknowledgment if the primary sends it in the instant in which a request or a view
+        arrives, or if it repeats such a message.
         """
         primary = send.device
         backup = send.envelope.destination
@@ -270,7 +280,12 @@ class ReplicasInTime(DeadlineProperty):
             self._note_receipt_by_replica(event, kind)
 
     def _note_receipt_by_replica(self, receipt: Event, kind: type | None) -> None:
-        """Note an acknowledgment, a request or a new view. `kind` is the provided message class."""
+        """Update what a replica is expected to resend to its backup, after it receives a message.
+
+        An acknowledgment or a new view ends the resending. A request or a new view has to be passed
+        on to the backup, so its time is stored. `kind` is the message's provided class, or None if
+        the student has defined the class.
+        """
         replica = receipt.device
         if kind is None:  # Any message from another replica may be the acknowledgment.
             self._stop_expecting_resends(replica)

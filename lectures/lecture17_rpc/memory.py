@@ -210,7 +210,11 @@ class AnswersForgotten(Property):
         self._latest_results[event.device] = []
 
     def on_respond(self, event: Event) -> None:
-        """Note an answer that has arrived, and whether the server's state shows in attributes."""
+        """Note the answer that a call returns, so that the server's memory can be searched for it.
+
+        Also note whether that memory has changed at all. If it never does, the server keeps its
+        state where this property cannot see it.
+        """
         if not self._has_memory_changed and SERVER in self.device:
             self._has_memory_changed = collect_memory(self.device[SERVER]) != self._initial_memory
         self._last_responses[event.device] = event
@@ -249,9 +253,11 @@ class AnswersForgotten(Property):
                     self._report_kept_answer(attribute, self._responses_by_answer[value])
 
     def _list_unacknowledged_answers(self) -> list[Any]:
-        """Return the last answers of the clients whose acknowledgment may not have arrived.
+        """Return the answers that the server may still keep, as their acknowledgment may be lost.
 
-        A client can have several, because a get may be executed again for each duplicate.
+        These are the results of a client's last call, if a message that the client sent after that
+        call has not arrived. One call can have several results, because a get may be executed again
+        for each duplicate.
         """
         answers = []
         for client, response in self._last_responses.items():
@@ -265,7 +271,11 @@ class AnswersForgotten(Property):
         return answers
 
     def _report_kept_answer(self, attribute: str, response: Event) -> None:
-        """Report that an attribute still holds the answer that a call returned in `response`."""
+        """Report that an attribute still holds the answer that a call returned in `response`.
+
+        The hint and the suspects depend on how the server could have known that the answer arrived:
+        from a later request, from an acknowledgment, or not at all because the client sent nothing.
+        """
         client = response.device
         kept_value = about.value(SERVER, attribute)
         if response is not self._last_responses[client]:

@@ -154,7 +154,11 @@ class AtMostOnce(Property):
         self._last_executions: dict[str, Event] = {}  # by write
 
     def on_invoke(self, event: Event) -> None:
-        """Allow one more execution of the put or append that a client calls."""
+        """Allow one more execution of the put or append that a client calls.
+
+        An execution is recognized by the start of the line that the server logs for it. The first
+        call of an operation stores that prefix, and each further call allows one repetition.
+        """
         operation = _read_operation(event)
         if operation.word is None:  # A get may be executed any number of times.
             return
@@ -260,7 +264,11 @@ class AllAnswered(CallProperty):
 
 
 def _find_unanswered_request(sends: list[Event], run: RunView) -> Event | None:
-    """Return the last of a call's `sends` that is no longer in transit, preferring a `Request`."""
+    """Return the send event that best explains why a call has no answer, or None.
+
+    `sends` has all messages that the client has sent for the call. Those still in transit could not
+    have been answered yet. Of the others, the last `Request` is chosen, or else the last message.
+    """
     serials_in_transit = {envelope.serial for envelope in run.in_transit()}
     finished_sends = [send for send in sends if send.envelope.serial not in serials_in_transit]
     requests = [send for send in finished_sends if send.envelope.is_a("Request")]

@@ -161,7 +161,13 @@ class ReplicaRules(NumberedCallProperty):
             self._note_replica_message(event)
 
     def _note_replica_message(self, receipt: Event) -> None:
-        """Note a message from another replica, which may be an update or an acknowledgment."""
+        """Note a message from another replica, which may be an update or an acknowledgment.
+
+        The student defines these messages, so their contents cannot be read, and each is identified
+        by the time at which it was sent. An update is any message from a primary to its backup. Any
+        message in the other direction acknowledges all updates that the backup had received by
+        then.
+        """
         receiver = receipt.device
         sender = receipt.envelope.sender
         send_time = receipt.envelope.sent
@@ -169,9 +175,11 @@ class ReplicaRules(NumberedCallProperty):
         self._last_receipts[receiver] = receipt
         _advance_time(self._newest_messages, link, send_time)
 
+        # If the sender is a backup, its primary now knows of the updates that it had received.
         update_time = self._acknowledged_by_message.get((sender, receiver, send_time), _NEVER)
         _advance_time(self._acknowledged_updates, link, update_time)
 
+        # If the sender may be the receiver's primary, the message is an update.
         views = self._list_possible_views(receiver)
         if any(view.primary == sender and view.backup == receiver for view in views):
             _advance_time(self._newest_updates, link, send_time)
@@ -184,6 +192,7 @@ class ReplicaRules(NumberedCallProperty):
         if device == SERVER:
             self._note_announcement(event)
         elif kind is Ping:
+            # A replica may be slow to enter a view, but must have done so by its second ping.
             self._entered_views[device] = self._views_at_last_ping[device]
             self._views_at_last_ping[device] = self._received_views[device]
             self._check_ping(device, event)
@@ -192,6 +201,7 @@ class ReplicaRules(NumberedCallProperty):
         elif kind is Reply and self.is_for_unanswered_call(receiver, event):
             self._check_reply(self._calls[receiver], event)
         elif isinstance(receiver, int):
+            # This message acknowledges all updates that its sender has had from the receiver.
             update_time = self._newest_updates.get((device, receiver), _NEVER)
             self._acknowledged_by_message[device, receiver, event.envelope.sent] = update_time
 
@@ -205,7 +215,12 @@ class ReplicaRules(NumberedCallProperty):
     # -- pings
 
     def _check_ping(self, replica: int, ping: Event) -> None:
-        """Report a primary that confirms the latest view too early, or fails to confirm it."""
+        """Report a primary that confirms the latest view too early, or fails to confirm it.
+
+        A primary with a backup may confirm a view only after that backup has acknowledged a message
+        sent in the view, which is taken to be the state. A primary without a backup must confirm as
+        soon as it has entered the view.
+        """
         confirmed_number = ping.envelope.field("confirmed")
         entered_number = self._entered_views[replica]
         if entered_number <= FIRST_VIEW.number and confirmed_number in (0, FIRST_VIEW.number):
@@ -236,6 +251,7 @@ class ReplicaRules(NumberedCallProperty):
             self._report(problem, _ONLY_PRIMARY_RULE, reply, [call.first_request])
             return
 
+        # The replica may have executed the call in any view that it was in since the call began.
         views = self._list_views_since(call.entered_views[replica])
         backups = [view.backup for view in views if view.primary == replica]
         may_have_worked_alone = None in backups
@@ -246,7 +262,11 @@ class ReplicaRules(NumberedCallProperty):
     def _may_have_inherited_result(
         self, replica: int, call: _CallProgress, views: list[View]
     ) -> bool:
-        """Return whether a replica may have learned a call's result as the backup of some view."""
+        """Return whether a replica may have learned a call's result while it was a backup.
+
+        That is possible if it was the backup in one of the `views`, and has received a message that
+        the primary of that view sent after the call had first reached a replica.
+        """
         former_primaries = [view.primary for view in views if view.backup == replica]
         return any(
             self._newest_messages.get((replica, primary), _NEVER) >= call.arrival_time
@@ -254,7 +274,13 @@ class ReplicaRules(NumberedCallProperty):
         )
 
     def _check_replication(self, call: _CallProgress, reply: Event, backups: list[int]) -> None:
-        """Report a reply whose result may be on none of the primary's `backups` during the call."""
+        """Check that a backup has the result of a call before the primary replies with that result.
+
+        `backups` are all backups that the primary may have had during the call. The reply is
+        correct if a backup has acknowledged a message sent after the primary's own execution. It is
+        also correct if a backup has acknowledged a message sent after the request arrived, and has
+        executed the call with the same result. A get needs only the acknowledgment.
+        """
         primary = reply.device
         result = reply.envelope.field("result")
         primary_execution = call.find_execution(primary, result)
@@ -263,6 +289,7 @@ class ReplicaRules(NumberedCallProperty):
             self._report(problem, _BACKUP_FIRST_RULE, reply, [call.first_request], "result")
             return
 
+        # For each backup, when the primary sent the newest message that it has acknowledged.
         times = {backup: self._get_acknowledged_time(primary, backup) for backup in backups}
         if max(times.values()) >= primary_execution.time:
             return  # The result may have been a part of the state that a backup has acknowledged.

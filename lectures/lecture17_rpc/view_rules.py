@@ -98,7 +98,11 @@ class ViewRules(ViewProperty):
     # -- a view that should have changed
 
     def on_send(self, event: Event) -> None:
-        """Check the view in a `ViewIs`, which may be new, or may be overdue for a change."""
+        """Check the view that the view server announces in a `ViewIs`.
+
+        A new view must be justified. An old view must not stay once the same rule has demanded a
+        change for longer than the grace period.
+        """
         if event.device != SERVER or find_provided_class(event.envelope.cls) is not ViewIs:
             return
         if self._is_exempt or self.has_own_clocks:
@@ -117,7 +121,11 @@ class ViewRules(ViewProperty):
             self._report(f"{self.view} stays", change.replica, change.rule, event)
 
     def _find_due_change(self, now: float) -> _DueChange | None:
-        """Return the change that the rules demand with any permitted timeout, if there is one."""
+        """Return the change of view that the rules demand at the time `now`, or None.
+
+        Each program chooses its own timeout for pings. So a replica counts as alive or as silent
+        here only if it would with every permitted timeout.
+        """
         _, primary, backup = self.view
         ping_times = self._last_ping_times
         live_replicas = [
@@ -138,7 +146,11 @@ class ViewRules(ViewProperty):
     # -- a view that should not have changed
 
     def handle_new_view(self, view: View, event: Event) -> None:
-        """Report a new view that changes nothing, has no reason, or relies on a silent replica."""
+        """Report a new view that the rules do not allow.
+
+        The view must differ from the old view. A replica that it drops must have been silent, and
+        neither its primary nor its backup may be silent.
+        """
         self._due_rule = ""
         old_view = self.view
         if view.number != old_view.number + 1:
@@ -162,7 +174,11 @@ class ViewRules(ViewProperty):
             self._report(change, view.backup, _NEW_BACKUP_RULE, event)
 
     def _may_be_silent(self, replica: int, now: float) -> bool:
-        """Return whether a replica may have counted as silent at any time since the last ViewIs."""
+        """Return whether the view server may have taken a replica for silent since its last ViewIs.
+
+        The replica may be silent now. Or a ping may have ended its silence so recently that the
+        view server had already chosen the new view, and only announces it now.
+        """
         if now - self._last_ping_times[replica] >= SHORTEST_SILENCE:
             return True
         silence_end = self._silence_ends.get(replica)
@@ -171,7 +187,10 @@ class ViewRules(ViewProperty):
         return silence_end >= self._last_announcement_time - _POLLING_SLACK
 
     def _is_certainly_silent(self, replica: int) -> bool:
-        """Return whether a replica has been silent, with any timeout, since the last ViewIs."""
+        """Return whether a replica has been silent ever since the view server's last ViewIs.
+
+        The silence must be so long that the view server has noticed it with any permitted timeout.
+        """
         return self._last_announcement_time - self._last_ping_times[replica] > LONGEST_SILENCE
 
     def _report(self, problem: str, replica: int, rule: str, announcement: Event) -> None:

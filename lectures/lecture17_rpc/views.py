@@ -174,11 +174,17 @@ class OnePrimary(ViewProperty, CallProperty):
         super().on_respond(event)
 
     def _was_replaced(self, replica: int, client: int) -> bool:
-        """Return whether a later primary than `replica` had replied before a client's open call."""
+        """Return whether `replica` had been replaced as the primary before a client's call began.
+
+        It counts as replaced once the primary of a later view has replied to any call.
+        """
         return self.last_view_as_primary.get(replica, 0) < self.active_view_at_call[client]
 
     def _report_stale_answer(self, old_primary: int, response: Event) -> None:
-        """Report that a call returns in `response` what a replaced primary has answered."""
+        """Report a call that returns a result from a primary that had already been replaced.
+
+        `response` is the event in which the call returns.
+        """
         client = response.device
         view_number = self.active_view_at_call[client]
         first_reply = self._first_replies[view_number]
@@ -196,7 +202,11 @@ class OnePrimary(ViewProperty, CallProperty):
         )
 
     def _locate_stale_reply(self, client: int, old_primary: int) -> list[about.Subject]:
-        """Return a replaced primary's reply, preceded by any replica's message that caused it."""
+        """Return what a report should point to when a replaced primary has replied to a client.
+
+        That is the reply itself. If the old primary replied right after a message from another
+        replica, such as an acknowledgment, that message comes first.
+        """
         if (client, old_primary) not in self._last_replies:
             return []
         reply, cause = self._last_replies[client, old_primary]

@@ -117,6 +117,7 @@ def find_transfer_between_record_and_token(run, node, snapshot):
                 token_receivers.add(event.envelope.destination)
         elif is_transfer(event):
             has_sent_token = event.envelope.destination in token_receivers
+            # The node is between the two steps if it has taken exactly one of them.
             if has_recorded != has_sent_token:
                 return event
     return None

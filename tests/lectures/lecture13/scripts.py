@@ -152,14 +152,16 @@ def has_extra_messages(run):
 
 
 def locate_state(run, line):
-    """Return the subjects for the part of a record that a printed line shows.
+    """Return what a report should point to for a wrong line of the printed snapshot.
 
-    The line is either like "Node 1 = 700", or like "channel(2->1) = 100".
+    The line is either like "Node 1 = 700", or like "channel(2->1) = 100". The result names the
+    matching part of the record that was collected last.
     """
     devices = {number: event.device for event, (number, *_) in list_commands(run, "Create")}
     snapshots = [snapshot for _event, (snapshot, *_) in list_commands(run, "Collect")]
     label, _, _ = line.partition("=")
     numbers = [int(digits) for digits in re.findall(r"\d+", label)]
+    # A channel is recorded by its destination, so the last number always names the record's owner.
     node = devices.get(numbers[-1])
     if node is None or not snapshots:
         return []

@@ -37,6 +37,7 @@ def asks_enough(run):
         if not asked_devices:
             reason = f"device {device} asks nobody for the token"
             return run.wrong(reason, about=about.missing(device, "MonitorRequest"))
+        # Asking only some of the devices is fine, as long as the device gets in.
         if len(asked_devices) < run.config.devices - 1 and entries[device] == 0:
             reason = f"device {device} asks only {sorted(asked_devices)}, and never gets in"
             return run.wrong(reason, about=locate_last_request(run, device))
@@ -126,6 +127,7 @@ def nobody_lends_the_token(run):
     for hub in set.intersection(*endpoints):
         passes_to_hub = [event for event in passes if event.envelope.destination == hub]
         requests = list_sends(run, "MonitorRequest")
+        # A request goes to all devices at once, so each distinct time is one request.
         request_times = {event.time for event in requests if event.device == hub}
         if len(passes_to_hub) > len(request_times):
             return run.wrong(
@@ -174,12 +176,12 @@ def build_consumption_check(submission):
             return None
         lost_items = [item for item in items if item not in consumption]
         repeated_items = [item for item, count in consumption.items() if count > 1]
-        return describe_wrong_consumption(run, lost_items, repeated_items)
+        return build_consumption_violation(run, lost_items, repeated_items)
 
     return each_once
 
 
-def describe_wrong_consumption(run, lost_items, repeated_items):
+def build_consumption_violation(run, lost_items, repeated_items):
     """Return the violation for consumers that have not taken exactly the items produced."""
     problems = []
     if lost_items:

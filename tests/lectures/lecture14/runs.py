@@ -85,6 +85,7 @@ def require_message_driven_turns(submission):
     silent_runs = submission.runs(network={"loss": 1})
     silent_run = silent_runs.observe()
     silent_entries = list_first_entries(silent_run)
+    # Devices that fail or get stuck without messages evidently depend on them.
     if silent_run.failures or len(silent_entries) < size:
         return
 

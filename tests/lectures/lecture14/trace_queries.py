@@ -36,7 +36,10 @@ def find_last_event(run, kind, class_name, device=None):
 
 
 def find_unused_token(run):
-    """Return the first sending of the token after which nobody enters before the next, or None."""
+    """Return the first event that sends the token in vain, or None if there is no such event.
+
+    The token is sent in vain if no device enters before it is sent again, or before the run ends.
+    """
     unused_send = None
     for event in run.trace.of("send", "enter"):
         if event.kind == "enter":
@@ -57,7 +60,10 @@ def locate_last_request(run, device):
 
 
 def locate_last_receipt(run, class_name, device=None):
-    """Return subjects that ask how the last message of a class was handled, if one has arrived."""
+    """Return a list that points a report to the last received message of a class.
+
+    With `device`, only that device's receipts count. The list is empty if no such message arrived.
+    """
     receipt = find_last_event(run, "receive", class_name, device)
     return [] if receipt is None else [about.ignored(receipt)]
 

@@ -123,7 +123,7 @@ def nothing_stale_is_read(run):
             return violation
         missed_write = find_missed_write(read, source, writes)
         if missed_write is not None:
-            return describe_stale_read(run, read, source, missed_write)
+            return build_stale_read_violation(run, read, source, missed_write)
     if not any(write.precedes(read) for write, read in product(writes, reads)):
         return run.nothing_to_judge("no read is answered after a completed write")
     return None
@@ -155,7 +155,7 @@ def find_missed_write(read, source, writes):
     return None
 
 
-def describe_stale_read(run, read, source, missed_write):
+def build_stale_read_violation(run, read, source, missed_write):
     """Return the violation for a read of a value that `missed_write` had overwritten.
 
     `source` is the write whose value was read, or None for the initial value.
@@ -181,6 +181,7 @@ def settled_reads_agree(run):
         begun_writes = [write for write in writes if write.invocation.time <= read.response.time]
         if not all(write.precedes(read) for write in begun_writes):
             continue  # A write is in progress, so the read may return either value.
+        # All reads that follow the same completed writes must agree with the first such read.
         first_read = first_reads.setdefault(len(begun_writes), read)
         if first_read.value != read.value:
             return run.wrong(
@@ -221,7 +222,11 @@ def one_node_gets_all(run):
 
 
 def locate_rival_leaders(run, nodes):
-    """Return the subjects for the last claims of two of these nodes, or the gateway's `leader`."""
+    """Return what a report should point to when several `nodes` act as the leader.
+
+    That is the last `LeaderMessage` of up to two of these nodes. If none of them has sent such a
+    message, it is the gateway's attribute `leader`.
+    """
     last_claims = {event.device: event for event, _ in run.messages(of="LeaderMessage")}
     claims = [last_claims[node] for node in nodes if node in last_claims]
     if not claims:

@@ -77,6 +77,7 @@ class ClientDriver:
 
     def _route_next_request(self, node):
         """Advance the gateway, which takes the nodes in turn, until `node` is the next one."""
+        # Each call of `next_node` advances the gateway, so stop at the node just before `node`.
         previous_node = self.nodes[self.nodes.index(node) - 1]
         for _ in self.nodes:
             if self.story.cue(GATEWAY, "next_node") == previous_node:

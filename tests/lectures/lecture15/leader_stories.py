@@ -90,7 +90,9 @@ def hold_claims(story, node):
 def bring_back_leader(clients, old_leader, held_claims, isolation):
     """Let the old leader win back the gateway, and serve operations before and after it rejoins.
 
-    `held_claims` and `isolation` are the story's rules that keep it from the gateway and the nodes.
+    `held_claims` is the story's rule that holds back the old leader's messages to the gateway.
+    `isolation` is the rule that cuts the old leader off from the other nodes. Both are ended here,
+    in that order.
     """
     story = clients.story
     story.lose(

@@ -98,7 +98,9 @@ def locate_unanswered_request(run, class_name, since):
 def find_node_answer(run, operation):
     """Return the event in which the gateway received a node's answer to an operation, or None.
 
-    That is taken to be the last fitting answer before the gateway passed one on to the client.
+    Nothing links that answer to the client's operation. So this finds the response that the client
+    received, and takes the last matching answer that had reached the gateway when it sent that
+    response.
     """
     receipts = [event for event in run.trace.of("receive") if may_answer(event, operation)]
     client_receipts = [event for event in receipts if event.device == operation.client]
@@ -121,16 +123,19 @@ def may_answer(receipt, operation):
 
 
 def locate_read(run, read):
-    """Return a list with the subject for the value in a node's answer to a read, if it is found."""
+    """Return a list that points a report to the value in a node's answer to a read.
+
+    The list is empty if that answer cannot be found.
+    """
     answer = find_node_answer(run, read)
     return [] if answer is None else [about.message(answer, "value")]
 
 
 def locate_stale_read(run, read, missed_write):
-    """Return the subjects that explain why a read has missed a completed write.
+    """Return what a report should point to when a read has missed a completed write.
 
-    They are the nodes' answers to both, and the last message that took the missed value to the node
-    that served the read.
+    That is the answer to the read, the answer to the write, and the last message that brought the
+    missed value to the node that served the read. Whatever cannot be found is left out.
     """
     subjects = locate_read(run, read)
     write_answer = find_node_answer(run, missed_write)
@@ -145,7 +150,7 @@ def locate_stale_read(run, read, missed_write):
 
 
 def list_receipts_before(run, envelope, value):
-    """Return the events in which a device received `value` before it sent this envelope."""
+    """Return the events in which the sender of `envelope` received `value` before sending it."""
     return [
         event
         for event in run.trace.of("receive")

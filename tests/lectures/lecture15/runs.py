@@ -15,7 +15,7 @@ from tests.lectures.lecture15.game import CLIENT_COUNT, FIRST_NODE, GATEWAY, TAK
 from tests.lectures.lecture15.small_runs import (
     SMALL_SAFETY_RUNS,
     a_write_and_a_read,
-    describe_story_runs,
+    build_story_options,
 )
 from tests.lectures.lecture15.stories import a_node_is_lost, values_travel_in_messages
 
@@ -29,7 +29,7 @@ CRASH_ROUND = 40
 # -- networks, in which "r" stands for rounds
 
 
-def describe_occasional_delay(rounds, probability):
+def build_occasional_delay(rounds, probability):
     """Return a latency of this many rounds with this probability, and otherwise of one round."""
     return {
         "model": "sometimes",
@@ -45,8 +45,8 @@ RELIABLE_GATEWAY = {
 }
 """Keeps the faults of a network to the messages between two different nodes."""
 OVERTAKING = {"latency": "0.5r:4r", **RELIABLE_GATEWAY}
-OFTEN_LATE = {"latency": describe_occasional_delay(8, probability=0.4), **RELIABLE_GATEWAY}
-VERY_LATE = {"latency": describe_occasional_delay(40, probability=0.5), **RELIABLE_GATEWAY}
+OFTEN_LATE = {"latency": build_occasional_delay(8, probability=0.4), **RELIABLE_GATEWAY}
+VERY_LATE = {"latency": build_occasional_delay(40, probability=0.5), **RELIABLE_GATEWAY}
 LOSSY = {"latency": "1r:2r", "loss": 0.3, **RELIABLE_GATEWAY}
 LOSSY_WITH_DUPLICATES = {**LOSSY, "duplicate": 0.2}
 
@@ -70,9 +70,10 @@ def build_runs(submission, *, level=None, network=None, settings=(), types=ASYNC
 
 
 def select_needed_settings(submission, constants):
-    """Return those of the constants that the program has, and has with another value.
+    """Return the entries of `constants` that would change the student's program.
 
-    Leaving out the others keeps the command that repeats a run short.
+    A constant is left out if the program lacks it, or already has that value. This keeps the
+    command that repeats a run short.
     """
     return {
         name: value
@@ -89,9 +90,11 @@ def build_short_games(submission, *, operations=6, seeds=1, **options):
 
 def build_full_games(submission, *, network=None, settings=(), **options):
     """Return two games with the usual workload, one synchronous and one asynchronous."""
-    outage = 0.3 if network is LOSSY else 0  # A small run loses messages only in its story.
+    # A failure is reported with a small run if possible. That run's network loses nothing, so
+    # its story imitates a lossy network with a short outage, in seconds.
+    outage = 0.3 if network is LOSSY else 0
     story = partial(a_write_and_a_read, outage=outage)
-    small_run = describe_story_runs(story, devices=(7,), network=OVERTAKING)
+    small_run_options = build_story_options(story, devices=(7,), network=OVERTAKING)
     return build_runs(
         submission,
         types=BOTH_TYPES,
@@ -99,7 +102,7 @@ def build_full_games(submission, *, network=None, settings=(), **options):
         network=network,
         settings=settings,
         mix=(),
-        smaller=select_small_runs([small_run], settings),
+        smaller=select_small_runs([small_run_options], settings),
         **options,
     )
 
@@ -109,7 +112,9 @@ def generate_crash_games(submission, settings=()):
 
     No message is very late, so a correct register can go on answering.
     """
-    small_run = describe_story_runs(partial(a_write_and_a_read, start_round=TAKEOVER_ROUNDS))
+    small_run_options = build_story_options(
+        partial(a_write_and_a_read, start_round=TAKEOVER_ROUNDS)
+    )
     for node, types in enumerate((ASYNC, SYNC, SYNC, ASYNC), start=FIRST_NODE):
         yield build_runs(
             submission,
@@ -119,12 +124,15 @@ def generate_crash_games(submission, settings=()):
             network={"latency": "1r:3r", "crash": [{"device": node, "at": f"{CRASH_ROUND}r"}]},
             settings=settings,
             mix=(),
-            smaller=select_small_runs([small_run], settings),
+            smaller=select_small_runs([small_run_options], settings),
         )
 
 
 def select_small_runs(small_runs, settings):
-    """Return the small runs, or none if the settings route to a leader, which they do not suit."""
+    """Return `small_runs`, or an empty list if the `settings` send all requests to a leader.
+
+    The stories of the small runs choose a node for each request, which does not work with a leader.
+    """
     return [] if "ROUTING" in settings else small_runs
 
 
@@ -132,7 +140,9 @@ def build_hostile_runs(submission, **options):
     """Return runs against the adversary, with limits that keep a flood of messages cheap."""
     small_runs = []
     if submission.algorithm == "ReplicationNetwork":  # The small runs do not suit a leader.
-        small_runs = [{**small_run, "network": OVERTAKING} for small_run in SMALL_SAFETY_RUNS]
+        small_runs = [
+            {**small_run_options, "network": OVERTAKING} for small_run_options in SMALL_SAFETY_RUNS
+        ]
     return submission.stress(limits=LIMITS, smaller=small_runs, **options)
 
 
@@ -171,13 +181,15 @@ def require_replication(submission):
     """Fail a register that is not copied by messages, or that depends on one central node."""
     check_story(submission, values_travel_in_messages, *FRESH_READS)
 
+    # Crash each of the three nodes in turn, as a trial that does not fail the case.
     trial = submission.aside()
     failing_stories = []
     for node in range(FIRST_NODE, FIRST_NODE + 3):
         story = partial(a_node_is_lost, node=node, operations=("read",))
         if not trial.passes(partial(check_story, story=story)):
             failing_stories.append(story)
-    # A register that needs several nodes has no central one. That is a mistake of task 3 alone.
+    # If exactly one crash stops the reads, that node is a central server. If several do, the
+    # register is replicated but does not tolerate crashes, which only task 3 requires.
     if len(failing_stories) == 1:
         check_story(submission, failing_stories[0])  # This fails again, now with a report.
 

@@ -86,11 +86,15 @@ def a_write_stays_at_its_node(story):
     clients.wait_for_all()
 
 
-# -- the descriptions of the runs
+# -- the options of the runs
 
 
-def describe_story_runs(story, seeds=1, **options):
-    """Return an item for `smaller`: runs in which the clients do only what `story` tells them."""
+def build_story_options(story, seeds=1, **options):
+    """Return the options for small runs in which the clients do only what `story` tells them.
+
+    A list of such dictionaries can be passed to `Submission.runs` as `smaller`. If a long run
+    fails, the report then shows a small run that fails in the same way.
+    """
     return {
         "story": story,
         "settings": IDLE_CLIENTS,
@@ -100,21 +104,27 @@ def describe_story_runs(story, seeds=1, **options):
     }
 
 
-def describe_phases(*phases, nodes, seeds=1):
-    """Return an item for `smaller`: runs in which this many `nodes` go through the phases."""
+def build_phase_options(*phases, nodes, seeds=1):
+    """Return the options for small runs in which the clients go through `phases` in order.
+
+    `nodes` is the number of nodes. As with `build_story_options`, a report may show such a run
+    instead of a long one.
+    """
     story = partial(few_operations, phases=phases)
-    return describe_story_runs(story, seeds, devices=(FIRST_NODE + nodes,))
+    return build_story_options(story, seeds, devices=(FIRST_NODE + nodes,))
 
 
 SMALL_SAFETY_RUNS = [
-    describe_phases(Phase([WRITE_A]), Phase([READ_B]), nodes=2),
-    describe_phases(Phase([WRITE_A], deaf_node=NODE_B), Phase([READ_B]), nodes=3),
-    describe_phases(Phase([READ_A]), Phase([READ_A], deaf_node=NODE_A), nodes=3),
-    describe_phases(Phase([WRITE_A]), Phase([WRITE_A], deaf_node=NODE_A), nodes=3),
-    describe_story_runs(a_write_stays_at_its_node, devices=(7,)),
-    describe_phases(Phase([WRITE_B]), Phase([WRITE_A]), Phase([READ_B]), nodes=2),
-    describe_phases(Phase([WRITE_A, WRITE_A]), nodes=2, seeds=10),
-    describe_phases(Phase([WRITE_A, WRITE_B]), Phase([READ_A, READ_B]), nodes=2, seeds=6),
-    describe_phases(Phase([WRITE_A]), Phase([WRITE_A]), Phase([WRITE_B]), Phase([READ_A]), nodes=2),
+    build_phase_options(Phase([WRITE_A]), Phase([READ_B]), nodes=2),
+    build_phase_options(Phase([WRITE_A], deaf_node=NODE_B), Phase([READ_B]), nodes=3),
+    build_phase_options(Phase([READ_A]), Phase([READ_A], deaf_node=NODE_A), nodes=3),
+    build_phase_options(Phase([WRITE_A]), Phase([WRITE_A], deaf_node=NODE_A), nodes=3),
+    build_story_options(a_write_stays_at_its_node, devices=(7,)),
+    build_phase_options(Phase([WRITE_B]), Phase([WRITE_A]), Phase([READ_B]), nodes=2),
+    build_phase_options(Phase([WRITE_A, WRITE_A]), nodes=2, seeds=10),
+    build_phase_options(Phase([WRITE_A, WRITE_B]), Phase([READ_A, READ_B]), nodes=2, seeds=6),
+    build_phase_options(
+        Phase([WRITE_A]), Phase([WRITE_A]), Phase([WRITE_B]), Phase([READ_A]), nodes=2
+    ),
 ]
 """Small runs for the checks of safety. Among two nodes, an operation costs about 12 messages."""

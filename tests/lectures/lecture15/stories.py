@@ -31,6 +31,7 @@ def values_travel_in_messages(story):
     clients.require_answer("write", clients.nodes)
     clients.require_answer("read", clients.nodes[::-1])
     lose_all_between_nodes(story)
+    # From here on, a read can return the new value only if the nodes share memory.
     writer, reader = story.random.sample(clients.nodes, 2)
     start_time = story.now
     clients.perform("write", writer, within=1)
@@ -129,10 +130,10 @@ class WriteRace(NamedTuple):
 
 
 def race_two_writes(clients, larger_first):
-    """Let two nodes serve a write at once, and let only the value of one reach the others.
+    """Start writes at two nodes at once, and let only the faster node's value reach the others.
 
-    That is the node with the larger index if `larger_first` is true, and otherwise the smaller.
-    Stamps often break ties by index, so the order matters.
+    The faster node is the one with the larger index if `larger_first` is true, and otherwise the
+    one with the smaller index. Stamps often break ties by index, so the order matters.
     """
     story = clients.story
     bystander, *writers = story.random.sample(clients.nodes, 3)
@@ -164,6 +165,7 @@ def writes_arrive_during_a_read(story, larger_first):
     clients = ClientDriver(story)
     reader, *writers = story.random.sample(clients.nodes, 3)
     hold_values_for_others(story, writers, reader)
+    # These rules hold back each value on its way to the reader, in the order of release.
     first_value, second_value = [
         hold_values_between(story, writer, reader)
         for writer in sorted(writers, reverse=larger_first)
@@ -173,6 +175,7 @@ def writes_arrive_during_a_read(story, larger_first):
     story.wait(1.1)
 
     replies = hold_replies_to(story, reader, writers)
+    # In each of the read's two phases, one value arrives just before the replies do.
     clients.begin("read", reader)
     release_in_order(story, first_value, replies)
     replies = hold_replies_to(story, reader, writers)
@@ -242,10 +245,14 @@ def a_node_is_behind(story):
 
 
 def stall_operation(clients, operation, head_start, extra_delay, *, is_deaf):
-    """Stall an operation at a slow node after `head_start` seconds, while others read and write.
+    """Stall an operation at a slow node, while two other nodes serve a read and a write.
 
-    If the slow node `is_deaf`, it hears no other node. Otherwise, only one other node hears it. It
-    then gets a second operation, and its messages are released `extra_delay` seconds later.
+    The operation runs normally for `head_start` seconds. Then the messages to the slow node are
+    held back if it `is_deaf`. Otherwise its own messages are held back, except those to the node
+    that serves the read.
+
+    After the read and the write, the slow node gets a second operation. The held messages are
+    released `extra_delay` seconds later, and finally every node is read.
     """
     story = clients.story
     slow_node, reader, writer = story.random.sample(clients.nodes, 3)
@@ -310,11 +317,13 @@ def a_write_reaches_few(story, block=Stage.hold):
     )
     clients.begin("write", writer)
     story.wait(2)
+    # Let the new value reach as many nodes as possible without a majority, and read there.
     minority.extend(story.random.sample(other_nodes, len(other_nodes) // 2 - 1))
     for node in reversed(minority):
         clients.begin("read", node)
     clients.wait_for_all()
 
+    # If a read has returned the new value, no read from now on may return the old value.
     block(story, is_between_nodes, "all messages between nodes")
     clients.begin("read", writer)
     clients.begin("read", other_nodes[0])

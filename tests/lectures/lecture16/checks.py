@@ -89,6 +89,7 @@ def nobody_gives_up(run):
     """A message is resent until it is acknowledged, although the intervals may grow."""
     if has_entry(run):
         return None
+    # Nobody got in. A device whose last message was sent during the outage has stopped trying.
     last_sends = {send.device: send for send in run.trace.of("send")}
     for device, send in last_sends.items():
         if send.time < LONG_OUTAGE_ROUNDS * ROUND:

@@ -31,7 +31,8 @@ def build_outage_run(submission, outage_rounds):
 def require_quorums(submission):
     """Fail a class in which a central server or the clock lets devices in.
 
-    The devices are cut into pairs. One pair would have the server, but no pair is a quorum.
+    Six devices are cut into three pairs. No pair is a quorum, so a correct program lets nobody in.
+    A central server would still let the devices of its own pair in.
     """
     pairs = {"partition": [{"groups": [[0, 1], [2, 3], [4, 5]]}]}
     runs = submission.with_seeds(1).runs(

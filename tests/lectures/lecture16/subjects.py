@@ -28,9 +28,11 @@ def is_ack(event):
 
 
 def locate_standstill(run, waiting_device):
-    """Return the subjects that explain why a device waits forever.
+    """Return what a report should point to when a device waits forever.
 
-    They start with a lost message of which no copy arrives, or else with the last new message.
+    The likeliest cause is a lost message of which no copy ever arrives. Otherwise, the report
+    points to the last message that arrived for the first time, since nothing followed from it.
+    Acknowledgments are ignored. The waiting device always comes last in the result.
     """
     first_receipts = {}
     for receipt in run.trace.of("receive"):
@@ -48,9 +50,10 @@ def locate_standstill(run, waiting_device):
 
 
 def locate_flood(run):
-    """Return the subjects that explain a flood, by way of the message that is sent most often.
+    """Return what a report should point to when a program sends too many messages.
 
-    They are the receipt that should have stopped the copies, and the next copy after it.
+    The message that is sent most often serves as the example. The result has the receipt that
+    should have stopped its copies, if there is such a receipt, and then the next copy that is sent.
     """
     send_counts = Counter(identify_message(send) for send in run.trace.of("send"))
     key = max(send_counts, key=send_counts.get)
@@ -68,7 +71,11 @@ def locate_flood(run):
 
 
 def find_ignored_receipt(run, key):
-    """Return the first receipt of a message's acknowledgment, or else of the message, or None."""
+    """Return the receipt that should have stopped the resending of the message `key`, or None.
+
+    That is the first arrival of an acknowledgment. If no acknowledgment arrives, it is the first
+    arrival of the message itself, which should have been acknowledged.
+    """
     receipts = list(run.trace.of("receive"))
     for receipt in receipts:
         if is_ack(receipt) and acknowledges(receipt, key):

@@ -44,7 +44,10 @@ def a_new_backup_gets_no_state(story):
 
 
 def a_replaced_primary_is_asked(*operation):
-    """Return a story in which Ada calls `operation` on a primary that was replaced unawares."""
+    """Return a story in which the client Ada calls `operation` on a replaced primary.
+
+    That primary is cut off from the view server, so it does not know that it has been replaced.
+    """
 
     def it_hears_of_no_view(story):
         wait_for_first_reply(story)

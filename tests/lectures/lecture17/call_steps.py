@@ -92,8 +92,10 @@ def locate_stalled_call(story, client):
 
 
 def wait_for_match(story, rule, within, situation):
-    """Wait until a rule of `story.lose` or `story.hold` has caught a message.
+    """Wait for up to `within` seconds until a `rule` has dropped or held back a message.
 
-    A correct program need not get there, so the report only says whether `situation` came about.
+    `rule` is the result of `story.lose` or `story.hold`. A correct program need not send such a
+    message, so the case does not fail without one. The report only says whether the `situation`,
+    which is given in words, came about.
     """
     story.reach(lambda devices: rule.events, within, situation)

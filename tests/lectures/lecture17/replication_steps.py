@@ -123,7 +123,10 @@ def wait_for_view(story, primary, backup, confirmed=True):
 
 
 def has_view(story, primary, backup, confirmed):
-    """Return whether the latest messages show a view with these replicas, confirmed if required."""
+    """Return whether the view server's latest view has this primary and this backup.
+
+    If `confirmed` is true, the primary must also have confirmed that view in a recent ping.
+    """
     recent_sends = story.sent(since=max(0, story.now - PING_WINDOW))
     view = FIRST_VIEW
     confirmations = []  # pairs of a replica and the number of a view
@@ -141,5 +144,8 @@ def has_view(story, primary, backup, confirmed):
 
 
 def wait_unreported(story, seconds):
-    """Let time pass without a line in the report, which a wait with a condition does not get."""
+    """Let `seconds` pass without adding a line to the story's report.
+
+    The report omits a wait that has a condition, so this passes a condition that is never true.
+    """
     story.wait(seconds, until=lambda devices: None)

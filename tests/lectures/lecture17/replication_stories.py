@@ -108,9 +108,11 @@ def the_primary_is_cut_off(story):
 
 
 def the_primary_hears_of_no_view(*operation):
-    """Return a story in which Ada calls `operation` on a primary that was replaced unawares.
+    """Return a story in which the client Ada calls `operation` on a replaced primary.
 
-    That replica can still reach its former backup. Later, it becomes backup and then primary again.
+    The old primary is cut off from the view server, so it does not know that it has been replaced.
+    It can still reach its former backup. After the network heals, two crashes make the old primary
+    first the backup, and then the primary again.
     """
 
     def it_comes_back_as_a_spare(story):
