@@ -15,7 +15,7 @@ from emulators.base.errors import DEADLOCK_PROBLEM, Failure, Unresponsive, forma
 from emulators.base.outcomes import describe_violated
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain, indent_chain
+from emulators.explanation.report_helpers import has_chain, indent_chain
 from emulators.properties.describe_violations import format_violation
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result

@@ -271,7 +271,7 @@ class RunResult(CommandResult):
 
     def _serialize_explanation(self) -> dict[str, Any]:
         """Return `why` for JSON, falling back on the line at which the first failure happened."""
-        from emulators.explanation.reporting import add_fallback_line
+        from emulators.explanation.report_helpers import add_fallback_line
 
         failure_location = self.failures[0].place if self.failures else None
         return add_fallback_line(self.why, failure_location).as_dict()

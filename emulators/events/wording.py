@@ -1,7 +1,12 @@
 """The one table of what is said about each kind of event and fault.
 
-Every report, caption and label takes its words from here. `event_text` fills the sentences in for
-the terminal and for reports, and `visualization.sentences` does so in color for pictures.
+Reports, captions and labels take their words for an event from here. `event_text` fills the
+sentences in for the terminal and for reports, and `visualization.sentences` does so in color for
+pictures.
+
+An explanation adds words of its own. "starts", "continues", "a timer of … fires" and "receives 3
+messages together" are in `describe_cause` in ``explanation/step_text.py``, and "Step by step, in …"
+is in ``explanation/answer.py``. The docstring of `emulators.explanation` lists the rest.
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.faults import draft_fault_steps
-from emulators.explanation.reporting import attach_device_names
+from emulators.explanation.report_helpers import attach_device_names
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_effects import StepEffect, collect_step_effects

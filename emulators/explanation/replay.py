@@ -16,7 +16,7 @@ from emulators.base.errors import Unresponsive, describe
 from emulators.base.source_locations import is_library_file
 from emulators.events.event_text import EventDescriber
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import attach_device_names
+from emulators.explanation.report_helpers import attach_device_names
 from emulators.explanation.tracing.tracer import Tracer
 from emulators.kernel.coroutines import Killed
 from emulators.properties.subjects import Subject

@@ -21,7 +21,7 @@ from emulators.base.outcomes import (
 from emulators.base.phrases import plural
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import add_fallback_line, has_chain, indent_chain
+from emulators.explanation.report_helpers import add_fallback_line, has_chain, indent_chain
 from emulators.explore.answer import (
     HOLDS,
     REACHED,

@@ -23,7 +23,7 @@ from emulators.base.phrases import listed, plural
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import get_device_names, has_chain, indent_chain
+from emulators.explanation.report_helpers import get_device_names, has_chain, indent_chain
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack

@@ -20,7 +20,7 @@ from emulators.checklists.checklist import Checklist
 from emulators.checklists.results import CaseResult, Verdict
 from emulators.checklists.wording import to_sentence
 from emulators.course.catalog import default_exercises_folder
-from emulators.explanation.reporting import list_shown_lines
+from emulators.explanation.report_helpers import list_shown_lines
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission

@@ -14,7 +14,7 @@ from emulators.checklists.results import CaseResult, Run
 from emulators.checklists.wording import to_sentences
 from emulators.events.model import is_step_event
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import get_device_names, has_chain
+from emulators.explanation.report_helpers import get_device_names, has_chain
 from emulators.export.repeated_run import replay_with_recorder
 from emulators.export.run_data import MAX_DETAILED_STEPS, RunRecorder
 from emulators.grading.execution.graded_run import GradedRun

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from emulators.explanation.reporting import list_shown_lines
+from emulators.explanation.report_helpers import list_shown_lines
 from emulators.grading.grader import Grader
 from emulators.grading.locating.findings import LocatedLine, mark_line
 from emulators.grading.locating.search import locate

@@ -2,9 +2,9 @@
 
 Each sentence is in the module that lays it out. To change one, find it in this list:
 
-- `text_report`: the line of a case, the explanation of a failure ("expected:", "look at:"), the
-  total ("7 of 11 points"), "Graded as a file based on …" and "Not graded here: …". The terminal,
-  pytest, the pages and the course platforms all share these.
+- `text_report`: the line of a case, the labels in the explanation of a failure ("expected",
+  "look at", "in", "exempt"), the total ("7 of 11 points"), "Graded as a file based on …" and "Not
+  graded here: …". The terminal, pytest, the pages and the course platforms all share these.
 - `terminal_layout`: what only `grade` prints, such as "Also failed", "2 more cases fail in the same
   way" and the headings of sections.
 - `student_page`: the HTML page about one submission, with "The cause", "costs 2 points" and "Not
@@ -22,7 +22,10 @@ These texts appear in reports, but come from elsewhere:
 - What has happened in a failed case is worded by the check that failed: a property in
   ``lectures/``, or the suite. `emulators.grading.failures` and `emulators.grading.verdicts` word
   the failures that any case can have, such as an exception.
-- The steps that lead to a failure are from `emulators.explanation`.
+- The steps that lead to a failure are from `emulators.explanation`, whose docstring lists where
+  each part is worded. "Step by step, in …" is in ``explanation/answer.py``. "starts", "continues",
+  "a timer of … fires" and "receives 3 messages together" are in `describe_cause` in
+  ``explanation/step_text.py``. The sentence for a single event is in ``events/wording.py``.
 - The names of outcomes, such as "not tested", are in `emulators.base.outcomes`. Those of a
   student's status, such as "needs a look", are in `emulators.grading.grades`.
 - The note and the comment in a gradebook are in `emulators.grading.gradebook.rows`.

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from emulators.explanation.reporting import list_shown_lines
+from emulators.explanation.report_helpers import list_shown_lines
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.verdict import Verdict
 

@@ -29,7 +29,7 @@ from emulators.grading.reports.html_parts import (
     render_run,
     render_terms,
 )
-from emulators.grading.reports.text_report import format_quantity
+from emulators.grading.reports.text_report import RUN_LABEL, format_quantity
 from emulators.grading.verdicts.report import Report
 
 _MAX_BARS = 21
@@ -274,7 +274,7 @@ class ClassOverview:
         if example is not None:
             reason = escape_text(example.verdict.happened_with_names)
             terms["example"] = f"{self._render_link(example.member)}: {reason}"
-            terms["in"] = escape_text(example.evidence.run)
+            terms[RUN_LABEL] = escape_text(example.evidence.run)
         yield render_terms(terms)
         if example is not None:
             yield from render_chain(example.evidence)

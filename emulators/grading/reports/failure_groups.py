@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from emulators.base.phrases import listed
-from emulators.explanation.reporting import list_shown_lines
+from emulators.explanation.report_helpers import list_shown_lines
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports.causes import (
     group_by_cause,

@@ -19,6 +19,10 @@ from emulators.grading.reports.html_parts import (
 )
 from emulators.grading.reports.student_project import StudentProject
 from emulators.grading.reports.text_report import (
+    EXEMPT_LABEL,
+    EXPECTED_LABEL,
+    HINT_LABEL,
+    RUN_LABEL,
     describe_hidden_cases,
     describe_template,
     format_case_points,
@@ -182,11 +186,11 @@ def _render_case_fields(verdict: Verdict) -> str:
     """Return a list that names the failed case, what it expected, the hint and the run."""
     fields = {"case": f"{_format_sentence(verdict)} ({format_case_points(verdict)})"}
     if verdict.expected != verdict.case.sentence:
-        fields["expected"] = verdict.expected
-    fields["look at"] = verdict.name_devices_in(verdict.hint)
+        fields[EXPECTED_LABEL] = verdict.expected
+    fields[HINT_LABEL] = verdict.name_devices_in(verdict.hint)
     if verdict.evidence is not None:
-        fields["in"] = verdict.evidence.run
-        fields["exempt"] = verdict.name_devices_in(verdict.evidence.exempt)
+        fields[RUN_LABEL] = verdict.evidence.run
+        fields[EXEMPT_LABEL] = verdict.name_devices_in(verdict.evidence.exempt)
     return render_terms({label: escape_text(text) for label, text in fields.items()})
 
 

@@ -15,7 +15,7 @@ from typing import TextIO
 from emulators.base.outcomes import TERMINAL_COLORS
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.events.text_output import colorize
-from emulators.explanation.reporting import has_chain, indent_chain
+from emulators.explanation.report_helpers import has_chain, indent_chain
 from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.report import Report
@@ -24,6 +24,12 @@ from emulators.runs.replay_hint import format_stepping_hint
 
 WIDTH = 96
 """The column at which text is wrapped."""
+
+# The labels in the explanation of a failure. The HTML pages use them too.
+EXPECTED_LABEL = "expected"
+HINT_LABEL = "look at"
+RUN_LABEL = "in"
+EXEMPT_LABEL = "exempt"
 
 _MAX_BRIEF_LINES = 2
 _FIELD_INDENT = " " * 12
@@ -157,8 +163,8 @@ def _format_explanation(verdict: Verdict, is_brief: bool = False) -> Iterator[st
     if verdict.evidence is not None:
         yield from indent_chain(verdict.evidence.lines)
     if not _is_expectation_evident(verdict):
-        yield from _format_field("expected", verdict.expected)
-    yield from _format_field("look at", verdict.name_devices_in(verdict.hint), max_lines)
+        yield from _format_field(EXPECTED_LABEL, verdict.expected)
+    yield from _format_field(HINT_LABEL, verdict.name_devices_in(verdict.hint), max_lines)
     yield from _format_failed_run(verdict, is_brief)
 
     if not is_brief:
@@ -184,8 +190,8 @@ def _format_failed_run(verdict: Verdict, is_brief: bool) -> Iterator[str]:
         _, _, other_runs = evidence.run.partition("; ")
         yield from wrap_text(other_runs or evidence.run, "  ", "  ", max_lines=1)
     else:
-        yield from _format_field("in", evidence.run)
-        yield from _format_field("exempt", verdict.name_devices_in(evidence.exempt))
+        yield from _format_field(RUN_LABEL, evidence.run)
+        yield from _format_field(EXEMPT_LABEL, verdict.name_devices_in(evidence.exempt))
     if evidence.replay:
         yield f"  {format_stepping_hint(evidence.replay)}"
 

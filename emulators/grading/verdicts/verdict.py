@@ -8,7 +8,7 @@ from emulators.base.device_names import with_names
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import add_fallback_line, get_device_names
+from emulators.explanation.report_helpers import add_fallback_line, get_device_names
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence, FailureKind, Outcome, sanitize_text
 

@@ -8,7 +8,7 @@ from PyQt6.QtCore import QObject
 
 from emulators.checklists.job import News
 from emulators.checklists.results import Located, ProgressNews
-from emulators.explanation.reporting import list_shown_lines
+from emulators.explanation.report_helpers import list_shown_lines
 from emulators.window.start.job_process import JobProcess, describe_sudden_exit
 from emulators.window.start.student_work import StudentWork
 from emulators.window.widgets.qt_helpers import signal

@@ -1,7 +1,8 @@
 """Helpers for the reports that include an explanation, shared by all commands.
 
 The *chain* of a failure is the steps and lines of its explanation. Most functions here accept None,
-because a report may not have an explanation.
+because a report may not have an explanation. The text of an explanation is written elsewhere; the
+docstring of the package says where.
 """
 
 from __future__ import annotations
