@@ -51,7 +51,10 @@ def _format_location(execution: Execution | None) -> str:
 def _describe_handling(
     graph: DependenceGraph, criterion: SlicingCriterion, envelope: RawEnvelope
 ) -> str:
-    """Say what the receiver did with a message, or why it never got it."""
+    """Say what the receiver did with a message, or why the message never arrived.
+
+    `envelope` is the message, and `criterion.cause` is its receipt if there was one.
+    """
     history = graph.history
     receiver = format_actor(envelope[DESTINATION], history.names)
     message = f"{format_message(envelope)} from {format_actor(envelope[SENDER], history.names)}"

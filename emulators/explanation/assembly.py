@@ -52,7 +52,7 @@ def assemble_explanation(graph: DependenceGraph, parts: ExplanationParts) -> Why
         why = _build_explanation(graph.history, timeline, parts, selection, context)
         if _is_short_enough(why):
             return why
-        # The last step of context is worth more than the lines that can be spared.
+        # Drop all steps of context but one, then the spare lines, and only then that last step.
         if len(context) <= 1 and len(selection) > _MIN_EXECUTIONS:
             selection.pop()
         elif context:
@@ -66,7 +66,8 @@ def _choose_context(
 ) -> list[Cause]:
     """Return the causes that get a step although none of their lines is shown.
 
-    A cause qualifies if it has an effect on a subject, or if the first subject is about it.
+    A cause, such as a received message, qualifies if it has an effect on a subject. So does the
+    cause for which the device of the first subject should have acted.
     """
     causes_with_lines = {execution.cause for execution in parts.selection}
     subject_cause = parts.criteria[0].cause if parts.criteria else None
@@ -107,7 +108,11 @@ def _is_short_enough(why: Why) -> bool:
 
 
 def _find_causing_step(history: TraceHistory, criterion: SlicingCriterion) -> int | None:
-    """Return the number of the step that made a subject what it is, if there is one."""
+    """Return the number of the step that is responsible for a criterion's subject, or None.
+
+    That is the step of a value's last change, of a missed reaction, of an event, or else of the
+    decisive line.
+    """
     end_step = history.steps + 1  # the stepping views show the end of the run as a step
     if criterion.changes:
         return min(criterion.changes[-1].step, end_step)
@@ -122,7 +127,7 @@ def _find_causing_step(history: TraceHistory, criterion: SlicingCriterion) -> in
 
 
 def _find_causing_message(criterion: SlicingCriterion) -> int:
-    """Return the number of the message whose handling made a subject what it is, or 0."""
+    """Return the serial of the message whose handling led to a criterion's subject, or 0."""
     cause = _find_cause(criterion)
     if cause is None or cause.envelope is None:
         return 0

@@ -111,7 +111,11 @@ def _choose_central_criteria(
 def _generate_starts(
     criteria: Sequence[SlicingCriterion], named_subjects: Collection[Subject]
 ) -> Iterator[SliceEntry]:
-    """Yield the starting points of the slice. Each further subject starts a little farther away."""
+    """Yield the starting points of the slice, each with its initial distance.
+
+    Lines at a smaller distance are more likely to be shown. So the first subjects start nearest,
+    and values and the subjects that the property has named are favored.
+    """
     criteria_with_edges = [criterion for criterion in criteria if criterion.edges]
     for subject_rank, criterion in enumerate(criteria_with_edges):
         offset = DependenceKind.SUBJECT.length(subject_rank)
@@ -257,7 +261,11 @@ def _find_answering_executions(criterion: SlicingCriterion) -> list[Execution]:
 def _slice_within_steps(
     graph: DependenceGraph, executions: Sequence[Execution]
 ) -> list[SliceEntry]:
-    """Return the slice of some executions within their own causes, without tests of classes."""
+    """Return the slice of some executions, restricted to the steps in which they ran.
+
+    Conditions such as ``isinstance(message, Vote)`` are left out, because the step already names
+    its message.
+    """
     causes = {execution.cause for execution in executions}
     starts = [SliceEntry(distance=0, execution=execution) for execution in executions]
     return [
@@ -270,7 +278,11 @@ def _slice_within_steps(
 def _find_answer_clock(
     history: TraceHistory, criterion: SlicingCriterion, answers: Sequence[Execution]
 ) -> int:
-    """Return the clock by which the subject of a question had become what it is."""
+    """Return the clock up to which faults can have a part in the answer to a question.
+
+    That is just after the first answering execution, or the history's `goal_clock` if there is none
+    or the subject is a device. It is never before the subject's last change.
+    """
     if answers and criterion.subject.kind != subjects.DEVICE:
         clock = answers[0].number + 1
     else:

@@ -115,7 +115,11 @@ def _format_comparison(values: ExpressionValues, test: ast.Compare, negate: bool
 
 
 def _format_operands(values: ExpressionValues, operands: Sequence[ast.expr]) -> list[str]:
-    """Return the text for each operand of a comparison, or "" where it would mislead."""
+    """Return the value of each operand of a comparison as text.
+
+    If the first two values would look equal although they may differ, as in "0.3 < 0.3", floats get
+    all their digits, and the text for any other value is empty.
+    """
     texts = [values.format(operand, MAX_OPERAND_LENGTH) for operand in operands]
     if texts[0] != texts[1]:
         return texts

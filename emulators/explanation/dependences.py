@@ -91,10 +91,11 @@ class DependenceGraph(HistorySearch):
     ) -> list[Execution]:
         """Return the executions in the same call that gave a variable its value, the latest first.
 
-        Usually that is only the last assignment. If that is an update like ``total += 1``, the
-        assignments by other statements count too, if they are too old to be in `preceding`.
+        Usually the result is only the last assignment. `preceding` holds the recent executions of
+        the call, so in a long call or one with gaps, older executions are searched too. If the last
+        assignment is an update like ``total += 1``, a few of those older assignments are included.
         """
-        latest = _find_first_assignment(name, preceding)
+        latest = _find_latest_assignment(name, preceding)
         assignments = [latest] if latest else []
         if latest and name not in latest.statement.read_names:
             return assignments
@@ -148,7 +149,7 @@ class DependenceGraph(HistorySearch):
         call = execution.call.enclosing_call
         while call is not None:
             preceding = list_preceding(call.executions, execution.number)
-            assignment = _find_first_assignment(name, preceding)
+            assignment = _find_latest_assignment(name, preceding)
             if assignment is not None:
                 is_superseded = self.history.gaps.is_superseded(assignment, execution)
                 return None if is_superseded else assignment
@@ -160,7 +161,7 @@ class DependenceGraph(HistorySearch):
 
         `preceding` and the result have the latest execution first. Each statement appears once.
         """
-        assignment = _find_first_assignment(name, preceding)
+        assignment = _find_latest_assignment(name, preceding)
         if assignment is None:
             return []
         since_assignment = preceding[: preceding.index(assignment)]
@@ -186,6 +187,7 @@ class DependenceGraph(HistorySearch):
             clock = BEFORE_RUN if write is None else write.execution.number
             last_write_clocks[attribute] = max(clock, last_write_clocks.get(attribute, BEFORE_RUN))
 
+        # A value may also be wrong because a condition has skipped a write since the last one.
         for attribute, clock in last_write_clocks.items():
             conditions = self.find_skipping_conditions(
                 [f".{attribute}"], device, since=clock, before=execution.number
@@ -225,7 +227,11 @@ class DependenceGraph(HistorySearch):
             yield Edge(cause.origin, DependenceKind.TIMER)
 
     def _find_filters(self, execution: Execution) -> list[Execution]:
-        """Return the last failed condition of an execution's comprehensions, and the very last."""
+        """Return up to two executions of the ``if`` clauses in an execution's comprehensions.
+
+        These are the last execution that rejected an item, and the last execution of all.
+        Executions for the keys in question are preferred.
+        """
         children = execution.children or []
         filters = self._prefer_keys([child for child in children if isinstance(child, Execution)])
         if not filters:
@@ -249,7 +255,11 @@ class DependenceGraph(HistorySearch):
                 yield sender
 
     def _find_origins_of_copies(self, execution: Execution) -> Iterator[Execution]:
-        """Yield the sender's writes of the values that an execution copies out of a message."""
+        """Yield the writes at the sender from which an execution's new values stem.
+
+        If the receiver stores a value from a message, and the sending line has read an equal value
+        from an attribute, the line that wrote that attribute is taken to be the origin.
+        """
         if not execution.writes or not execution.messages:
             return
         send = self.find_send(execution.messages[-1])
@@ -261,9 +271,12 @@ class DependenceGraph(HistorySearch):
                 yield senders_write.execution
 
 
-def _find_first_assignment(name: str, executions: Sequence[Execution]) -> Execution | None:
-    """Return the first execution in a list that assigns a variable, also by means of ``:=``."""
-    for execution in executions:
+def _find_latest_assignment(name: str, preceding: Sequence[Execution]) -> Execution | None:
+    """Return the latest execution that assigns a variable, also by means of ``:=``.
+
+    `preceding` must have the latest execution first.
+    """
+    for execution in preceding:
         if name in execution.statement.bound_names:
             return execution
         if any(key == name for key, _ in execution.values):
@@ -313,9 +326,10 @@ def _find_results(call: CallRecord) -> list[Execution]:
 
 
 def _find_neighbor_edges(execution: Execution, preceding: Sequence[Execution]) -> Iterator[Edge]:
-    """Yield the edges to the executions around one, in the same call and for the same cause.
+    """Yield edges to the lines that ran just before and after `execution`, for the same cause.
 
-    `preceding` are the executions before it in that call, the latest first.
+    Only lines of the same call count. `preceding` are the earlier executions of that call, the
+    latest first.
     """
     if execution.statement.function.is_body:
         return
@@ -346,9 +360,10 @@ def _contains_call(root: ast.AST) -> bool:
 
 
 def _list_writer_edges(last_write: Write) -> list[Edge]:
-    """Return edges to the last writers of an attribute or collection.
+    """Return edges to the last few statements that wrote an attribute or collection.
 
-    A statement has at most one edge of each kind.
+    A statement has at most one edge of each kind. An edge is longer for each later change that has
+    overwritten its value.
     """
     edges: dict[tuple[DependenceKind, Statement], Edge] = {}
     change_count = 0
@@ -375,9 +390,11 @@ def _classify_write(write: Write) -> DependenceKind:
 
 
 def _iter_recent_and_rare_writes(last_write: Write) -> Iterator[Write]:
-    """Yield the recent writes to an attribute or collection, and then older ones, latest first.
+    """Yield the writes to an attribute or collection, from `last_write` backward.
 
-    Of the older writes, only the last one by each statement counts, and only if it is a change.
+    All recent writes are yielded. Further back, each statement contributes only its last write, and
+    only if that changed the value outside a constructor. So a frequent write cannot hide a rare
+    one.
     """
     write = last_write
     for _ in range(_MAX_WRITE_LOOK_BACK):

@@ -53,6 +53,7 @@ def draft_fault_steps(
     devices.discard(None)
     losses = _choose_losses(history, faults, criteria, devices)
 
+    # A fault matters if it is a subject itself, or has hit a message or a device of the steps.
     events = [criterion.traced_event for criterion in criteria]
     relevant_faults = [event for event in events if event is not None and event in faults]
     relevant_faults += _choose_message_faults(history, faults, criteria, steps)

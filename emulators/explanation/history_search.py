@@ -137,9 +137,10 @@ class HistorySearch:
     def _choose_decision(
         self, executions: Sequence[Execution], outcomes: Collection[bool]
     ) -> Execution | None:
-        """Return the first of these executions of a condition that had one of `outcomes`.
+        """Return the first of a condition's `executions` that had one of the `outcomes`, or None.
 
-        One that has seen the keys in question is preferred.
+        An execution that has worked on the keys in question, such as 3 for ``table[3]``, is
+        preferred.
         """
         fallback = None
         for execution in executions:
@@ -189,7 +190,7 @@ class HistorySearch:
                 return loop_value in self._keys
 
         values = {value for _, value in execution.values if type(value) in (int, str)}
-        return self._keys <= values
+        return self._keys.issubset(values)
 
     # -- events
 

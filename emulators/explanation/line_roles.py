@@ -69,7 +69,10 @@ def classify_execution(graph: DependenceGraph, execution: Execution) -> LineRole
 
 
 def _is_failed_message_test(execution: Execution) -> bool:
-    """Return whether an execution is, or is called by, a false test like ``message.is_grant()``."""
+    """Return whether an execution belongs to a test like ``message.is_grant()`` that was false.
+
+    The execution may be the test itself, or a line of the method that the test calls.
+    """
     test = execution if execution.statement.kind is StatementKind.TEST else execution.call.caller
     if test is None or test.outcome is not False or not test.messages:
         return False

@@ -182,7 +182,10 @@ class _LineDescriber:
         return phrases
 
     def _is_obvious(self, write: Write) -> bool:
-        """Return whether a write replaced nothing, and stored either a literal or nothing."""
+        """Return whether a write needs no comment, because the code shows its whole effect.
+
+        That is so if the target did not exist before, and is now either a literal or still absent.
+        """
         if write.old is not ABSENT:
             return False
         return write.new is ABSENT or _is_literal(self._right_side)
@@ -245,7 +248,7 @@ class _LineDescriber:
     def _find_redundant_expressions(self) -> set[ast.AST]:
         """Return the expressions that have no single value, or whose value the result implies."""
         values = self._values
-        redundant_nodes = values.mentioned | values.varying
+        redundant_nodes = values.mentioned.union(values.varying)
         if self._right_side is not None:  # it is shown as the new value of the target
             redundant_nodes.add(self._right_side)
         for node in values.last_values:

@@ -66,7 +66,11 @@ def _build_line(
     step_executions: Sequence[Execution],
     marked: Collection[Execution],
 ) -> WhyLine:
-    """Build the line with this `number` from the `executions` of the statements that cover it."""
+    """Build the listing's entry for the source line with this `number`, including its comment.
+
+    `executions` are those whose statements cover the line, and `step_executions` are all executions
+    of the step. The line gets the marker if a `marked` execution begins in it.
+    """
     # The values of a statement go beside its last line.
     ending_here = [other for other in executions if list_code_lines(other.statement)[-1] == number]
     completed_executions = [
@@ -80,18 +84,18 @@ def _build_line(
     ]
     summary = "; ".join(text for text in summaries if text)
 
-    first = executions[0]
-    function = first.statement.function.display_function
+    first_execution = executions[0]
+    function = first_execution.statement.function.display_function
     starting_here = [other for other in executions if other.statement.lines[0] == number]
     return WhyLine(
-        file=display_path(first.statement.function.file),
+        file=display_path(first_execution.statement.function.file),
         line=number,
         function=function.title,
         code=_format_code(function.source[number - 1]),
         values=replace_unprintable(comment),
         is_marked=any(other in marked for other in starting_here),
-        device=first.cause.device,
-        step=first.step,
+        device=first_execution.cause.device,
+        step=first_execution.step,
         summary=replace_unprintable(summary),
     )
 

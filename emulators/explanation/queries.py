@@ -235,7 +235,7 @@ def _answer(question: _Question, tracer: Tracer, is_long_run: bool) -> Why:
         question.replay(tracer)
         try:
             return question.answer(tracer)
-        except CutShort:
+        except CutShort:  # the run is long after all, so free this history and start over
             tracer.forget()
     return _answer_from_stretches(question)
 

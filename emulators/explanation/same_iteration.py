@@ -20,10 +20,12 @@ def add_consistently(
     required: Collection[Execution],
     central_causes: Sequence[Cause],
 ) -> list[Execution]:
-    """Return `selection` plus the execution of `candidate`'s statement that goes best with it.
+    """Return `selection` with `candidate`, or with a better execution of the same statement.
 
-    A selected condition is replaced by the execution of it that let the new line run. If it cannot
-    be replaced, because it is `required` or another line depends on it, nothing is added.
+    The lines of a step must not contradict each other. So if the new line is inside a selected
+    ``if``, that condition is replaced by the execution which let the new line run. If the condition
+    cannot be replaced, because it is `required` or another line depends on it, nothing is added.
+
     `central_causes` are the receipts of the messages that the violation names.
     """
     addition = _move_to_central_cause(graph, candidate, central_causes)

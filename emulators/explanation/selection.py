@@ -130,7 +130,11 @@ def _find_best_candidate(
 
 
 def _compute_cost_of_adding(execution: Execution, selection: Sequence[Execution]) -> float:
-    """Return the penalty for a line that needs a new step, or that resembles those in its step."""
+    """Return the penalty for adding an execution, given the executions that are selected.
+
+    A line costs more if it needs a step of its own, or if its step already has lines of the same
+    kind from the same call.
+    """
     kind = execution.statement.kind
     neighbors = [other for other in selection if other.cause is execution.cause]
     needs_new_step = _count_lines(neighbors) % MAX_LINES_PER_STEP == 0
@@ -173,7 +177,7 @@ def _uses_only_constants(execution: Execution) -> bool:
         return False
     attributes = {name.lstrip("_") for name, _ in execution.reads}
     variables = set(execution.statement.read_names)
-    return attributes <= _CONSTANT_ATTRIBUTES and variables <= {"self"}
+    return attributes.issubset(_CONSTANT_ATTRIBUTES) and variables.issubset({"self"})
 
 
 def _is_informative(execution: Execution) -> bool:

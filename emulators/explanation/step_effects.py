@@ -34,10 +34,11 @@ class StepEffect(NamedTuple):
 def collect_step_effects(
     graph: DependenceGraph, criteria: Sequence[SlicingCriterion], other_steps: Sequence[StepDraft]
 ) -> dict[Cause, list[StepEffect]]:
-    """Map each cause that matters to the subjects to its effects on them, in order of time.
+    """Return how each relevant cause, such as a received message, has affected the subjects.
 
-    The most important cause comes first. It may have no effects, as for an ignored message.
-    A subject is left out if its event is already one of the `other_steps`.
+    The most important cause comes first, and its effects are in order of time. A cause may have no
+    effects, as for an ignored message. A subject is left out if its event is already one of the
+    `other_steps`.
     """
     shown_positions = {step.position for step in other_steps if step.cause is None}
     unshown_criteria = [
@@ -74,9 +75,11 @@ def describe_event_effect(history: TraceHistory, event: TracedEvent) -> StepEffe
 def _find_effects(
     graph: DependenceGraph, criterion: SlicingCriterion, values: Sequence[WatchedValue]
 ) -> Iterator[tuple[Cause | None, list[StepEffect]]]:
-    """Yield each cause that matters to one subject, together with its effects.
+    """Yield each cause that matters to a criterion's subject, together with its effects.
 
-    For a cause in which a device should have acted, those are its effects on any of the `values`.
+    These are the causes of a value's last changes, the causes for which a device should have acted,
+    and the cause of an event. Where a device should have acted, the effects say what became of each
+    of the watched `values`.
     """
     history = graph.history
     for change in reversed(criterion.changes[-_MAX_CHANGES_PER_VALUE:]):

@@ -226,7 +226,11 @@ class TimelineBuilder:
     def _can_extend(
         self, group: list[Execution], rest: list[Execution], interruptions: Sequence[TracePosition]
     ) -> bool:
-        """Return whether the first execution in `rest` belongs under the same step as `group`."""
+        """Return whether the next execution belongs under the same step as those in `group`.
+
+        `rest` are the executions that have no step yet, beginning with the next one.
+        `interruptions` are the positions of lines that are shown under other steps.
+        """
         previous = group[-1]
         execution = rest[0]
         if not _fits(group, execution):
@@ -341,7 +345,10 @@ class TimelineBuilder:
         return f"{self._describe_start(part)}, {actor} continues in {function_name}()"
 
     def _describe_construction(self, device: int | None, clock: int) -> str:
-        """Return that a device is created at a clock, as a sentence without a period."""
+        """Say that a device is created, or created anew if it has crashed before `clock`.
+
+        The sentence has no final period.
+        """
         if device is None:
             return "At the start"
         name = capitalize_first(format_actor(device, self._history.names))
@@ -403,9 +410,10 @@ def _find_output_causes(draft: StepDraft | None) -> set[Cause]:
 def _distribute_effects(
     cause: Cause, groups: list[list[Execution]], effects: list[StepEffect]
 ) -> list[_CausePart]:
-    """Pair each group of a cause's executions with the effects that precede the next group.
+    """Divide a cause's effects among the groups of its executions, one part for each group.
 
-    Both `groups` and `effects` are in order of time.
+    A group gets the effects that happen before the next group begins, and the last group gets the
+    rest. Both `groups` and `effects` are in order of time.
     """
     parts = []
     remaining_effects = effects

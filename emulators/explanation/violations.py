@@ -41,10 +41,11 @@ _LONG_RUN_STATEMENTS = 30_000
 
 
 def is_flood(violation: Violation, has_flooded: bool) -> bool:
-    """Return whether a violation is that the run goes on and on, which its beginning shows too.
+    """Return whether a violation comes from a run that sends messages without end.
 
-    `has_flooded` means that the run reached its limit of messages. Then anything that is missing at
-    the end counts, except for a value, which may have been written late.
+    The beginning of such a run is enough to explain it. `has_flooded` means that the run reached
+    its limit of messages. Then every violation at the end counts, unless it is about a value, which
+    may have been written late.
     """
     is_about_value = bool(violation.about) and violation.about[0].kind == subjects.VALUE
     if has_flooded and violation.at_end and not is_about_value:
@@ -122,6 +123,8 @@ class _ViolationDetector:
         if self._awaited_events:
             return False
 
+        # All events of the violation have happened. If the property is checked in this replay too,
+        # its checker decides.
         at_end = self._violation.at_end
         if self._tracer.run is not None and self._checkers:
             return not at_end and any(checker.violation for checker in self._checkers)
@@ -209,7 +212,12 @@ def _has_violation(tracer: Tracer, violation: Violation) -> bool:
 def _complete_subjects(
     tracer: Tracer, violation: Violation, all_subjects: list[Subject]
 ) -> list[Subject]:
-    """Add the waiting devices if a violation is about those. If it has no subjects, guess some."""
+    """Return the subjects of a violation, with additions from the traced run.
+
+    A deadlock or a run that does not terminate is also about the waiting devices. If any other
+    violation has no subjects, the likeliest are guessed: the first failure, the device in
+    `violation.changed`, the waiting devices, or else all devices.
+    """
     waiting_devices = [subjects.device(index) for index in tracer.waiting]
     if violation.property in _WAITING_PROPERTIES:
         return list(dict.fromkeys(all_subjects + waiting_devices))
@@ -256,7 +264,11 @@ def _is_after_trace(tracer: Tracer, subject: Subject) -> bool:
 
 
 def _find_similar_send(tracer: Tracer, violation: Violation) -> RawEvent | None:
-    """Return a late send with the same message as the violation's last event, or else the last."""
+    """Return a traced send that can stand in for the last event of a violation in a flood.
+
+    A recent send of an equal message is preferred, and otherwise the last send is taken. The result
+    is None if nothing was sent.
+    """
     sends = list(tracer.iter_events("send"))
     if not sends:
         return None

@@ -58,7 +58,11 @@ def find_early_read(graph: DependenceGraph, entries: Sequence[SliceEntry]) -> St
 def find_read_before_answer(
     graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
 ) -> StepDraft | None:
-    """Return the step of an empty read that missed a message which another line then threw away."""
+    """Return the step in which a device looked for an answer too early, or None.
+
+    The device found its inbox empty. The answer, which the violation names, arrived later and was
+    thrown away by another line.
+    """
     if graph.history.gaps:
         return None
     for criterion in criteria:
@@ -159,7 +163,11 @@ def _is_made_up_for(
     read: SliceEntry,
     entries: Sequence[SliceEntry],
 ) -> bool:
-    """Return whether a line that is about as close to the violation got a missed message later."""
+    """Return whether an empty read did no harm, because another line got a missed message later.
+
+    That line counts only if it is among the `entries` of the slice, and about as close to the
+    violation as the `read`.
+    """
     receipts = [history.find_receipt(send.envelope[SERIAL]) for send in missed_sends]
     takers = {receipt.taken_by for receipt in receipts if receipt is not None}
     max_distance = read.distance + _DISTANCE_TOLERANCE

@@ -44,7 +44,7 @@ def find_early_return(
 def find_return_of_partner(
     graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
 ) -> StepDraft | None:
-    """Return the step in which a device returned that a stuck one may be waiting for.
+    """Return the step in which a device returned while a stuck device may still have needed it.
 
     This is less certain than `find_early_return`, because the stuck device may expect too much.
     """
@@ -86,9 +86,10 @@ def _draft_return_step(
 
 
 def _list_suspects(history: TraceHistory, criteria: Sequence[SlicingCriterion]) -> list[int]:
-    """Return the devices from which a violation expected more, the most certain first.
+    """Return the devices that may have returned too early, the most certain first.
 
-    Those are the devices that never read a message which it names, and then those that it names.
+    First come the devices that never read a message which the violation names. Then come the
+    devices that the violation names itself.
     """
     suspects = []
     for criterion in criteria:
@@ -130,7 +131,10 @@ def _list_stuck_devices(graph: DependenceGraph, criteria: Sequence[SlicingCriter
 
 
 def _list_partners(graph: DependenceGraph, stuck_devices: Sequence[int]) -> list[int]:
-    """Return the devices that stuck ones may be waiting for, the likeliest first, with repeats."""
+    """Return the devices that the stuck devices may be waiting for, the likeliest first.
+
+    A device may be listed several times.
+    """
     history = graph.history
     ended_devices = [device for _, _, device, _ in history.iter_events("end")]
     routes = [
@@ -147,6 +151,7 @@ def _list_partners(graph: DependenceGraph, stuck_devices: Sequence[int]) -> list
         )
         return bool(conditions)
 
+    # The best signs are that a device has exchanged messages with a stuck one, or skipped a send.
     partners = [device for device in ended_devices if has_ignored_stuck_device(device)]
     partners += [
         receiver

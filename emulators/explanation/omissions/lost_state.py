@@ -159,7 +159,11 @@ def _assigns_collection(write: Write) -> bool:
 def _find_transfers(
     graph: DependenceGraph, device: int, names: Sequence[str]
 ) -> Iterator[_Transfer]:
-    """Yield the transfers in which a device last replaced one of the attributes in `names`."""
+    """Yield the transfers in which a device last replaced one of the attributes in `names`.
+
+    A transfer is a pair of executions: one saves the state, and the other installs it. The state
+    must come from another device, or from before a restart.
+    """
     history = graph.history
     for installer in _find_last_assignments(history, device, names):
         saver = _find_saver(graph, installer)
@@ -192,9 +196,11 @@ def _find_last_assignments(
 
 
 def _find_saver(graph: DependenceGraph, installer: Execution) -> Execution | None:
-    """Follow an installed value back through variables, attributes and messages to its saver.
+    """Return the execution that saved the state which `installer` installs, or None.
 
-    That is an execution in another step that read one of the attributes which are now replaced.
+    The value is followed back through variables, attributes and messages. The saver is the first
+    execution on that path that ran in another step, and read one of the attributes which are now
+    replaced.
     """
     replaced_attributes = _collect_replaced_attributes(installer)
     execution = installer
@@ -210,9 +216,9 @@ def _find_saver(graph: DependenceGraph, installer: Execution) -> Execution | Non
 
 
 def _collect_replaced_attributes(installer: Execution) -> set[str]:
-    """Return the attributes that are assigned in the installer's call and step.
+    """Return the attributes that are assigned in the same call and step as `installer`.
 
-    Those that it reads itself are left out, because they are where the saved state was kept.
+    The attributes that `installer` reads are left out, because they hold the saved state.
     """
     attributes: set[str] = set()
     for execution in installer.call.executions:
@@ -222,9 +228,10 @@ def _collect_replaced_attributes(installer: Execution) -> set[str]:
 
 
 def _find_source(graph: DependenceGraph, execution: Execution) -> Execution | None:
-    """Return the execution from which another one got the compound value that it passes on.
+    """Return the execution that supplied the collection or object which `execution` passes on.
 
-    The value may come from a message, an attribute, a local variable or a parameter, in that order.
+    The value may come from a message, an attribute, a local variable or a parameter. These are
+    tried in that order.
     """
     for receipt in execution.messages:
         if (send := graph.find_send(receipt)) is not None:

@@ -52,8 +52,9 @@ def _find_run_call(graph: DependenceGraph, end: TracedEvent) -> CallRecord | Non
 def _find_exit_point(graph: DependenceGraph, run_call: CallRecord) -> Execution:
     """Return the execution after which `run` stopped receiving messages.
 
-    That is the condition that left the function or its last loop over messages, or the head of
-    such a ``for`` loop that ran out, or else the last statement that received a message.
+    Usually that is a condition which left the function or its last loop over messages. Otherwise it
+    is the last statement that asked for a message or, if that statement is in a ``for`` loop, the
+    head of the loop that ran out.
     """
     execution = _find_end_of_receiving(graph, run_call)
     while (delegate := _find_delegate(execution)) is not None:
@@ -76,9 +77,10 @@ def _find_end_of_receiving(graph: DependenceGraph, call: CallRecord) -> Executio
 
 
 def _find_delegate(execution: Execution) -> CallRecord | None:
-    """Return the call to which a statement leaves all the sending and receiving of its function.
+    """Return the call that does all the sending and receiving for the function of `execution`.
 
-    An example is ``self.serve()`` in a `run` method that does not use the network itself.
+    An example is ``self.serve()`` in a `run` method that does not use the network itself. The
+    result is None if `execution` makes no such call.
     """
     statement = execution.statement
     callees = _list_callees(execution)
@@ -93,9 +95,10 @@ def _find_delegate(execution: Execution) -> CallRecord | None:
 def _stops_receiving(
     graph: DependenceGraph, execution: Execution, last_executions: Sequence[Execution]
 ) -> bool:
-    """Return whether an execution is a condition that left its function, or a loop that receives.
+    """Return whether an execution is a condition whose outcome ended the receiving of messages.
 
-    `last_executions` are those of the same call.
+    Such a condition leads to a ``return``, or ends a loop that asks for messages. `last_executions`
+    are the recent executions of the same call.
     """
     statement = execution.statement
     if statement.kind is not StatementKind.TEST or execution.outcome is None:
@@ -147,7 +150,11 @@ def _find_outermost_loop(execution: Execution) -> Execution | None:
 
 
 def _find_callee_result(execution: Execution) -> Execution | None:
-    """For a condition or a ``return``, return what decided the result of the last call it made."""
+    """Return the line that decided the result of the last function that `execution` called.
+
+    The result is None unless `execution` is a condition or a ``return``, and the called function
+    ended with a ``return``.
+    """
     callees = _list_callees(execution)
     if not callees or execution.statement.kind not in (StatementKind.TEST, StatementKind.RETURN):
         return None

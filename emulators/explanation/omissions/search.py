@@ -57,6 +57,7 @@ def find_omissions(
 
     The `central_criteria` are those of the subjects that the violation names itself.
     """
+    # These omissions are found without a slice, and their evidence adds to its starting points.
     early_return = find_early_return(graph, central_criteria)
     any_return = early_return or find_return_of_partner(graph, central_criteria)
     dropped_message = find_dropped_message(graph, central_criteria)
@@ -76,6 +77,7 @@ def find_omissions(
     steps += _drop_none([empty_read, find_loss_in_restart(graph, criteria, entries)])
     steps += find_loss_in_transfer(graph, entries)
 
+    # These omissions explain a failure by themselves. The first one that was found is used.
     conclusive_steps = _drop_none([unsent_message, message_to_itself, early_return, early_read])
     if dropped_message is not None and _is_unopened(dropped_message):
         conclusive_steps.append(dropped_message)

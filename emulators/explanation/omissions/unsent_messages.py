@@ -39,7 +39,10 @@ def _collect_sent_classes(history: TraceHistory) -> set[str]:
 def find_unsent_message(
     graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
 ) -> StepDraft | None:
-    """Return the step in which a device creates a missing message whose class is never sent."""
+    """Return the step in which a device creates a message but never sends it, or None.
+
+    Only a class that the violation reports as missing counts, and only if no device ever sent it.
+    """
     history = graph.history
     if history.gaps:  # it may have been sent in a part of the run that was not traced
         return None
@@ -59,7 +62,10 @@ def find_unsent_message(
 def _find_creator(
     graph: DependenceGraph, criterion: SlicingCriterion, class_name: str
 ) -> Execution | None:
-    """Return the starting point of a criterion in which a device created an object of a class."""
+    """Return the execution in which a device constructed `class_name` to no effect, or None.
+
+    Only the starting points of the `criterion` are searched.
+    """
     for execution, kind, _ in criterion.edges:
         if graph.is_provided(execution.statement):  # provided code may keep a message on purpose
             continue
@@ -79,7 +85,10 @@ def _constructs(execution: Execution, class_name: str) -> bool:
 
 
 def find_message_to_itself(graph: DependenceGraph, device: int | None) -> StepDraft | None:
-    """Return the step in which a device sent itself a message, if only those are left unread."""
+    """Return the step in which a device sent a message to itself by mistake, or None.
+
+    A mistake is assumed if the device has left messages unread, and all of them are its own.
+    """
     history = graph.history
     unread_sends = find_unread_sends(history, device)
     if not unread_sends or any(send.envelope[SENDER] != device for send in unread_sends):

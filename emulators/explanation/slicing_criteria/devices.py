@@ -100,9 +100,10 @@ def _find_last_event(history: TraceHistory, device: int, kind: str) -> TracedEve
 
 
 def _find_last_send_edges(graph: DependenceGraph) -> Iterator[Edge]:
-    """Yield edges to the last send of each class of message, and to the conditions it then met.
+    """Yield edges to the last send of each message class, and to what blocked its receiver.
 
-    The class that has not been sent for the longest time comes first.
+    When a run is stuck, some kind of message has often ceased to be sent. So the class that has not
+    been sent for the longest time comes first.
     """
     history = graph.history
     last_by_class = {

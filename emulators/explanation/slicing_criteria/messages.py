@@ -102,6 +102,7 @@ def find_ignored_message_criterion(
         deferred_handling = _find_deferred_handling(graph, receipt)
         criterion.edges += rank_edges(deferred_handling, DependenceKind.HANDLES)
     if sender := graph.find_responsible_execution(send):
+        # If the message never arrived, its send is the only line that can explain anything.
         kind = DependenceKind.DECIDES if receipt is None else DependenceKind.SENT
         criterion.edges.append(Edge(sender, kind))
     return criterion
@@ -110,7 +111,11 @@ def find_ignored_message_criterion(
 def _find_rejecting_conditions(
     graph: DependenceGraph, receipt: Cause, all_subjects: Sequence[Subject]
 ) -> list[Execution]:
-    """Return the conditions that kept a message from changing the subjects, or else anything."""
+    """Return the conditions that kept a received message from having an effect.
+
+    Conditions that skipped a write to one of the receiver's values in `all_subjects` are preferred.
+    If there are none, any condition that skipped a lasting effect counts.
+    """
     watched_values = graph.history.values
     effects: set[str] = set()
     for subject in all_subjects:
@@ -122,9 +127,10 @@ def _find_rejecting_conditions(
 
 
 def _find_deferred_handling(graph: DependenceGraph, receipt: Cause) -> list[Execution]:
-    """Return the lines that next change a collection which was changed for a receipt.
+    """Return the lines that go on handling a message which its receiver has put aside.
 
-    If the message was put aside there, as in a hold-back queue, its handling goes on in them.
+    A handler may only store the message in a collection, such as a hold-back queue. The handling is
+    assumed to continue where another step next changes that collection.
     """
     for execution in graph.get_executions(receipt):
         for write in execution.writes:
@@ -143,7 +149,10 @@ def _list_executions_from(first: Execution) -> list[Execution]:
 
 
 def _find_next_writer(history: TraceHistory, write: Write) -> Execution | None:
-    """Return the next execution to change the same collection, of another statement and cause."""
+    """Return the first execution after `write` that changes the same collection, or None.
+
+    Executions of the same statement, or for the same cause, do not count.
+    """
     first_writer = write.execution
     next_writer = None
     # Writes are linked backward in time, so the last match is the earliest one.

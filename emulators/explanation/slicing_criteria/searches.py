@@ -119,11 +119,12 @@ def _is_lasting(effect: str, condition: Execution) -> bool:
 def follow_sent_messages(graph: DependenceGraph, cause: Cause) -> Iterator[Edge]:
     """Follow the messages that were sent for a cause from device to device, breadth first.
 
-    Yield edges to the lines at which a chain of messages ends, and to the writes on its way.
+    A *dead end* is a receipt after which the receiver sends nothing, so a missing reply may have
+    been lost there. Yield edges to the lines at each dead end, and to the writes on the way.
     """
     history = graph.history
     causes = [cause]
-    dead_end_rank = 0
+    dead_end_rank = 0  # the number of earlier hops with a dead end; nearer ones matter more
     for hop in range(_MAX_HOPS):
         causes = _find_next_receipts(graph, causes)
         dead_ends = [receipt for receipt in causes if not history.get_sent_serials(receipt)]

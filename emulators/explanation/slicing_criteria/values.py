@@ -38,6 +38,7 @@ def find_value_criterion(
         criterion.edges += _find_writer_edges(changes)
         criterion.edges += _find_last_step_edges(graph, subject, changes[-1])
 
+    # The value may also be wrong because a later write was skipped, or has changed nothing.
     effects = collect_write_effects(watched_value)
     since = changes[-1].clock if changes else BEFORE_RUN
     conditions = graph.find_skipping_conditions(effects, subject.device, since, clock)
@@ -89,7 +90,8 @@ def _find_last_step_edges(
 ) -> Iterator[Edge]:
     """Yield edges to other lines that ran for the same cause as the last change of a value.
 
-    These are the writes with the same key, and all lines if untraced code made the change.
+    For an item such as ``table[5]``, these are the lines that wrote the same key. If untraced code
+    made the change, the last lines that ran for the cause are included too.
     """
     cause = last_change.cause
     if cause is None:
@@ -107,7 +109,11 @@ def _find_last_step_edges(
 
 
 def _is_never_updated(changes: Sequence[ValueChange]) -> bool:
-    """Return whether a value is missing or initial, or no line of the program has changed it."""
+    """Return whether the `changes` of a value show that the program never updated it.
+
+    That is so if the value was never set, was only initialized, or was changed by no line of the
+    program.
+    """
     if not changes:
         return True
     last_change = changes[-1]

@@ -292,7 +292,11 @@ class TracedCall(CallRecord):
             message.is_used = True
 
     def _should_begin_message(self, message: Cause) -> bool:
-        """Return whether touching a message makes it current, or gives it a new scope."""
+        """Return whether a message that the program touches should become the current message.
+
+        If the message is current already, the result says whether its scope should be renewed.
+        Otherwise, only a message that the thread has received since its last wait qualifies.
+        """
         thread = self.thread
         scope = thread.scope
         if thread.current_message is message:
@@ -323,7 +327,7 @@ class TracedCall(CallRecord):
                 self._tracer.on_message_change(message, running_execution)
 
     def _attribute_execution_to(self, message: Cause) -> None:
-        """Make a message the cause of the current execution, if that is about no other message."""
+        """Make `message` the cause of the current execution, unless that touches other messages."""
         execution = self.current_execution
         if execution is None or len(execution.messages) != 1:
             return
@@ -473,7 +477,10 @@ class TracedCall(CallRecord):
         return self.write_item(owner, key, target)
 
     def _record_write(self, write: Write) -> None:
-        """Add a write to the current execution, and its predecessor to the index of writes."""
+        """Add a write to the current execution, and the previous write to the index of writes.
+
+        All writes to one attribute or collection share that index, which finds old writes quickly.
+        """
         previous = write.previous
         if previous is not None:
             index = previous.earlier_writes

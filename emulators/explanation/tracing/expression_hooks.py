@@ -332,6 +332,8 @@ class ExpressionRewriter:
         function = node.func
         arguments: list[ast.expr] = []
 
+        # A method call counts as an access to its object: to one item for `table.get(key)` and the
+        # like, and otherwise to the whole object. `arguments` collects the rewritten arguments.
         if not isinstance(function, ast.Attribute):
             function = self._rewrite_inside(function)
         elif name in _ITEM_METHOD_HOOKS and has_first_argument:

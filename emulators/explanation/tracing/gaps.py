@@ -38,9 +38,11 @@ class Gaps:
         return any(_supersedes(statement, earlier.statement) for statement in gap_statements)
 
     def drop_superseded(self, earlier: Sequence[Execution], later: Execution) -> list[Execution]:
-        """Return the `earlier` executions that no gap before `later` has superseded.
+        """Return the `earlier` executions that are still up to date when `later` runs.
 
-        They must be sorted from the latest to the earliest, so that each gap is read only once.
+        An execution is out of date if, in a gap, its statement ran again or one of its variables
+        was assigned again. `earlier` must have the latest execution first, so that each gap is read
+        only once.
         """
         if not self:
             return list(earlier)

@@ -216,8 +216,9 @@ def _join_blocks(
 ) -> list[TickStretch]:
     """Join adjacent blocks of ticks into stretches.
 
-    A stretch always ends after one of the `target_blocks`. If it turns out to be too expensive,
-    the tracer skips to its end, so the target is still traced.
+    A stretch always ends after one of the `target_blocks`, which hold the positions of interest. If
+    a stretch turns out to be too expensive, the tracer skips to its last part, so the target is
+    still traced.
     """
     stretches: list[TickStretch] = []
     for block in sorted(blocks):

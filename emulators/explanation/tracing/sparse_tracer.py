@@ -343,7 +343,11 @@ class SparseTracer(Tracer):
         self._check_goal(traced_event)
 
     def _list_retention_keys(self, event: RawEvent) -> list[Hashable]:
-        """Return the keys under which to keep an event of a gap. Each key keeps its last event."""
+        """Return the keys under which an event in a gap is stored until the gap ends.
+
+        A later event with the same key replaces this event, which limits the memory that a gap
+        takes. The more specific an event's keys are, the more likely it is to be kept.
+        """
         kind, _, device, subject = event
         keys: list[Hashable] = [(kind, device)]
         if event in self._named_events:
