@@ -92,10 +92,11 @@ class GfsMoments(KeyMoments):
                 yield request, f"{action}, because device {client} has sent it again"
 
     def _pop_answered_record(self, answer: Event) -> str:
-        """Mark the record that an answer refers to as answered, and return it.
+        """Return the record that an answer is about, and remove it from the unanswered records.
 
-        The provided answer does not name its record. So the result is an empty string unless the
-        program has added the record, or the client is waiting for only one.
+        The template's answer does not name its record. The record is known only if the student has
+        added it to the answer, or if the client waits for a single record. Otherwise, the result is
+        an empty string.
         """
         candidates = self._unanswered_records[answer.envelope.destination]
         record = answer.envelope.field("data")

@@ -72,7 +72,11 @@ def keep_servers_running(
 
 
 def _find_first_client_if_hasty(submission: Submission, devices: int) -> int | None:
-    """Return the lowest index of a client if any client tells a chunk server to quit, else None."""
+    """Return the index of the first client, or None if no client stops a chunk server.
+
+    A client is hasty if it sends a `QuitMessage` to a server. A pilot run with this number of
+    `devices` shows whether that happens, and which devices are clients.
+    """
     pilot_runs = submission.aside().runs(
         types=("async",), devices=(devices,), seeds=1, limits=_PILOT_LIMITS
     )

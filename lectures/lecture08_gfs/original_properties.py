@@ -97,9 +97,11 @@ def find_silent_servers(heartbeats: Mapping[int, Sequence[int]], now: int) -> se
 
 
 def find_chunks(server: Any) -> dict[Any, Any]:
-    """Return a server's `localchunks`, or its only dictionary of strings if that has no chunks.
+    """Return the dictionary in which a server keeps its chunks.
 
-    Raises `Missing` if the server has neither.
+    That is normally `localchunks`. If `localchunks` is missing or empty, and the server has exactly
+    one dictionary of strings, the student is assumed to use that dictionary instead. Raises
+    `Missing` if there is neither.
     """
     if not attribute(server, "localchunks"):
         variables = peek.variables_of(server).values()

@@ -190,13 +190,19 @@ class SameRecords(Replicas):
             has_all_copies = len(copies) == len(self.replicas_by_handle[handle])
             is_intact = has_all_copies and not self.exempt()
             has_settled = self.has_settled(run, list(copies))
+            # After a failure, the remaining replicas may disagree until they have settled. Even
+            # then, some of them may lack the last records of the failed replica.
             if is_intact or has_settled:
                 self._compare_copies(handle, copies, must_be_equal=is_intact and has_settled)
 
     def _compare_copies(
         self, handle: Any, copies: dict[int, ChunkContent], *, must_be_equal: bool
     ) -> None:
-        """Report copies that conflict. Unless they `must_be_equal`, some may lag behind others."""
+        """Check the `copies` of one chunk, which are given by server, and update the statistics.
+
+        The records must be in the same order in all copies. A copy may lack the latest records,
+        unless `must_be_equal` is true.
+        """
         for first_server, second_server in combinations(copies, 2):
             self._check_order(handle, copies, first_server, second_server)
 
@@ -240,7 +246,10 @@ class SameRecords(Replicas):
     def _list_request_events_at(
         self, handle: Any, position: int, copies: Sequence[ChunkContent]
     ) -> list[Event]:
-        """Return the events that requested the records which some copies have at a position."""
+        """Return the clients' requests for the records that any of the `copies` has at `position`.
+
+        Each request is given by the event in which it was first sent.
+        """
         events = []
         for request, event in self._request_events.items():
             if request.handle != handle:
@@ -323,6 +332,7 @@ def _has_record_at(copy: ChunkContent, record: str, position: int) -> bool:
     """Return whether a record covers a position in a copy, which is a string or a list."""
     if not isinstance(copy, str):
         return record in copy[position]
+    # In a string, the position is that of a character, which may be anywhere within the record.
     earliest_start = max(0, position - len(record) + 1)
     latest_end = position + len(record)
     return record in copy[earliest_start:latest_end]

@@ -72,7 +72,11 @@ class Acknowledged(Replicas):
         self._answer_events: dict[_AppendAnswer, Event] = {}
 
     def note_request(self, request: AppendRequest) -> None:
-        """Note an open request. A retry shows that the client took its last answer as a refusal."""
+        """Record that a client has sent a request, and now waits for the answer.
+
+        Students may word their answers freely. If a client retries after an answer, the text of
+        that answer is therefore counted as a refusal.
+        """
         client = request.client
         last_result = self.last_results.pop(client, "ok")
         is_retry = request in self._request_events
@@ -110,7 +114,10 @@ class Acknowledged(Replicas):
             self.last_results[receiver] = strip_numbers(envelope.field("result"))
 
     def _note_arrivals(self, replica: int) -> None:
-        """Advance a replica's clock, and note the requests that it can know of from now on."""
+        """Advance a replica's clock, and record which requests have reached the replica by now.
+
+        A request has reached it once a chain of messages leads there from the client's send.
+        """
         now = self._advance_clock(replica)
         clock = self.clocks[replica]
         arrival_ticks = self.arrival_ticks.setdefault(replica, {})
@@ -145,7 +152,8 @@ class Acknowledged(Replicas):
     def _find_answered_request(self, event: Event) -> AppendRequest | None:
         """Return the open request that the answer in a send event refers to, or None.
 
-        If it could refer to several, prefer one for which the answer is not too early.
+        An answer that does not name its record could refer to several requests. The program then
+        gets the benefit of the doubt: a request whose record is already replicated is preferred.
         """
         candidates = self.open_requests.get(event.envelope.destination, [])
         named_record = str(event.envelope.field("data")).strip()
@@ -207,7 +215,10 @@ class Acknowledged(Replicas):
     def _check_records_are_stored(
         self, ok_answers: list[_AppendAnswer], copies: dict[int, ChunkContent]
     ) -> None:
-        """Report a copy of a chunk, given by server, that lacks the record of one of the oks."""
+        """Report a replica that lacks a record for which a client was told ok.
+
+        `ok_answers` and `copies` belong to one chunk. `copies` has its content on each server.
+        """
         for server, copy in copies.items():
             text = format_content(copy)
             for answer in ok_answers:
@@ -224,9 +235,10 @@ class Acknowledged(Replicas):
                 )
 
     def _has_stored_unanswered_record(self, client: int, copies: dict[int, ChunkContent]) -> bool:
-        """Return whether all copies have a record of a client that seems to be unanswered.
+        """Return whether all copies contain a record for which a client seems to have no answer.
 
-        An ok that names no record may then have been meant for that one.
+        An ok that names no record may have been matched with the wrong request. If another record
+        of the same client is stored everywhere, the ok may have been meant for that record.
         """
         answered_requests = {answer.request for answer in self.objections}
         texts = [format_content(copy) for copy in copies.values()]

@@ -44,7 +44,11 @@ class MapReduceMoments(KeyMoments):
         }
 
     def _assign_books(self, mapper: int, books: object) -> int | None:
-        """Note a map task. If one other mapper is still working on all its books, return that."""
+        """Record that a mapper is given books, and detect whether that is a backup task.
+
+        If all these books are still open at one other mapper, return the index of that slow mapper.
+        Otherwise, return None.
+        """
         self._mappers.add(mapper)
         if not isinstance(books, peek.COLLECTIONS):
             return None
@@ -56,7 +60,10 @@ class MapReduceMoments(KeyMoments):
         return first_mappers.pop() if is_backup else None
 
     def _describe_report(self, turn: Turn) -> str:
-        """Return whether a reducer has all answers, in words, or an empty string if unsure."""
+        """Return a caption that says whether a reporting reducer has heard from all mappers.
+
+        The caption is empty if that cannot be determined.
+        """
         partition = peek.whole(peek.attribute(turn.device, "R_my_partition"))
         mapper_count = peek.whole(peek.attribute(turn.device, "R_number_mappers"))
         if partition is None or not mapper_count:

@@ -99,9 +99,10 @@ def _count_reducers(run: GradedRun) -> int:
 
 
 def drop_trailing_books(books: Sequence[str], dealt: Container[str]) -> Sequence[str]:
-    """Return the books of a job up to the last one in `dealt`, the books that mappers were given.
+    """Return `books` without the books at the end that no mapper was given.
 
-    The first book is always kept, because the master has to assign at least that one.
+    `dealt` has the books that mappers were given. The first book is always kept, because the master
+    has to assign at least one.
     """
     end = len(books)
     while end > 1 and books[end - 1] not in dealt:

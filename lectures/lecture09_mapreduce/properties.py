@@ -263,10 +263,10 @@ class WordCounts(Property):
         return [about.missing(None, "ReduceTaskMessage")]
 
     def _list_ignored_sends(self, reducer: int) -> list[Event]:
-        """Return the messages that should have made a reducer finish.
+        """Return the messages that a reducer which has not finished seems to have ignored.
 
-        That is the first notice about a finished mapper that has sent the reducer nothing. If there
-        is no such notice, it is the last answer of each mapper.
+        If the reducer was told that a mapper is done, but that mapper never sent it anything, the
+        result is the first such notice. Otherwise, it is the last answer from each mapper.
         """
         mappers = self._tasks_by_mapper.keys()
         sends = [send for send in self._sends_to_reducers if send.envelope.destination == reducer]
@@ -278,10 +278,10 @@ class WordCounts(Property):
         return list(last_answers.values())
 
     def _locate_miscount(self, word: str) -> list[about.Subject]:
-        """Return the messages that explain a wrong count.
+        """Return the messages that a report should trace to explain the wrong count of a word.
 
-        If a book was not assigned to any mapper, that is the last map task. Otherwise, they are the
-        reports of the word's reducers, and the answers that brought them the word.
+        If some book was never assigned, the last map task is blamed. Otherwise, the result has the
+        reports of the reducers that got the word, and the mappers' answers that contained it.
         """
         tasks = list(self._tasks_by_mapper.values())
         if tasks and not self.assigned_books.issuperset(self.list_required_books()):

@@ -99,6 +99,7 @@ def _remove_labels(lines: list[str]) -> list[str]:
         counts.append(row["count"])
 
     prefix_length = _measure_leading_label(texts)
+    # A label after the words is a leading label of the reversed texts.
     suffix_length = _measure_leading_label([text[::-1] for text in texts])
     words = [text[prefix_length : len(text) - suffix_length] for text in texts]
     return [f"{word} {count}" for word, count in zip(words, counts, strict=True)]

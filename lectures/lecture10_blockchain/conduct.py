@@ -137,7 +137,12 @@ class _ChainTraffic:
         return conducts
 
     def _assess_choices(self, miner: int) -> Conduct:
-        """Work out how a miner chooses between chains, by comparing each send with the last."""
+        """Return what a miner's messages show about how it chooses between chains.
+
+        Each chain that the miner sends is compared with the chain that it sent before, and with the
+        chains that others have offered it. That shows whether it has dropped blocks for no reason,
+        adopted a longer chain, or ignored a longer chain.
+        """
         conduct = Conduct()
         offers: list[ChainTransfer] = []
         followed_peers: set[int | None] = set()
@@ -226,9 +231,10 @@ def _starts_with(chain: Hashes, prefix: Hashes) -> bool:
 def _find_adopted_offer(
     offers: Sequence[ChainTransfer], last_send: ChainTransfer, send: ChainTransfer
 ) -> ChainTransfer | None:
-    """Return the received chain that a miner has adopted between two of its sends, if any.
+    """Return the received chain that a miner has adopted between two of its sends, or None.
 
-    That is the longest recent offer with which its new chain begins.
+    An offer counts as adopted if the chain in `send` begins with it, and it has not arrived long
+    before `last_send`. Of several such offers, the longest is returned.
     """
     if send.hashes == last_send.hashes:
         return None
@@ -241,7 +247,10 @@ def _find_adopted_offer(
 
 
 def _differs_from_all(miner_class: type, other_classes: set[type]) -> bool:
-    """Return whether there are other classes, and each has its own version of some method."""
+    """Return whether `miner_class` differs from each of the other classes in some method.
+
+    The result is False if there are no other classes.
+    """
     if not other_classes:
         return False
     return all(_has_different_method(miner_class, other) for other in other_classes)

@@ -68,9 +68,13 @@ def extend_chain(chain: list[Block], length: int) -> list[Block]:
 
 
 def iter_forged_chains(true: list[Block]) -> Iterator[list[Block]]:
-    """Yield chains that could beat the valid chain `true`, if each did not have one defect."""
+    """Yield forgeries of the valid chain `true`, each of which has exactly one defect.
+
+    Apart from its defect, each forgery is long enough to replace or to tie with the valid chain.
+    """
     long_chain = extend_chain(true, len(true) + _EXTRA_BLOCKS)
     yield from _iter_altered_history(long_chain)
+    # Try the first mined block, the first block that the true chain lacks, and the last block.
     for height in (1, len(true), len(long_chain) - 1):
         yield from _iter_invalid_blocks(long_chain, height)
 
@@ -114,7 +118,10 @@ def _iter_invalid_ties(chain: list[Block]) -> Iterator[list[Block]]:
 
 
 def _replace_block(chain: list[Block], height: int, block: Block) -> list[Block]:
-    """Return a copy of a chain with another block at `height`, to which the next does not link."""
+    """Return a copy of a chain with another block at `height`.
+
+    The later blocks stay as they are, so the link from the next block is broken.
+    """
     blocks = list(chain)
     blocks[height] = block
     return blocks

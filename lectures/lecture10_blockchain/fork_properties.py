@@ -97,9 +97,9 @@ class CommonPrefix(MinerProperty):
             self._first_receipts.setdefault(key, event)
 
     def list_first_receipts(self, *pairs: tuple[int, Chain]) -> list[Event]:
-        """For pairs of a miner and a chain, return the messages that first brought those chains.
+        """Return the events in which certain miners first received certain chains, sorted by time.
 
-        The result is sorted by time, and leaves out messages that were not stored.
+        Each argument is a pair `(miner, chain)`. A pair is skipped if no receipt was stored for it.
         """
         receipts = []
         for miner, chain in pairs:
@@ -110,7 +110,8 @@ class CommonPrefix(MinerProperty):
     def find_arrival_time(self, run: RunView, miner: int, chain: Chain) -> int | None:
         """Return when a miner first received a chain from a device that does not lie.
 
-        Returns None if it never did, or only just as it stopped.
+        Returns None if the miner never received the chain, or received it just as it stopped and so
+        had no chance to react.
         """
         liars = find_liars(run)
         time_by_sender = self._arrival_times.get((miner, _read_tip(chain)), {})
@@ -132,6 +133,7 @@ class CommonPrefix(MinerProperty):
         """Compare `found`, the final chains of the honest miners, with the longest among them."""
         chains = self.select_informed(run, _select_valid_chains(run, found))
         max_length = max((len(chain) for chain in chains.values()), default=0)
+        # Several chains may tie for the longest. Keep one miner for each distinct chain.
         leader_by_tip = {
             _read_tip(chain): miner for miner, chain in chains.items() if len(chain) == max_length
         }
@@ -153,7 +155,11 @@ class CommonPrefix(MinerProperty):
     def _check_prefix(
         self, run: RunView, miner: int, chain: Chain, longest_chains: dict[int, Chain]
     ) -> None:
-        """Report a miner if the settled part of its chain begins none of the longest chains."""
+        """Report a miner whose chain is not a prefix of any of the longest chains.
+
+        `longest_chains` maps miners to their chains. If a limit has stopped the run, the last few
+        blocks of `chain` are ignored, because a recent fork may not have been resolved yet.
+        """
         unsettled_blocks = self._unsettled_blocks if run.standing else 0
         settled_part = chain[: max(0, len(chain) - unsettled_blocks)]
         if any(find_fork(settled_part, longest) is None for longest in longest_chains.values()):
@@ -326,7 +332,11 @@ class LongestChain(MinerProperty):
     def _report(
         self, offer: Event, verb: str, chain: Chain, subject: about.Subject, *proof: Event
     ) -> None:
-        """Report that the receiver of `offer` "ends" or "continues" with its shorter `chain`."""
+        """Report that a miner has kept its `chain`, although `offer` has brought it a longer one.
+
+        `verb` is "ends" or "continues", for the sentence. `subject` locates the shorter chain, and
+        `proof` has any further events to show.
+        """
         self.violated(
             f"miner {offer.device} {verb} with {words.plural(len(chain), 'block')}, although it "
             f"was shown a valid chain of {len(read_carried_chain(offer))} by device "

@@ -228,7 +228,9 @@ def find_attackers_by_size(
 def find_attackers(submission: Submission, devices: int) -> dict[int, AttackerMark]:
     """Return the miners that attack in at least half of some trial runs with `devices` devices.
 
-    The result is empty unless an honest miner shows that the program can do what they refuse to.
+    Each attacker's index is mapped to the class that marks its kind of attack. A faulty program can
+    look like an attack. So the result is empty unless some honest miner has adopted a longer chain,
+    which shows that the program is able to.
     """
     conducts_by_miner = _observe_trial_runs(submission, devices)
     attackers = {}
@@ -240,7 +242,8 @@ def find_attackers(submission: Submission, devices: int) -> dict[int, AttackerMa
         if not any(conduct.signs or conduct.ignores_longer_chain for conduct in conducts):
             honest_conducts.extend(conducts)
 
-    if Defecting in attackers.values():  # A miner that cannot leave a fork looks the same.
+    if Defecting in attackers.values():
+        # A miner that is unable to leave a fork would also seem to defect, so ask for more.
         is_program_capable = any(conduct.abandons_fork for conduct in honest_conducts)
     else:
         is_program_capable = any(conduct.adopts_longer_chain for conduct in honest_conducts)
@@ -248,9 +251,10 @@ def find_attackers(submission: Submission, devices: int) -> dict[int, AttackerMa
 
 
 def _observe_trial_runs(submission: Submission, devices: int) -> dict[int, list[Conduct]]:
-    """Return each miner's conduct in each of some runs, which do not depend on `--seeds`.
+    """Do some trial runs, and return a list for each miner with its conduct in each run.
 
-    The result is empty if a run fails, or if the first two runs show no sign of an attack.
+    The runs do not depend on `--seeds`. The result is empty if a run fails, or if the first two
+    runs show no sign of an attack.
     """
     from emulators.api.suites import graded_run
 
@@ -272,7 +276,10 @@ def _observe_trial_runs(submission: Submission, devices: int) -> dict[int, list[
 
 
 def _choose_mark(conducts: Sequence[Conduct]) -> AttackerMark:
-    """Return the mark for the sign that a miner shows in the most runs, or the strongest such."""
+    """Return the mark for the sign of attack that a miner shows in the most runs.
+
+    Among equally frequent signs, the strongest wins, because it comes first in `AttackSign`.
+    """
     run_counts: Counter[AttackSign] = Counter()
     for conduct in conducts:
         run_counts.update(conduct.signs)

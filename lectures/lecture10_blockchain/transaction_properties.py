@@ -126,7 +126,12 @@ class NoTransactionLost(MinerProperty):
             self._unchecked_reason = "no transaction is in a block yet"
 
     def _collect_excused(self, run: RunView, honest_miners: Iterable[int]) -> set[str]:
-        """Return the transactions that need not be in a chain, mostly because they still wait."""
+        """Return the transactions that need not be in a chain at the end of a run.
+
+        Such a transaction is in a pool, is in transit, or reached an honest miner just as the miner
+        stopped. If transactions may be dropped with their blocks, those in any sent chain count
+        too.
+        """
         transactions = self.collect_pools(run) | self.droppable_transactions
         transactions.update(text for text, count in self.transit_counts.items() if count > 0)
         for miner in honest_miners:
@@ -174,9 +179,11 @@ class NoTransactionLost(MinerProperty):
         )
 
     def _list_displacing_chains(self, transaction: str, send: Event) -> list[Event]:
-        """Return the receipts of chains for which a miner may have dropped a transaction.
+        """Return the receipts of chains that may have made a miner lose a transaction.
 
-        These lack the transaction, and are at least as long as the miner's last chain with it.
+        `send` is the client's message with the transaction. A chain is a suspect if it lacks the
+        transaction, and could have replaced the last chain with the transaction that the miner
+        sent.
         """
         min_length = 0
         receipts: list[Event] = []
@@ -184,6 +191,7 @@ class NoTransactionLost(MinerProperty):
             length = len(read_carried_chain(event))
             has_transaction = _has_transaction(event, transaction)
             if event.kind == "send" and has_transaction:
+                # The miner still has the transaction here, so earlier receipts are not to blame.
                 min_length = length
                 receipts.clear()
             elif event.kind == "receive" and not has_transaction and length >= min_length:
@@ -191,7 +199,10 @@ class NoTransactionLost(MinerProperty):
         return receipts
 
     def _list_later_chain_events(self, send: Event) -> list[Event]:
-        """Return the sends and receipts of chains at the destination of `send`, from then on."""
+        """Return the events in which a miner sends or receives a chain, from the time of `send` on.
+
+        `send` is a client's message with a transaction, and the miner is its destination.
+        """
         return [
             event
             for event in self._other_messages

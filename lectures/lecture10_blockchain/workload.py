@@ -9,7 +9,10 @@ _TIMEOUT_ROUNDS = 20
 
 
 def _send_payment(client: Any) -> None:
-    """Send a transaction. This calls the method of the class, as the client's may be muted."""
+    """Make a client send a transaction.
+
+    The method is looked up on the class, because a live run may have muted it on the instance.
+    """
     type(client).send_transaction(client)
 
 
@@ -28,7 +31,11 @@ def _fetch_chain(client: Any) -> str:
 
 
 def _let_miner_rest(device: Any) -> None:
-    """Keep a miner from counting quiet rounds until a client is done, so that it can be idle."""
+    """Override a miner's `may_stop`, so that the miner can be idle in a live run.
+
+    The original method counts quiet rounds, which changes the miner's state in every round. The
+    override calls it only once some client is done. Other devices are left as they are.
+    """
 
     def may_stop() -> bool:
         return bool(device.miners_done) and type(device).may_stop(device)

@@ -71,7 +71,11 @@ class ChordProperty(Property):
             self._join_receipts[event.device, class_name] = event
 
     def blame_announcement(self, device: int, class_name: str) -> list[about.Subject]:
-        """Blame the last JOIN message of a class that `device`, or else any device, received."""
+        """Return a list with the message that should have told `device` about the new node.
+
+        That is the last message of the class `class_name` that the device has received. If it has
+        received none, the last such message to any device is used. Failing that, the list is empty.
+        """
         for receiver in (device, None):
             if receipt := self._join_receipts.get((receiver, class_name)):
                 return [about.ignored(receipt)]

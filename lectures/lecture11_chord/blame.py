@@ -32,9 +32,11 @@ _UNRELATED_TO_JOIN = ("PutMessage", "GetReqMessage", "GetRspMessage", "QuitMessa
 
 
 def blame_route(ring: list[Node], right: Node, hops: Sequence[Event]) -> list[about.Subject]:
-    """Blame the first hop that brings a request no closer to its owner, or else where it ends.
+    """Return the subjects that show where a request went astray on the way to its owner.
 
-    `right` is the owner, and `hops` has an event for each message of the request.
+    `right` is the owner of the request's guid, and `hops` has an event for each message of the
+    request. The first hop that gets no closer to the owner is blamed. If all hops make progress,
+    the device at which the request has stopped is blamed.
     """
     if not hops:
         return []
@@ -72,6 +74,7 @@ def blame_broken_link(run: RunView | GradedRun) -> list[about.Subject]:
         device = devices[node.device]
         predecessor, successor = find_neighbors(ring, node)
         fingers = read_routing_field(device, "finger_table") or ()
+        # The ring is sorted by id, so a duplicate id would be that of a neighbor.
         if node.chord_id in (predecessor.chord_id, successor.chord_id):
             return [about.value(node.device, "routing_data", "chord_id")]
         if not has_chord_id(read_routing_field(device, "prev"), predecessor.chord_id):
@@ -105,6 +108,7 @@ def blame_join(run: GradedRun) -> list[about.Subject]:
     except (Missing, TypeError):  # The routing data has a form that we cannot read.
         return subjects
     if link_subjects:
+        # The node with the broken link may have ignored a notification about the new node.
         wrong_value = link_subjects[0]
         subjects.extend(
             about.ignored(event)
@@ -123,9 +127,11 @@ def blame_get(
     bits: int,
     client: int = CLIENT,
 ) -> list[about.Subject]:
-    """Blame what has kept a GET from returning its data: the ring, the route, or the answer.
+    """Return the subjects that show why a GET has not returned its data.
 
     `hops` are the arrivals of the request, and `answer` is the send of the last response, if any.
+    The possible causes are tried in this order: a broken ring, no answer, an answer to or from the
+    wrong device, wrong data in the answer, and data that the owner does not store.
     """
     try:
         ring = read_ring(run)

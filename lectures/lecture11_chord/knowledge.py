@@ -148,10 +148,12 @@ def _find_initial_contacts(run: GradedRun, ring: list[Node], node: Node) -> froz
 
 
 def _iter_wrapped_puts(run: GradedRun) -> Iterator[tuple[Event, int | None]]:
-    """Yield each PUT that has reached its owner inside a student's own messages, with its hops.
+    """Yield `(receipt, hop_count)` for each PUT that was routed in a student's own message class.
 
-    A PUT is given by its receipt at the entry node. We cannot read those messages, so we count the
-    hops of the shortest possible route. The count is None if each route has a hop to a stranger.
+    Such a PUT is stored at its owner, although no `PutMessage` came near the owner. `receipt` is
+    its arrival from the client. The student's messages cannot be read, so `hop_count` is the length
+    of the shortest chain of messages to the owner. It is None if every such chain includes a
+    message to a node that the sender cannot know.
     """
     ring = read_ring(run)
     bits = read_address_bits(run)
@@ -169,9 +171,10 @@ def _iter_wrapped_puts(run: GradedRun) -> Iterator[tuple[Event, int | None]]:
 
 
 def _count_fewest_hops(run: GradedRun, start: Event) -> dict[int, int]:
-    """Return the fewest hops in which information can have got from an event to each node.
+    """Return, by node, the length of the shortest chain of messages from `start` to that node.
 
-    GETs, messages to strangers and routes through the client do not count.
+    Nodes that no chain reaches are left out. A chain must not include a GET, pass through the
+    client, or include a message to a node that the sender cannot know.
     """
     forbidden_serials = {send.envelope.serial for send in _list_sends_to_strangers(run)}
     hops_by_node = {start.device: 0}
@@ -214,6 +217,8 @@ def answers_come_from_the_owners(run: GradedRun) -> Answer:
     bits = read_address_bits(run)
     stored_data = {put.guid: put.data for put in list_client_puts(run)}
     first_get_time = min((event.time for event, _ in run.messages(of="GetReqMessage")), default=0)
+    # Start afresh at the first GET, so that `sources` has only the nodes from which a chain of
+    # messages has led to the sender since then.
     only_themselves = {node.device: frozenset([node.device]) for node in ring}
     for send, sources in _iter_sends_with_knowledge(run, only_themselves, since=first_get_time):
         if not send.envelope.is_a("GetRspMessage"):
@@ -222,6 +227,7 @@ def answers_come_from_the_owners(run: GradedRun) -> Answer:
         if not isinstance(guid, int) or guid not in stored_data:
             continue
         data = send.envelope.field("data")
+        # Without its random suffix, the data could be computed from the guid alone.
         guessable_data, _, _ = str(stored_data[guid]).rpartition(_SALT_SEPARATOR)
         has_heard_from_owner = bool(sources & find_devices_near_owner(ring, guid, bits))
         if data and data == guessable_data:

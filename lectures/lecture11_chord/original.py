@@ -46,8 +46,9 @@ def find_saved_items(device: Any) -> list[Item]:
 def infer_saved_guids(device: Any, ended: RestingPuts) -> list[Any]:
     """Return the guids of the data that a device stores, even if it stores the data without them.
 
-    Another of its attributes may pair the same data with guids. Failing that, they are taken from
-    `ended`, which maps each device to the guids of the PUTs that have ended there.
+    If `saved_data` has no guids, another attribute of the device may pair the same data with guids.
+    Failing that, the device is assumed to have stored the PUTs that it received and did not pass
+    on. `ended` has the guids of those PUTs, by device.
     """
     guids = [guid for guid, _ in find_saved_items(device)]
     if any(guid is not None for guid in guids):
@@ -162,7 +163,8 @@ def adapt_to_client(
 ) -> dict[str, Any]:
     """Return the `options` for `Submission.runs`, adapted to the quirks of the student's client.
 
-    Trial runs show those quirks. `alone` has their options, which must keep device 1 down.
+    Trial runs detect the quirks. `alone` has the options for those trial runs, and must include a
+    scenario in which device 1 never joins.
     """
     if submission.needs_devices(_USUAL_DEVICES, few=4):
         options["devices"] = [max(_USUAL_DEVICES, size) for size in options["devices"]]

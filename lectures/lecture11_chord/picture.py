@@ -45,7 +45,11 @@ def _list_finger_devices(device: object) -> list[int] | None:
 
 
 def _annotate_device(device: object) -> dict[str, Any]:
-    """Show the client's progress, the name of a node that has yet to join, or keys and fingers."""
+    """Return the annotations of a device, which depend on its role.
+
+    The client shows how many keys it has found. A node that has yet to join is named as a newcomer.
+    A node in the ring shows its keys and its fingers.
+    """
     stored_data = peek.attribute(device, "stored", dict)
     found_data = peek.attribute(device, "found", dict)
     if stored_data and found_data:

@@ -99,7 +99,8 @@ class KeysAtOwners(ChordProperty):
         for guid in guids:
             owner = find_owner(ring, guid, self._bits)
             holders = holders_by_guid.get(guid, [])
-            if set(holders) == {owner.device} and len(holders) <= self._count_copies(guid):
+            is_only_at_owner = set(holders) == {owner.device}
+            if is_only_at_owner and len(holders) <= self._count_copies(guid):
                 continue
             if not holders and self._is_in_transit(run, guid):
                 late_guids.append(guid)
@@ -163,7 +164,12 @@ class KeysAtOwners(ChordProperty):
     def _blame_misplacement(
         self, guid: int, holders: list[int], ring: list[Node]
     ) -> list[about.Subject]:
-        """Blame the node that should have handed an item over, or the hop that led it astray."""
+        """Return the subjects that show why the data for a guid is not stored at its owner alone.
+
+        `holders` are the devices that store the data. If the owner has just joined, the node that
+        should have handed the data over is blamed. If the owner has the data, the extra copy is
+        blamed. Otherwise, the route of the PUT is.
+        """
         owner = find_owner(ring, guid, self._bits)
         wrong_holders = [holder for holder in holders if holder != owner.device]
         culprit = wrong_holders[0] if wrong_holders else owner.device
@@ -184,7 +190,10 @@ class KeysAtOwners(ChordProperty):
         return [receipt.device for receipt in self._receipts.get(guid, ())]
 
     def _is_circling(self, guid: int) -> bool:
-        """Return whether a PUT has reached its latest node more than twice for each copy."""
+        """Return whether a PUT seems to go in a circle.
+
+        That is assumed if its latest receiver has got it more than twice per PUT of the client.
+        """
         receivers = self._list_receivers(guid)
         if not receivers:
             return False
@@ -253,7 +262,11 @@ class RightRing(ChordProperty):
 
 
 def _describe_entry(entry: Any, unlike: Any) -> str:
-    """Name a `prev` or a finger by its id, or by its device if the entry `unlike` has that id."""
+    """Return how a report names `entry`, which is a `prev` or a finger.
+
+    That is normally its id, as in "id 12". The report contrasts it with the entry `unlike`, so if
+    both have the same id, the device is named instead.
+    """
     fields = as_tuple(entry)
     if len(fields) != 2:
         return words.format_value(entry)

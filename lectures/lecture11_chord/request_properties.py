@@ -101,7 +101,7 @@ class FewHops(ChordProperty):
             self.route_lengths[event.device, request] = len(route)
 
     def _report_long_route(self, guid: Any, route: Route) -> None:
-        """Report a route with too many hops, or the circle with which it ends."""
+        """Report a route with too many hops. If it ends in a circle, show only the circle."""
         if circle := _find_final_circle(route):
             devices = [send.device for send in circle]
             devices.append(circle[-1].envelope.destination)
@@ -131,7 +131,10 @@ def _identify_request(event: Event) -> RequestKey | None:
 
 
 def _find_final_circle(route: Route) -> Route:
-    """Return the sends since a request last left the device that it now goes to, if it has."""
+    """Return the circle with which a route ends, or an empty tuple if there is none.
+
+    A route ends in a circle if its last send goes to a device that has sent the request before.
+    """
     destination = route[-1].envelope.destination
     for start in reversed(range(len(route))):
         if route[start].device == destination:

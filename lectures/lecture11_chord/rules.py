@@ -62,7 +62,10 @@ class RoutingRule(ChordProperty):
             self._check_hop(event, guid)
 
     def _collect_chord_ids(self) -> dict[int, int]:
-        """Return each initial node's id by index, or nothing if any table has an unusual form."""
+        """Return the chord id of each node in the initial ring, by device index.
+
+        If any node's routing data has an unusual form, the result is empty, and no hop is checked.
+        """
         chord_ids = {}
         for device, (chord_id, fingers) in self.initial_tables.items():
             if device in (CLIENT, NEWCOMER):

@@ -44,7 +44,11 @@ def requests_are_flooded(run: GradedRun) -> Answer:
 
 
 def _check_several_neighbors_are_asked(run: GradedRun, requests: list[Hop]) -> Answer:
-    """Return a violation if every device with several neighbors sends its requests to just one."""
+    """Return a violation if no device sends its requests to more than one neighbor.
+
+    That suggests that the devices look the route up instead of flooding. Only devices with several
+    neighbors count, and there must be enough of them to rule out chance.
+    """
     requests_with_choice = [hop for hop in requests if len(get_neighbors(run, hop.first)) > 1]
     receivers_by_asker = defaultdict(set)
     for request in requests_with_choice:
@@ -96,14 +100,14 @@ def routes_come_from_messages(run: GradedRun) -> Answer:
 
 
 def list_informed_replies(run: GradedRun) -> list[Hop]:
-    """Return the replies whose senders can know a route to the destination.
+    """Return the route replies whose senders can really know a route to the destination.
 
-    Such a sender is the destination or its neighbor, or a chain of messages has led to it from
-    the destination.
+    A sender can know a route if it is the destination, is a neighbor of the destination, or has
+    been reached by a chain of messages that started at the destination.
     """
     replies_by_serial = {hop.event.envelope.serial: hop for hop in list_hops(run, "send", REPLY)}
-    # A device's informants are those from which a chain of messages leads to it. Those of a message
-    # are its sender, and the informants that the sender had at that time.
+    # The informants of a device are the devices from which a chain of messages has reached it. A
+    # message passes on its sender and the sender's informants.
     informants_by_device: dict[int, set[int]] = defaultdict(set)
     informants_by_serial: dict[int, set[int]] = defaultdict(set)
     informed_replies = []

@@ -89,10 +89,13 @@ def _read_hops(
 
 
 def infer_field_names(run: GradedRun, events: Sequence[Event], kind: str) -> dict[str, str]:
-    """Return a student's names for the fields "first" and "last", or {} if no fields fit.
+    """Guess what a student calls the fields `first` and `last` of a request or a reply.
 
-    `events` have messages of the class `kind`, which is `REQUEST` or `REPLY`. In a request, the two
-    fields hold a device and the destination of its data. In a reply, they are as in some request.
+    `events` have messages of the class `kind`, which is `REQUEST` or `REPLY`. The result maps
+    "first" and "last" to the student's names, and is empty if no pair of integer fields fits.
+
+    In requests, a pair fits if it always holds a device and a destination for which that device has
+    handled data. In replies, it must always hold the two ends of some request.
     """
     if kind == REQUEST:
         data_hops = list_hops(run, "send", DATA) + list_hops(run, "receive", DATA)
@@ -118,7 +121,7 @@ def list_original_requests(run: GradedRun) -> list[Hop]:
 
 
 def list_discovery_hops(run: GradedRun, kind: str, class_name: str, request: Hop) -> list[Hop]:
-    """Return those results of `list_hops` that are about the same route as `request`."""
+    """Return the hops of one `kind` and class that belong to the same discovery as `request`."""
     return [hop for hop in list_hops(run, kind, class_name) if hop.ends == request.ends]
 
 

@@ -72,9 +72,11 @@ def exempt_offline_devices(run: GradedRun, deaf_to: Collection[str] = MESSAGES) 
 def drop_excused_hops(
     run: GradedRun, missing: list[Hop], deaf_to: Collection[str] = MESSAGES
 ) -> list[Hop]:
-    """Return those of the undelivered messages in `missing` that no offline device accounts for.
+    """Return the undelivered messages in `missing`, except those that an offline device excuses.
 
-    `deaf_to` is passed on to `exempt_offline_devices`.
+    A message is excused if its origin is offline, if a route to its destination leads through an
+    offline device, or if the destination cannot be reached without offline devices. `deaf_to` is
+    passed on to `exempt_offline_devices`.
     """
     if not missing:
         return []
@@ -114,6 +116,8 @@ def _find_avoided_devices(run: GradedRun) -> set[int]:
         # A device that sends the request to its destination need not ask anybody else.
         flooders = {sender for sender, _ in used_links if (sender, last) not in used_links}
         for flooder in flooders:
+            # A flooder need not ask the device that began the flood, or a neighbor that has asked
+            # it.
             for neighbor in get_neighbors(run, flooder) - {first}:
                 if (flooder, neighbor) not in used_links and (neighbor, flooder) not in used_links:
                     avoided_devices.add(neighbor)
@@ -148,19 +152,22 @@ def _collect_sends(run: GradedRun) -> set[_Send]:
 
 
 def _list_expected_reactions(run: GradedRun, class_name: str, receipt: Hop) -> list[_Send]:
-    """Return the sends of which a device owes at least one after it has received a message.
+    """Return the possible correct reactions of a device to a message that it has received.
 
-    The list is empty if the device need not react.
+    A device that is online makes at least one of these sends. The list is empty if the device need
+    not react at all.
     """
     device = receipt.device
     first, last = receipt.ends
     if class_name == REQUEST:
+        # A request is forwarded or answered, unless it is the device's own or has nowhere to go.
         other_neighbors = get_neighbors(run, device) - {receipt.event.envelope.sender, first}
         is_dead_end = device != last and not other_neighbors
         if device == first or is_dead_end:
             return []
         return [_Send(device, REQUEST, last, first), _Send(device, REPLY, last, first)]
 
+    # A reply is forwarded until it reaches the device that asked, which then sends its data.
     if class_name == REPLY:
         if device == last:
             return []
@@ -172,5 +179,5 @@ def _list_expected_reactions(run: GradedRun, class_name: str, receipt: Hop) -> l
     saved_data = attribute(run.devices[device], "saved_data") or ()
     if device == last and any(repr(item) == data for item in saved_data):
         return []
-    # It forwards the data, or asks for a route to do so.
+    # Data that is not saved must be forwarded, which may first take a request for a route.
     return [_Send(device, DATA, last, data=data), _Send(device, REQUEST, last, first=device)]

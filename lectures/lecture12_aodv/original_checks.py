@@ -91,7 +91,10 @@ def _trace_data(run: GradedRun) -> list[Hop]:
 
 
 def _check_data_is_forwarded(run: GradedRun, undelivered_hops: list[Hop]) -> Answer:
-    """Return a violation if the latest hop of some undelivered data is its receipt by a device."""
+    """Return a violation if a device has received data for another device, and has kept it.
+
+    `undelivered_hops` has the latest hop of each piece of data that has not arrived.
+    """
     for hop in undelivered_hops:
         if hop.event.kind == "receive":
             reason = (
@@ -126,14 +129,16 @@ def _check_askers_send_data(run: GradedRun, origins: set[int]) -> Answer:
 def excuse_running_devices(run: GradedRun, left: set[int]) -> bool:
     """Return whether an offline device explains why the devices in `left` have not ended.
 
-    If so, the offline device is marked as exempt in the run.
+    Either an offline device has kept some data from arriving, or the only device still running has
+    ignored its `QuitMessage` and is thus offline itself. Offline devices are marked as exempt in
+    the run.
     """
     saved_count = sum(len(required(device, "saved_data") or ()) for device in run.devices)
     is_data_missing = saved_count < run.config.devices  # Then nobody sends a `QuitMessage`.
     if is_data_missing and exempt_offline_devices(run):
         return True
     notified_devices = {event.device for event, _ in run.messages("receive", of="QuitMessage")}
-    if len(left) == 1 and left <= notified_devices:
+    if len(left) == 1 and left.issubset(notified_devices):
         [device] = left
         run.exempt(device, "offline: it does not answer the QuitMessage")
         return True

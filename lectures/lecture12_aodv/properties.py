@@ -102,6 +102,7 @@ class DataArrives(Delivery):
         """Learn the destination of a device's own data, and follow all data that is sent."""
         device = event.device
         envelope = event.envelope
+        # The first request that a device sends for itself shows where its own data has to go.
         if device not in self.destinations and envelope.is_a("AodvRreqMessage"):
             if envelope.required("first") == device:
                 self.destinations[device] = envelope.required("last")
@@ -115,7 +116,11 @@ class DataArrives(Delivery):
         super().on_send(event)
 
     def _recognize_own_data(self, send: Event, key: Hashable) -> None:
-        """Record sent data as its sender's own, unless it is forwarded or goes elsewhere."""
+        """Record `key` as the sender's own data, if that is what the message in `send` carries.
+
+        The data is not the sender's own if the sender has received it from another device, or if it
+        goes to another destination than the one for which the sender has requested a route.
+        """
         device = send.device
         last = self._get_destination(send.envelope)
         is_forwarded = (key, device) in self.holders
@@ -129,6 +134,8 @@ class DataArrives(Delivery):
         """Follow the route discoveries of devices that have not sent their data, and all data."""
         envelope = event.envelope
         first = envelope.fields.get("first")
+        # If device `first` never sends its data, the report shows the last reply that was on the
+        # way to it, or else the arrival of its request at the destination.
         if isinstance(first, int) and first not in self.data_keys:
             if envelope.is_a("AodvRrepMessage"):
                 self._latest_reply_receipts[first] = event
@@ -137,7 +144,10 @@ class DataArrives(Delivery):
         super().on_receive(event)
 
     def _count_copies(self, event: Event, key: Hashable, change: int) -> None:
-        """Count the copies of some data in transit, and remember the event that has added one."""
+        """Add `change` to the number of copies of some data that are in transit.
+
+        If a copy is added, the event is also stored as the latest send of that data.
+        """
         super()._count_copies(event, key, change)
         if change > 0:
             self._latest_sends[key] = event
@@ -223,6 +233,7 @@ class DataArrives(Delivery):
         key = self.data_keys[device]
         last = self.destinations[device]
         data_name = f"the data of device {device} for device {last}"
+        # A dead end is an event after which a copy of the data was not passed on.
         if self.copies_in_transit[key] > 0 or not self._dead_ends[key]:
             send = self._latest_sends[key]
             link = f"from device {send.device} to device {send.envelope.destination}"
@@ -262,6 +273,7 @@ class DataArrives(Delivery):
 
     def _report_undelivered_request(self, piece: _RequestedData) -> None:
         """Report where a piece of data that the user has asked for was last seen."""
+        # A dead end is an event after which a copy of the data was not passed on.
         dead_ends = self._dead_ends[piece.key]
         event = dead_ends[-1] if dead_ends else self._latest_sends[piece.key]
         self.violated(

@@ -38,7 +38,10 @@ class FloodRule(Property):
             self.count(event, envelope.required("first"), envelope.required("last"))
 
     def count(self, event: Event, first: Any, last: Any) -> None:
-        """Count the sending of a request of device `first` for `last`, and report one too many."""
+        """Count one send of a route request, and report a device that forwards it too often.
+
+        The request is that of device `first` for a route to device `last`.
+        """
         sender = event.device
         receiver = event.envelope.destination
         fields = {(name, frozen(value)) for name, value in event.envelope.fields.items()}
@@ -48,6 +51,8 @@ class FloodRule(Property):
             return
 
         link = frozen((sender, receiver))
+        # Copies of one request share the values that its originator set. Values that have changed
+        # on the way, such as a hop count, are left out.
         request_id = frozenset(fields & original_fields)
         copy_count = self.copy_counts.get((link, request_id), 0) + 1
         self.copy_counts[link, request_id] = copy_count

@@ -32,7 +32,8 @@ def _refuse_data(node: object, receiver: int, data: str) -> str:
     Raises `TypeError` if the program's `DataMessage` takes other arguments than the template's.
     """
     message_class = live.defined(node, "DataMessage")
-    signature(message_class).bind(0, 0, receiver, data)  # This runs none of the program's code.
+    # Try the arguments without running the program's code. The zeros stand for the addresses.
+    signature(message_class).bind(0, 0, receiver, data)
     return live.not_another(node, receiver)
 
 

@@ -257,9 +257,10 @@ def test_clients_are_served_though_a_chunk_server_fails(submission):
 
 
 def build_runs(submission, *, devices, limits=LONG, **options):
-    """Return runs with as many clients as the template would have with these numbers of devices.
+    """Return runs of a submission, with the `options` of `Submission.runs`.
 
-    The `options` are those of `Submission.runs`.
+    `devices` has the network sizes for the template. If the program has more masters or chunk
+    servers, the sizes are raised so that the number of clients stays the same.
     """
     extra_servers = count_extra_servers(submission)
     if submission.is_original:
@@ -282,7 +283,11 @@ def build_attacked_runs(submission, adversary, devices):
 
 @contextmanager
 def blaming_missing_records(submission):
-    """If the block finds no records to compare, fail with the record that a replica lacks."""
+    """Give a better reason if the `with` block raises `CouldNotRun` for lack of records.
+
+    A few more runs look for a replica that lacks a record, and fail the case if they find one.
+    Otherwise, the original exception is raised again.
+    """
     try:
         yield
     except CouldNotRun:
@@ -324,6 +329,7 @@ def require_reading(submission, sizes, **options):
     """
     replies_by_payload = {}
 
+    # This is passed as a check so that it sees every run. It only collects the distinct replies.
     def note_replies(run):
         for client in find_clients(run):
             for reply in list_read_replies(run, client):

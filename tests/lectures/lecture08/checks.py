@@ -267,7 +267,11 @@ def who_is_left_has_all(run):
 
 
 def check_acknowledged_records(run, copy, ok_counts):
-    """Return a violation unless a copy has each client's first records, one for each of its oks."""
+    """Return a violation if a copy lacks a record for which a client was told ok.
+
+    An ok need not name its record. A client with n oks in `ok_counts` is therefore taken to have
+    had its first n records acknowledged.
+    """
     for client, requests in count_requests(run, copy.handle).items():
         acknowledged_records = list(requests)[: ok_counts[client]]
         for record in acknowledged_records:
@@ -302,10 +306,13 @@ def peek_record(event):
 
 
 def replay_appends(run):
-    """Return the records that were known to be stored: when each record was sent, and at the end.
+    """Work out from the trace which records were already stored when each record was requested.
 
-    The first result is a dictionary of sets, and the second is a set. An answer need not name its
-    record, so a client's records count as stored only when all its requests have been answered.
+    Returns `(predecessors, stored_records)`. `predecessors` maps each record to the set of records
+    stored before its request, and `stored_records` has all records stored by the end.
+
+    An answer need not name its record, so a client's records count as stored only when all its
+    requests have been answered.
     """
     predecessors = {}
     stored_records = set()
@@ -325,7 +332,10 @@ def replay_appends(run):
 
 
 def check_record_order(run, copy, predecessors):
-    """Return a violation if a copy has a record in front of one of `predecessors[record]`."""
+    """Return a violation if a copy has a new record in front of an older one.
+
+    `predecessors` maps each record to the records that were already stored when it was requested.
+    """
     for record, following_record in combinations(copy.records, 2):
         if following_record in predecessors[record]:
             new_record = format_record(record)
@@ -347,6 +357,7 @@ def clients_compete(run):
     if run.is_original:  # That course does not say when the clients append.
         return None
     servers = find_servers(run)
+    # This check never fails. It only marks a run without competing clients as proving nothing.
     handles_by_waiting_client = {}
     for event in run.trace.of("send", "receive"):
         if event.device in servers:
@@ -356,6 +367,7 @@ def clients_compete(run):
         elif event.kind == "send" and event.envelope.is_a("RecordAppendReqMessage"):
             handles_by_waiting_client[event.device] = event.envelope.required("chunkhandle")
             handles = handles_by_waiting_client.values()
+            # A repeated handle means that two clients are waiting for the same chunk.
             if len(set(handles)) < len(handles):
                 return None
     return run.nothing_to_judge("no two clients append to the same chunk at the same time")
@@ -366,6 +378,8 @@ def clients_compete(run):
 
 def what_comes_again_is_confirmed_again(run):
     """No client asks in vain because a replica says nothing when a record comes again."""
+    # If a client retries and never gets an ok, look for one particular cause: the primary has
+    # resent the record, and a replica has not acknowledged the repetition.
     client = find_client_retrying_in_vain(run)
     if client is None:
         return None
@@ -396,9 +410,8 @@ def find_client_retrying_in_vain(run):
 def trace_ignored_repetition(run, replica):
     """Return the events that show a replica ignoring a resent message, or an empty list.
 
-    They are the receipt of a message, the replica's last acknowledgment, and the receipt of the
-    same message again. If several messages arrived together before that acknowledgment, any of them
-    may have caused it, so all of them must have been resent.
+    The three events are the first receipt of the message, the replica's acknowledgment, and the
+    second receipt. The acknowledgment is taken to be the replica's last send to another server.
     """
     events = [event for event in list_server_traffic(run) if event.device == replica]
     send_positions = [position for position, event in enumerate(events) if event.kind == "send"]
@@ -409,9 +422,12 @@ def trace_ignored_repetition(run, replica):
     earlier_receipts = [event for event in events[:last_send_position] if event.kind == "receive"]
     if not earlier_receipts:
         return []
+    # If several messages arrived together, any of them may have caused the acknowledgment. So all
+    # of them must have been resent.
     last_cause = earlier_receipts[-1]
     causes = [event for event in earlier_receipts if event.time == last_cause.time]
 
+    # A repetition just before the end of the run does not count, since there was no time to reply.
     deadline = run.statistics.time - REPLY_TIME
     later_receipts_by_payload = {}
     for receipt in events[last_send_position + 1 :]:

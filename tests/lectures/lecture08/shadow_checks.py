@@ -97,7 +97,7 @@ def list_read_replies(run, client):
 def find_last_ok_time(client_events, record_count):
     """Return when a client got the ok for its last record, or 0 if it never got an ok.
 
-    Any oks beyond the number of its records are answers to retries, and do not count.
+    The client has sent `record_count` records. Any further oks answer retries, and are ignored.
     """
     answers = [event for event in client_events if event.envelope.is_a("RecordAppendRspMessage")]
     ok_times = [answer.time for answer in answers if answer.envelope.field("result") != "fail"]

@@ -94,6 +94,7 @@ def every_word_has_one_partition(run):
     if not mapper_devices:
         return run.nothing_to_judge("no device is given a MapTaskMessage")
     has_visible_partitions = any(read_partitions(device) for device in mapper_devices)
+    # A program may store its partitions elsewhere, as long as its results are right.
     if not has_visible_partitions and do_results_prove_shuffle(run):
         return None
     for device in mapper_devices:
@@ -111,7 +112,11 @@ def every_word_has_one_partition(run):
 
 
 def do_results_prove_shuffle(run):
-    """Return whether the result files show a correct shuffle: each word in one, with its total."""
+    """Return whether the result files alone show that the shuffle was correct.
+
+    The counts must be right, and no word may be in two files. In the original course, a word may be
+    split over several files.
+    """
     counts_by_file = read_results(run)
     totals = sum(counts_by_file, Counter())
     entry_count = sum(len(counts) for counts in counts_by_file)
@@ -162,7 +167,10 @@ def locate_entry(entry):
 
 
 def locate_word(run, word, limit):
-    """Return up to `limit` subjects: the mappers' counts of a word, or else their partitions."""
+    """Return up to `limit` subjects that show what the mappers have stored for a word.
+
+    If no mapper has the word, the subjects are the mappers' whole tables.
+    """
     subjects = [locate_entry(entry) for entry in read_stored_counts(run) if entry.word == word]
     if not subjects:
         subjects = [about.value(mapper, "M_stored_results") for mapper in find_mappers(run)]
@@ -361,9 +369,11 @@ def the_master_gets_no_counts(run):
 
 
 def create_lenient_check(lenient_counts):
-    """Return a check that a program which always miscounts does no worse in the runs of one case.
+    """Return a check for a program that already miscounts in ordinary jobs.
 
-    `lenient_counts` is a `WordCounts` that accepts any count for a word.
+    The check passes as long as the program makes no additional mistakes. It remembers earlier runs,
+    so each case needs its own. `lenient_counts` is a `WordCounts` that accepts any count for a
+    word.
     """
     # A reducer may skip mappers, as long as it skips the same number of them in every run.
     skipped_mapper_counts = set()
@@ -383,7 +393,11 @@ def create_lenient_check(lenient_counts):
 
 
 def list_partners_by_reducer(run):
-    """Return a list for each reducer: the mapper of each answer, and the master for each report."""
+    """Return, for each reducer, the devices that it has dealt with, in the order of the events.
+
+    A list has the index of a mapper for each answer that the reducer has received, and `MASTER` for
+    each report that it has sent.
+    """
     mappers = find_mappers(run)
     partners_by_reducer = {reducer: [] for reducer in find_reducers(run)}
     for event in run.trace.of("send", "receive"):
@@ -408,9 +422,10 @@ def find_visited_mappers(run, reducer):
 
 
 def reports_after_answers(partners, mappers):
-    """Return whether a reducer's `partners` are the sorted `mappers` in any order, then the master.
+    """Return whether a reducer got exactly one answer from each mapper, and then reported once.
 
-    That means that it has received one answer from each mapper, and has then sent one report.
+    `partners` is the reducer's list from `list_partners_by_reducer`, in which `MASTER` stands for a
+    report. `mappers` must be sorted.
     """
     if not partners:
         return False
@@ -428,7 +443,11 @@ def describe_untimely_report(run, reducer):
 
 
 def check_no_further_words_lost(run, word_counts):
-    """Replay a run to a new `WordCounts`, excusing words lost earlier, and return its verdict."""
+    """Return a violation if the results lack a word that has reached a reducer.
+
+    `word_counts` is an unused `WordCounts`, to which the run is replayed. Words that were lost
+    before the reduce step are excused.
+    """
     word_counts.excused = find_words_lost_earlier(run)
     for event in run.trace.of("send"):
         word_counts.on_send(event)

@@ -107,10 +107,11 @@ def read_stored_counts(run):
 
 
 def find_words_lost_earlier(run):
-    """Return the words that cannot have reached a reducer, because of a mistake in an earlier step.
+    """Return the words of the books that cannot have reached any reducer.
 
-    Either the shuffle has lost them, or their mapper has not answered their reducer. Other cases
-    take off points for that. If that would excuse every word, the result is empty.
+    Either the shuffle has lost such a word, or its mapper has not answered its reducer. Other cases
+    take off points for those mistakes, so the caller excuses these words. If no word at all has
+    reached a reducer, nothing is excused and the result is empty.
     """
     mappers = find_mappers(run)
     reduce_tasks = find_reduce_tasks(run)

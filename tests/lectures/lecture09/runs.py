@@ -142,23 +142,36 @@ def build_overtaking_runs(job, **options):
 
 
 def satisfy_patiently(runs, *checks, rules=()):
-    """Check runs as `satisfy` does, but allow more time if they were stopped with workers busy."""
+    """Require that runs pass the checks, and give a slow program a second chance.
+
+    If the first attempt fails and some run was stopped while its workers were still busy, all runs
+    are repeated with longer limits. `rules` are passed on to `Runs.satisfy`.
+    """
+    # A check is the only way to see every run. This one never fails, and just notes for each run
+    # whether it was cut short.
     busy_flags = []
     watched_runs = runs.with_checks(lambda run: busy_flags.append(was_stopped_while_busy(run)))
     try:
         # The rules are passed as plain checks, so that a run that is too short breaks none.
         watched_runs.satisfy(*rules, *checks, each=True)
+        return
     except (Failed, CouldNotRun):
-        if any(busy_flags):
-            runs.with_limits(PATIENT).satisfy(*checks, each=True, rules=rules)
-        elif rules:  # Find out whether only a rule is broken.
-            runs.satisfy(*checks, each=True, rules=rules)
-        else:
+        needs_more_time = any(busy_flags)
+        if not needs_more_time and not rules:
             raise
+
+    # Even with the same limits, a second attempt tells whether only a rule is broken.
+    if needs_more_time:
+        runs = runs.with_limits(PATIENT)
+    runs.satisfy(*checks, each=True, rules=rules)
 
 
 def was_stopped_while_busy(run):
-    """Return whether time ran out while a device had unread messages, or a mapper was silent."""
+    """Return whether a run reached its time limit while some device still had work to do.
+
+    A device has work if it has unread messages, or if it is a mapper that has sent nothing yet.
+    Devices that were paused or have ended do not count.
+    """
     is_out_of_time = run.ended.startswith("limit") and not run.ended.endswith("messages")
     if not is_out_of_time or run.failures:
         return False
@@ -190,8 +203,9 @@ def require_correct_counts(submission, rules=()):
 def require_no_new_mistakes(submission, runs, *checks, stress_runs=0):
     """Require correct counts in `runs`, and in `stress_runs` further runs against the adversary.
 
-    A program that miscounts even in ordinary jobs has lost points for that already. It passes if it
-    does no worse here. The other `checks` apply either way.
+    A program that miscounts even in ordinary jobs has lost points for that already. Such a program
+    gets a second attempt with a lenient check, which fails only on additional mistakes. The other
+    `checks` apply in both attempts.
     """
     try:
         satisfy_patiently(runs, "word_counts", *checks)
@@ -254,6 +268,7 @@ def require_any_size(submission, reducer_counts, devices):
 def require_backup_tasks(submission):
     """Require correct counts from three mappers: first as they are, then with one being slow."""
     with prepare_job(submission) as job:
+        # The first ordinary run is collected to learn which devices are the mappers.
         finished_runs = []
         ordinary_runs = job.build_runs(mappers=(3,), seeds=1, limits=LONG)
         satisfy_patiently(ordinary_runs.with_checks(finished_runs.append), "word_counts")
@@ -265,7 +280,8 @@ def require_backup_tasks(submission):
 def create_slow_mapper_scenario(run):
     """Return a scenario function that pauses one of a run's mappers, chosen by the seed.
 
-    Each mapper gets two seeds. With an odd seed it never resumes, and with an even one it does.
+    Each mapper is paused for two consecutive seeds. With the odd seed, the mapper never resumes.
+    With the even seed, it resumes after a while.
     """
     mappers = sorted(find_mappers(run))
     if not mappers:

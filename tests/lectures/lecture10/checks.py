@@ -97,7 +97,10 @@ def require_block_fields(chains):
 
 
 def iter_held_chains(run, final_chains):
-    """Yield `(miner, chain)` for each chain that one of the miners has sent, then its final one."""
+    """Yield `(miner, chain)` for every chain that a miner in `final_chains` has held.
+
+    The chains that the miners have sent come first, followed by their final chains.
+    """
     for send in list_chain_events(run):
         if send.device in final_chains:
             yield send.device, read_carried_chain(send)
@@ -167,9 +170,10 @@ def iter_sends_with_knowledge(run):
 
 
 def collect_mined_leaves(run):
-    """Map each honest miner to a list with the set of leaves of each transaction in its chain.
+    """Return the contents of the transactions in each honest miner's chain, by miner.
 
-    Leaves are the strings, numbers and bytes in a transaction, whose class is up to the student.
+    The class of a transaction is up to the student. So each transaction is represented by the set
+    of its leaves, which are the strings, numbers and bytes inside it.
     """
     leaves_by_miner = {}
     for miner, chain in read_honest_chains(run).items():
@@ -197,8 +201,9 @@ def everything_signed_is_in_the_chain(run):
     """Every transaction that a client has signed is in the longest chain."""
     fullest_chain = max(collect_mined_leaves(run).values(), key=len, default=[])
     for event, message in run.messages(of="TransactionMessage"):
+        # A miner may wrap a transaction, so it is enough that all its parts are in a mined one.
         sent_leaves = collect_leaves(message.transaction)
-        if not any(sent_leaves <= mined_leaves for mined_leaves in fullest_chain):
+        if not any(sent_leaves.issubset(mined_leaves) for mined_leaves in fullest_chain):
             return run.wrong(
                 f"a transaction from client {event.device} is not in any block",
                 event,
@@ -215,6 +220,7 @@ def no_forged_transaction_is_taken(run):
     leaves_by_miner = collect_mined_leaves(run)
     for send, forged_leaves in iter_forgeries(run):
         for miner, transactions in leaves_by_miner.items():
+            # `forged_leaves` are values that only the forgery has, so any of them gives it away.
             if any(forged_leaves & mined_leaves for mined_leaves in transactions):
                 return run.wrong(
                     f"a transaction from client {send.device} was altered in transit, but "

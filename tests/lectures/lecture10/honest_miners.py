@@ -69,7 +69,12 @@ class HonestMiners:
         return submission.runs(network=build_scenario, limits=LONG, **options)
 
     def satisfy(self, *checks, **options):
-        """Require the checks of all runs that `build_runs` returns for `options`."""
+        """Require that the checks hold in the runs that `build_runs` returns for `options`.
+
+        If a file from the original course fails, some of its miners may be attacking on purpose. If
+        trial runs confirm that, the runs are repeated with those miners exempt. Later calls then
+        exempt them from the start.
+        """
         if not self._attackers_by_size:
             try:
                 satisfy_with_work(self.build_runs(**options), *checks, on_run=self._forks.add_run)
@@ -102,7 +107,11 @@ class HonestMiners:
         self.satisfy(*checks, devices=(12,), seeds=2, **DEEP_FORKS)
 
     def require_forks(self, *checks):
-        """Fail unless the case has seen real forks. If it has not yet, check some more runs."""
+        """Fail unless the runs of this case have shown forks that different miners have won.
+
+        If the runs so far have not, a few more runs with deep forks are tried first. The `checks`
+        must hold in those runs too.
+        """
         if self._forks.is_sufficient():
             return
         self._submission = self._submission.with_seeds(None)
@@ -166,7 +175,10 @@ class ForkEvidence:
 
 
 def identify_finders(run):
-    """Map the hash of each mined block to its finder, the first to send a chain that ends in it."""
+    """Map the hash of each mined block to the miner that has found it.
+
+    The finder is taken to be the first device that sends a chain ending in that block.
+    """
     finder_by_hash = {}
     for event, _ in run.messages(of="BlockchainMessage"):
         chain = read_carried_chain(event)

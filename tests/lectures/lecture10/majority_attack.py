@@ -18,9 +18,11 @@ ATTACKERS = (0, 2, 4, 6)
 
 @contextmanager
 def trying_built_in_attackers(submission):
-    """Yield the submission, in which a `BlockchainNetwork` with attackers may do the task.
+    """Yield the submission to grade for the attack task, which may use `BlockchainNetwork`.
 
-    If that class stands in for the missing one and fails, the task is only *not implemented yet*.
+    A student may have built the attackers into `BlockchainNetwork` instead of writing the class
+    that the task asks for. That network is then tried in its place. If it fails, the task counts as
+    not implemented yet, rather than as failed.
     """
     candidate = submission.or_improved("BlockchainNetwork")
     if candidate is submission or not has_attackers(candidate):
@@ -57,10 +59,14 @@ def build_attack_runs(submission, seeds):
 
 
 def require_rewritten_history(runs, *checks, min_blocks):
-    """Require the checks of all runs, and a run in which an honest miner drops `min_blocks`."""
+    """Require that the checks hold in all runs, and that the attack succeeds in at least one.
+
+    The attack succeeds if an honest miner drops at least `min_blocks` blocks at once.
+    """
     max_dropped = 0
     last_run = None
 
+    # Besides checking the roles of the devices, this records the most blocks dropped in any run.
     def blocks_are_dropped(run):
         """Devices with an even index are miners, as in the given network."""
         nonlocal max_dropped, last_run
@@ -97,7 +103,10 @@ def count_dropped_blocks(run):
 
 
 def blame_last_offer(run):
-    """Return the last chain that an honest miner has received as a subject, or else its absence."""
+    """Return the last chain that an honest miner has received, as the subject of a violation.
+
+    If no honest miner has received a chain, the subject is the missing message.
+    """
     honest_miners = read_honest_chains(run).keys()
     for receipt in reversed(list_chain_events(run, "receive")):
         if receipt.device in honest_miners:

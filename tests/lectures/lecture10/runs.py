@@ -41,7 +41,11 @@ def inspect_roles(submission, devices):
 
 
 def choose_sizes(submission, sizes):
-    """Return `sizes`, or, if the program has attackers, network sizes with two honest miners."""
+    """Return the network sizes to use in place of `sizes`, so that two miners are honest.
+
+    The sizes change only if the program has attackers. Sizes that are too small are then dropped,
+    or replaced by a larger size if none is left. Sizes that include 2, a lone miner, are kept.
+    """
     try:
         if min(sizes) == 2 or not inspect_roles(submission, min(sizes)).attackers:
             return sizes
@@ -135,15 +139,17 @@ def list_transaction_checks(submission):
 
 
 def satisfy_with_work(runs, *checks, on_run=None):
-    """Require the checks of all runs, and that at least one run does some real work.
+    """Require that the checks hold in all runs, and that at least one run does real work.
 
-    One is enough, because a client may quit before it has sent anything. `on_run` is called with
-    each finished run.
+    Real work means that transactions are sent, blocks are mined and chains are exchanged. A single
+    such run is enough, because a client may quit before it has sent anything. `on_run` is called
+    with each finished run.
     """
     idle_violations = []
     has_worked = False
 
-    # Reports show the name and the docstring of a check, so this one has no docstring.
+    # This is passed as a check so that it sees every run, but it never fails. It has no docstring,
+    # because reports would show that.
     def work(run):
         nonlocal has_worked
         if on_run is not None:
@@ -154,6 +160,7 @@ def satisfy_with_work(runs, *checks, on_run=None):
                 has_worked = True
             else:
                 idle_violations.append(violation)
+        # On its own, this check must not make a run count as checked.
         return None if run.judged else run.nothing_to_judge("nothing else was checked")
 
     try:

@@ -43,6 +43,7 @@ def list_arrivals(run, class_name, guid, since=BEFORE_START):
 def everything_is_stored(run):
     """What the client PUTs is saved by a node."""
     saved_guids = collect_saved_guids(run)
+    # The last event and message of the PUT for each guid. An undeliverable PUT overrides its send.
     last_hops = {}
     for kind in ("send", "undeliverable"):
         for event, put in run.messages(kind, of="PutMessage"):
@@ -162,7 +163,10 @@ def the_client_gets_answers(run):
 
 
 def check_all_data_is_found(run, join_time=BEFORE_START):
-    """Return a violation unless the client gets back all its data, after `join_time` if given."""
+    """Return a violation unless the client gets back all the data that it has stored.
+
+    With a `join_time`, only the answers after that time count.
+    """
     stored_data = {put.guid: put.data for put in list_client_puts(run)}
     answers = [
         (answer.guid, answer.data)

@@ -62,7 +62,7 @@ def build_slow_runs(submission):
 
 
 def choose_seeds(submission, usual, original):
-    """Return `usual` seeds, or `original` seeds for a file from the original course."""
+    """Return the number of seeds: `original` for a file of the original course, else `usual`."""
     return original if submission.is_original else usual
 
 

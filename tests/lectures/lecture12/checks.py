@@ -88,15 +88,19 @@ def describe_lost_request(run, request):
 
 
 def find_dead_end(run, request):
-    """Return the first receipt of a request by a device that should have forwarded it, or None.
+    """Return the receipt at which the flood of a request has wrongly stopped, or None.
 
-    Such a device has a neighbor that the request never reaches.
+    That is the first receipt by a device that does not forward the request, although it has a
+    neighbor that the request never reaches.
     """
     receipts = list_discovery_hops(run, "receive", REQUEST, request)
     senders = {hop.device for hop in list_discovery_hops(run, "send", REQUEST, request)}
     reached_devices = senders | {receipt.device for receipt in receipts}
     for receipt in receipts:
-        if receipt.device not in senders and get_neighbors(run, receipt.device) - reached_devices:
+        if receipt.device in senders:
+            continue
+        unreached_neighbors = get_neighbors(run, receipt.device) - reached_devices
+        if unreached_neighbors:
             return receipt
     return None
 
@@ -125,7 +129,11 @@ def the_run_ends(run):
 
 
 def has_answer_on_behalf(run):
-    """Return whether a device sends a reply for another destination without having received one."""
+    """Return whether some device answers a route request on behalf of its destination.
+
+    Such a device sends a reply although it is not the destination, and is not just forwarding a
+    reply that it has received.
+    """
     received_replies = {(hop.device, hop.ends) for hop in list_hops(run, "receive", REPLY)}
     for reply in list_hops(run, "send", REPLY):
         is_forwarded = (reply.device, reply.ends) in received_replies
@@ -135,7 +143,11 @@ def has_answer_on_behalf(run):
 
 
 def list_answerable_requests(run):
-    """Return the first receipts of requests by devices that already had a route to `last`."""
+    """Return the requests that their receivers could have answered on behalf of the destination.
+
+    The receiver of such a request had already learned a route to the destination from a reply. Only
+    the first receipt of a request at each device counts.
+    """
     learning_times = {}  # When a reply first showed a route, by device and destination.
     for reply in list_hops(run, "receive", REPLY):
         learning_times.setdefault((reply.device, reply.last), reply.event.time)

@@ -77,7 +77,11 @@ class Discoveries:
         return any(path[0] == asker and link in pairwise(path) for path in self.paths)
 
     def is_dropped(self, message):
-        """Return whether a message is kept out of the search."""
+        """Return whether the story drops a message, in order to keep the search small.
+
+        Requests are dropped unless they follow the planned paths. Data is dropped unless it is for
+        device 0 and goes from one asker to another. Replies are never dropped.
+        """
         class_name = classify_message(message)
         if class_name == REQUEST:
             return not self.is_planned_request(message)
@@ -106,7 +110,7 @@ class Discoveries:
 
         def all_are_held(devices):
             held_askers = {attribute(event.message, "first") for event in rule.events}
-            return self.askers <= held_askers
+            return self.askers.issubset(held_askers)
 
         timeout = 3
         situation = f"{stage.name(*self.askers)} all look for device {DESTINATION}"

@@ -33,9 +33,10 @@ def apply_to_all_devices(message_filter):
 
 
 def contain_floods(submission, message_filter):
-    """Return a `network` option that applies a filter if the program floods forever, or else None.
+    """Return a `network` option that stops the program's endless floods, or None if it has none.
 
-    `message_filter` drops the copies of requests. An endless flood would hide all that does work.
+    An endless flood would hide everything that does work. A pilot run detects it, and the option
+    then applies `message_filter`, which drops repeated requests, to all devices.
     """
     pilot_runs = submission.runs(types=("sync",), devices=(20,), seeds=1, limits=USUAL_LIMITS)
     if pilot_runs.floods(floods_end):
@@ -107,9 +108,10 @@ def build_slow_runs(submission, devices, seeds):
 
 
 def build_reordering_runs(submission, runs):
-    """Return runs against the adversary, which delays messages as it likes.
+    """Return a number of `runs` against the adversary, which delays messages as it likes.
 
-    The original course asks for less, so a file from that course gets slow runs with as many seeds.
+    The original course asks for less. A file from that course gets ordinary runs with long delays
+    instead, with `runs` seeds.
     """
     if submission.is_original:
         return build_slow_runs(submission, devices=(12, 16), seeds=runs)

@@ -31,6 +31,8 @@ def check_requests(submission, check, devices, network=None):
     """
     requests = []
 
+    # Reports show the name and the docstring of a check, so the wrapper takes over those of
+    # `check`.
     @wraps(check)
     def collect_and_check(run):
         requests.extend(list_original_requests(run))
@@ -84,6 +86,7 @@ def require_neighbors_only(runs):
     """Require that messages go only to neighbors. Without replies or data, that proves nothing."""
     routed_hops = []
 
+    # This is passed as a check so that it sees every run. It only collects hops, and never fails.
     def note_replies_and_data(run):
         hops = list_hops(run, "send", REPLY) + list_hops(run, "send", DATA)
         routed_hops.extend(hop for hop in hops if hop.receiver != hop.device)
