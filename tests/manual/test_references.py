@@ -28,7 +28,7 @@ from tests.manual.pages import (
 )
 
 FILE = re.compile(r"`((?:emulators|tests|exercises|benchmarks|docs)/[\w/.-]*)`")
-PLACEHOLDER = re.compile(r"NAME|N(?=[./])")
+PLACEHOLDER = re.compile(r"NAME|NN?(?=[./])")
 OF_THE_READER = re.compile(r"42|_build|^docs/lectures/provided/$")
 """In the names of files that a reader creates."""
 FOR_STUDENTS = dict(manual.files_for_students(ROOT))
