@@ -94,10 +94,11 @@ class BackupAgrees(NumberedCallProperty):
     ) -> None:
         primary = reply.device
         backup = backup_execution.device
+        log_line = str(backup_execution.subject)
         result = words.format_value(reply.envelope.field("result"), SHORT_RESULT_WIDTH)
         self.violated(
             f"device {primary} answers {operation} with {result}, "
-            f"but its backup, device {backup}, {backup_execution.subject[:LOG_LINE_WIDTH]}\n"
+            f"but its backup, device {backup}, {log_line[:LOG_LINE_WIDTH]}\n"
             "  rules 14 to 16: primary and backup have the same state and execute in the same "
             "order",
             backup_execution,

@@ -323,9 +323,10 @@ class ReplicaRules(NumberedCallProperty):
         self, call: _CallProgress, reply: Event, primary_execution: Event, backup_execution: Event
     ) -> None:
         replicas = (backup_execution.device, reply.device)
+        log_line = str(backup_execution.subject)
         self.violated(
             f"device {reply.device} {_describe_reply(call, reply)}, "
-            f"but its backup {backup_execution.subject[:LOG_LINE_WIDTH]}\n  {_SAME_STATE_RULE}",
+            f"but its backup {log_line[:LOG_LINE_WIDTH]}\n  {_SAME_STATE_RULE}",
             backup_execution,
             primary_execution,
             reply,
