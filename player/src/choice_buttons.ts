@@ -24,7 +24,10 @@ export function renderChoiceTitle({ name, status }: Choice): Content[] {
   return title;
 }
 
-/** Return a control for each option of a choice. The first one of each further group is marked, for a separator. */
+/**
+ * Return a control for each option of a choice. Where a new group of options starts, its first control gets the class
+ * `group-start`, which the style sheet shows as a separator.
+ */
 export function renderChoiceButtons({ name, options }: Choice, handler: ActionHandler): HTMLElement[] {
   const subject = formatSentence(name);
   return options.map((option, index) => {

@@ -170,9 +170,8 @@ export class ChoiceList {
 }
 
 /**
- * Return the button of a section that best matches a former focus, searching the later rows and then the earlier ones.
- * Among messages, it must have the same kind of action, so that the key that delivered one message never loses the
- * next.
+ * Return the button that should get the focus after a section has been rendered again, or null if none is suitable. The
+ * search starts at the row that had the focus, and tries the later rows before the earlier ones.
  */
 function findNearestButton(section: Element, { section: sectionIndex, row, kind }: ListFocus): HTMLElement | null {
   const allRows = [...section.querySelectorAll("li")];
@@ -182,6 +181,8 @@ function findNearestButton(section: Element, { section: sectionIndex, row, kind 
     const sameButton = rowsByPreference[0]?.querySelector<HTMLElement>(`[data-kind="${kind}"]`);
     if (sameButton) return sameButton;
   }
+  // Among messages, the button must have the same kind of action as before. Otherwise, a user who presses Enter
+  // repeatedly to deliver messages could land on "Lose". The kind "pick" is the button "Deliver next".
   const selector = isMessageSection ? `[data-kind="${kind || "pick"}"]:not(.refused)` : "button";
   for (const candidateRow of rowsByPreference) {
     const button = candidateRow.querySelector<HTMLElement>(selector);

@@ -127,13 +127,17 @@ export class StepChoices {
     return isCutAt(sendStep) && isCutAt(this.step) ? "its link is cut" : "";
   }
 
-  /** Only a link that was cut on its own can be restored on its own. Those across a partition heal together. */
+  /**
+   * Return what can be done to a link: cut it, restore it, or heal the partition that it crosses. A link across a
+   * partition cannot be restored on its own.
+   */
   private getLinkChoice(link: [number, number]): Choice {
     const [first, second] = link;
     const name = [this.nameDevice(first), createTextPart(" – "), this.nameDevice(second)];
     const partitions = findPartitionsBetween(this.step, first, second);
     const toggleCut = { kind: "cut", subjects: link };
     if (partitions.length === 0) return { name, status: "", options: [{ label: "Cut", action: toggleCut }] };
+    // A single cut link is represented as a partition of just its two ends.
     const isCutOnItsOwn = partitions.some((groups) => groups.flat().length === link.length);
     if (isCutOnItsOwn) return { name, status: "cut", options: [{ label: "Restore", action: toggleCut }] };
     return { name, status: "cut by a partition", options: [{ label: "Heal", action: { kind: "heal", subjects: [] } }] };

@@ -30,8 +30,8 @@ export class Clock {
   }
 
   /**
-   * The rate at which a message takes about one real second, for a run that is live or has timers.
-   * It is 0 for other runs, which are played step by step by default.
+   * The initial playback rate, in simulated seconds per real second. For a run that is live or has timers, it is chosen
+   * so that a message travels for about one real second. For any other run it is 0, which means step by step.
    */
   get defaultRate(): number {
     const { run } = this;

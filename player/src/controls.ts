@@ -133,7 +133,10 @@ function connectSpeedSelect(player: Player): void {
   };
 }
 
-/** Fill the dropdowns of the More menu. They name no message or device that would spoil a question of the captions. */
+/**
+ * Fill the dropdowns of the More menu with the message types and devices of the run. While a caption's question is
+ * still ahead, they list only what has appeared so far, so as not to give away the answer.
+ */
 function fillMoreMenu({ story, run, step, filter, selectedDevice }: Player): void {
   const lastRevealedStep = run.findStep(getLastRevealedStep(story, step.number));
   const messageTypes = new Set(story.rows.slice(0, lastRevealedStep.rows).map((event) => event.type));

@@ -82,7 +82,8 @@ function moveFocusWithArrowKeys(event: KeyboardEvent, rows: HTMLElement[]): void
 }
 
 /**
- * Scroll the changed rows of a state into view. If there is space, include the variable that the first one is part of.
+ * Scroll the changed rows of a device's state into view. The state is a tree, so if there is space, also show the
+ * top-level variable that contains the first change.
  */
 function scrollToChanges(list: HTMLElement, rows: HTMLElement[], { state, changed }: DeviceView): void {
   if (changed.length === 0) return;

@@ -69,7 +69,10 @@ export class ArrowPainter {
     return this.isCrowded && arrow.emphasis === Emphasis.None && !isCausallyRelated(arrow);
   }
 
-  /** Draw a received hairline. Among very many arrows, a straight one is a bare line without a head. */
+  /**
+   * Draw a received message of a crowded diagram as a thin background arrow. Among very many arrows, a straight arrow
+   * is reduced to a line without a head.
+   */
   private drawMeshArrow(arrow: PlacedArrow): Shape[] {
     if (this.arrows.length <= MAX_ARROWS_WITH_HEADS || arrow.arcHeight > 0) return this.drawArrow(arrow);
     const { tail, tip, opacity } = arrow;
@@ -134,7 +137,10 @@ export class ArrowPainter {
     return { shapes: [{ kind: "polygon", at: corners.flat(), opacity, ...headStyle }], base };
   }
 
-  /** Make labels pay for covering an arrow. The fainter an ordinary arrow is, the less that costs. */
+  /**
+   * Register an arrow's line with the label placer, which then prefers positions that do not cover it. Covering an
+   * emphasized arrow costs the most. For other arrows, the cost is their opacity.
+   */
   private addObstacles(arrow: PlacedArrow, opacity: number): void {
     const { labelPlacer } = this;
     const { tail, tip } = arrow;
@@ -146,6 +152,7 @@ export class ArrowPainter {
       return;
     }
     labelPlacer.addObstacle(tail, tip, cost);
+    // The start of an arrow gets extra protection, because it shows who sent the message.
     if (arrow.hasTail && !this.isHairline(arrow) && arrow.relation !== "concurrent") {
       const startLength = Math.min(PROTECTED_START_LENGTH, measureDistance(tail, tip));
       labelPlacer.addObstacle(tail, moveTowards(tail, tip, startLength), COST_OF_COVERING_START);

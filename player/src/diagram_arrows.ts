@@ -67,7 +67,10 @@ export function layOutArrows(visible: VisibleEvents): PlacedArrow[] {
     .filter((placedArrow) => placedArrow !== null);
 }
 
-/** Return the arrows of the events in view, and some that are in transit since before the view, the oldest first. */
+/**
+ * Return the arrows to draw, the oldest first. These are the arrows of the events in view, plus a limited number of
+ * messages that were sent before the left edge and are still in transit.
+ */
 function selectArrows({ eventIndex, grid, rows }: VisibleEvents): Arrow[] {
   const { axis } = grid;
   const arrows = rows.map((row) => eventIndex.findArrow(row, axis.rowCount)).filter((arrow) => arrow !== undefined);
@@ -106,6 +109,7 @@ function placeArrow(visible: VisibleEvents, arrow: Arrow, emphasis: Emphasis): P
   const { grid } = visible;
   const hasEnded = arrow.end !== null && arrow.end < grid.axis.rowCount;
   const latestRow = hasEnded ? arrow.end! : arrow.start;
+  // The story knows the final fate, but until the message has ended, it is shown as in transit.
   let fate = hasEnded || arrow.fate === "nobody" ? arrow.fate : "flying";
   const isOnOneLane = staysOnOneLane(visible, arrow);
   if (isOnOneLane && emphasis === Emphasis.None && isClutter(visible, arrow, fate)) return null;
@@ -117,6 +121,7 @@ function placeArrow(visible: VisibleEvents, arrow: Arrow, emphasis: Emphasis): P
   const [tipX] = tip;
   if (tipX <= grid.left || tailX >= grid.width) return null;
 
+  // The diagram of a failure may omit the receiver's lane. The arrow then has nowhere to arrive.
   const isReceiverHidden = grid.isFitted && grid.findLaneY(arrow.destination) === null;
   if (fate === "received" && isReceiverHidden) fate = "flying";
   const relation = getMessageRelation(visible, arrow, fate);
@@ -149,9 +154,11 @@ function isClutter(visible: VisibleEvents, arrow: Arrow, fate: Fate): boolean {
   return fate === "flying" && isPartOfBroadcast(visible, arrow);
 }
 
+/** Return whether a message is one of several equal messages that were sent together. */
 function isPartOfBroadcast({ grid, eventIndex }: VisibleEvents, arrow: Arrow): boolean {
   const isFirstOfGroup = arrow.group === arrow.start;
   if (!isFirstOfGroup) return true;
+  // A lone message is also the first of its group, so check whether a second message of the group follows.
   const nextRow = arrow.start + 1;
   if (nextRow >= grid.axis.rowCount) return false;
   const nextArrow = eventIndex.findArrow(nextRow, grid.axis.rowCount);
@@ -202,6 +209,7 @@ function computeUnreceivedTip(
   const [tailX, tailY] = tail;
   // A stub reaches into view even if its tail is far beyond the left edge.
   const stubX = Math.max(tailX, grid.left) + Math.min(MAX_STUB_WIDTH, grid.axis.columnWidth / 2);
+  // The receiver has no lane, so the arrow is a short stub that points down.
   if (!target) return [stubX, tailY + laneGap];
   const [targetX, targetY] = target;
   if (staysOnOneLane(visible, arrow)) return [fate === "lost" ? targetX : stubX, tailY - 0.6 * laneGap];
@@ -209,12 +217,16 @@ function computeUnreceivedTip(
   const dy = targetY - tailY;
   const tipY = targetY - Math.sign(dy) * Math.min(laneGap, Math.abs(dy) / 2);
   if (fate === "lost") return findStopAtPartition(visible, arrow, tail, target) ?? [targetX, tipY];
+  // Aim at the receiver's lane in the next column, and stop where that line reaches `tipY`.
   const nextColumnX = grid.axis.positionToX(eventIndex.getColumn(arrow.start) + 1);
   const tipX = tailX + (nextColumnX - tailX) * (tipY - tailY) / dy;
   return [tailX >= grid.left ? tipX : Math.max(tipX, stubX), tipY];
 }
 
-/** Return where a lost message hits the border of the partition that stopped it, or null if no partition did. */
+/**
+ * Return the point at which a lost message hits the border of the partition that stopped it, or null if no partition
+ * did. `tail` and `target` are where the arrow starts and where it would have arrived.
+ */
 function findStopAtPartition(visible: VisibleEvents, arrow: Arrow, tail: Point, target: Point): Point | null {
   const { grid } = visible;
   const lossRow = arrow.end ?? 0;

@@ -77,7 +77,8 @@ export class ScrollingAxis {
   }
 
   /**
-   * Return the first column of a view that shows the newest columns without losing the current row, if there is one.
+   * Return the column at the left edge when the view is scrolled to the newest columns. If that would push `currentRow`
+   * out of view, return the column of that row instead. A negative `currentRow` means that there is no current event.
    */
   private chooseFirstColumn(currentRow: number): number {
     const olderColumnsInView = Math.floor(this.widthInColumns - COLUMNS_BEFORE - COLUMNS_AFTER);
@@ -172,7 +173,10 @@ export class FittedAxis {
     return gaps;
   }
 
-  /** Widen the last gap within an operation, so that its bar is long enough for its text. */
+  /**
+   * Make an operation's bar long enough for its text, by enlarging the gap before its end. `gaps[i]` is the distance
+   * between positions `i - 1` and `i`, and is changed in place.
+   */
   private widenForOperation(gaps: number[], operation: Span): void {
     const findPositionIndex = (row: number) => countBelow(this.positions, this.eventIndex.getPosition(row));
     const endRow = this.getEndRow(operation);
@@ -188,15 +192,15 @@ export class FittedAxis {
   /** Return the x of a position. Positions that no visible row has are interpolated, or else extrapolated. */
   positionToX(position: number): number {
     const { positions, xs } = this;
-    const next = countBelow(positions, position);
-    if (next === positions.length) {
+    const nextIndex = countBelow(positions, position);
+    if (nextIndex === positions.length) {
       const columnsBeyond = Math.min(1, position - positions.at(-1)!);
       return xs.at(-1)! + columnsBeyond * (RIGHT_MARGIN - 0.5);
     }
-    const columnsBeforeNext = positions[next]! - position;
-    if (next === 0) return xs[0]! - columnsBeforeNext * this.columnWidth;
-    const share = columnsBeforeNext / (positions[next]! - positions[next - 1]!);
-    return xs[next]! - share * (xs[next]! - xs[next - 1]!);
+    const columnsBeforeNext = positions[nextIndex]! - position;
+    if (nextIndex === 0) return xs[0]! - columnsBeforeNext * this.columnWidth;
+    const share = columnsBeforeNext / (positions[nextIndex]! - positions[nextIndex - 1]!);
+    return xs[nextIndex]! - share * (xs[nextIndex]! - xs[nextIndex - 1]!);
   }
 
   showsRow(row: number | null): boolean {

@@ -69,7 +69,10 @@ export function drawHeadings(visible: VisibleEvents): Shape[] {
   return [...shapes, ...drawSkippedRounds(headings)];
 }
 
-/** Return headings that neither overlap nor repeat each other. That of the current column takes precedence. */
+/**
+ * Return the column headings to draw. A heading is dropped if it overlaps or repeats an earlier choice. The heading of
+ * the current column is chosen first, so it takes precedence.
+ */
 function selectHeadings(visible: VisibleEvents): Heading[] {
   const { grid, eventIndex, currentRow } = visible;
   const stride = grid.isFitted ? 1 : Math.ceil(MIN_HEADING_SPACING / grid.axis.columnWidth);
@@ -104,7 +107,10 @@ function getColumnX(grid: Grid, column: number): number {
   return Math.min(...rows.map((row) => grid.getEventX(row)));
 }
 
-/** Return the round or time at which a column began. A partition before the first round does not count as its start. */
+/**
+ * Return the round or time at which a column began, as text. Events with a negative position, such as a partition
+ * before the first round, are ignored unless the column has no other events yet.
+ */
 function formatColumnStart({ eventIndex, grid }: VisibleEvents, column: number): string {
   const rows = eventIndex.rowsByColumn[column]!;
   const firstRow = rows.find((row) => eventIndex.getPosition(row) >= 0 && row < grid.axis.rowCount) ?? rows[0]!;

@@ -161,7 +161,11 @@ export class EventLabeler {
     for (const row of rows) this.placeFailureNote(row, notes.get(row)!);
   }
 
-  /** Return the notes of the failure by row. An event that neither an arrow nor a bar describes always gets one. */
+  /**
+   * Return the texts to write beside the events of the failure, by row. These are the failure's own notes. Any other
+   * event that contributes to the failure gets its usual sentence, unless an arrow or an operation's bar already
+   * describes it.
+   */
   private collectFailureNotes(): Map<number, string> {
     const { focus, eventIndex } = this.visible;
     const notes = new Map(focus.notes);
@@ -196,7 +200,10 @@ export class EventLabeler {
 
   // Other events
 
-  /** Name the partitions on their borders, the latest first. One that has healed may stay unnamed. */
+  /**
+   * Write the name of each partition on its border line, the latest partition first. In a scrolling diagram, a
+   * partition that has healed is named only if there is a good position for the label.
+   */
   private labelPartitions(): void {
     const { grid } = this;
     const latestPartitions = this.visible.partitions.slice(-MAX_PARTITION_LABELS).reverse();
@@ -213,6 +220,7 @@ export class EventLabeler {
       const onBorder = proposeBetween(left + 0.5, right - 0.3, y, LEFT_TO_RIGHT_ALIGNMENTS);
       const positions = combinePositions(onBorder, proposeAroundPoint(start, 0.3, 0.5));
       const isOptional = isHealed && !grid.isFitted;
+      // A label with an anchor is moved away, with a leader line, rather than being left out.
       const limits = isOptional ? { maxCost: LOW_COST_LIMIT } : { anchor: start };
       this.labelPlacer.placeLabel({ text: span.text, style: PARTITION_STYLE, positions, ...limits });
     }
@@ -229,6 +237,7 @@ export class EventLabeler {
       if (!event.by_person || action === undefined || labeledKeys.has(key)) continue;
 
       const isOptional = labeledKeys.size >= MAX_FORCED_ACTION_LABELS && !this.grid.isFitted;
+      // A label with an anchor is moved away, with a leader line, rather than being left out.
       const limits = isOptional ? { maxCost: HIGH_COST_LIMIT } : { anchor: point, maxCoveringCost };
       const positions = proposeAroundPoint(point, 0.5);
       this.labelPlacer.placeLabel({ text: `you: ${action}`, style: ACTION_STYLE, positions, ...limits });

@@ -72,7 +72,10 @@ export function locateEvents(visible: VisibleEvents, arrows: PlacedArrow[]): Map
   return points;
 }
 
-/** Return the point of an event, or null if it has none. `arrow` is that of the event's message, if it is drawn. */
+/**
+ * Return the point at which an event is drawn, or null if it is not drawn. `arrow` is the arrow of the event's message,
+ * or undefined if the diagram has no such arrow.
+ */
 function locateEvent(visible: VisibleEvents, event: EventRow, arrow: PlacedArrow | undefined): Point | null {
   const { grid } = visible;
   const { row, kind, device, source, destination } = event;
@@ -221,6 +224,7 @@ export function layOutBar(visible: VisibleEvents, span: Span): OperationBar {
   const rows = isFinished ? [span.start, span.end!] : [span.start];
   const isWrong = rows.includes(focus.decisive);
   const standsOut = grid.isFitted || currentRow === span.start || currentRow === span.end;
+  // An operation with a result to show, or a wrong one, keeps a plain background.
   const isFilled = standsOut && !result && !isWrong;
   return { span, box, rows, isFinished, isWrong, isFilled, color: isWrong ? "bad" : getDeviceColor(span.device) };
 }

@@ -198,7 +198,10 @@ function createScrollingAxis(eventIndex: EventIndex, step: Step, viewport: Viewp
   });
 }
 
-/** Estimate the last row in view. The exact row depends on the width of the lane names, which depends on this row. */
+/**
+ * Estimate the last row in view, as if the lane names took no space. The exact row cannot be known yet: it depends on
+ * the width of the names, and the choice of lanes in turn depends on this row.
+ */
 function estimateLastVisibleRow(eventIndex: EventIndex, step: Step, viewport: Viewport): number {
   const newestRow = step.rows - 1;
   if (viewport.first === null) return newestRow;
@@ -212,6 +215,7 @@ function chooseLanes(story: Story, step: Step, lastRow: number, selectedDevice: 
   const hasSharedLane = story.others.length > 0;
   if (!hasSharedLane) return orderByPartition(story, [...step.devices.keys()], lastRow);
   const currentRow = step.event >= 0 ? Math.min(lastRow, step.event) : lastRow;
+  // `unfolded` lists the devices that have their own lane, by the number of events so far.
   const devices = [...story.unfolded[currentRow + 1]!];
   if (step.devices[selectedDevice] && !devices.includes(selectedDevice)) devices.push(selectedDevice);
   return [...orderByPartition(story, devices, lastRow), SHARED_LANE];
@@ -257,6 +261,7 @@ function nameLanes(story: Story, step: Step, lanes: number[], diagramWidth: numb
     return flags.includes("liar") ? `${text} (liar)` : text;
   });
   if (lanes.includes(SHARED_LANE)) {
+    // The name of the shared lane depends on how many devices have left it since the start of the run.
     const addedLaneCount = devices.length - story.unfolded[0]!.length;
     names.push(story.others[addedLaneCount]!);
   }

@@ -115,6 +115,7 @@ export class LabelPlacer {
     const { anchor, style } = label;
     let placement = this.findCheapestPlacement(label);
     const nearbyCost = placement?.cost ?? Infinity;
+    // If a label with an anchor has no position nearby, or fits there only when truncated, search a wider area.
     if (anchor && nearbyCost >= NEEDLESS_TRUNCATION_COST) {
       const positions = proposeGridAround(anchor, this.area);
       const distantLabel = { ...label, positions, maxCost: nearbyCost, maxCoveringCost: Infinity };
@@ -258,6 +259,7 @@ function listWrappings(text: string, maxWidth: number, font: FontStyle): string[
     { width: NARROW_LABEL_WIDTH, maxLines: 1 },
   ];
   const phrases = splitIntoTwoPhrases(text, Math.min(maxWidth, MAX_PHRASE_SHARE * fullWidth), font);
+  // Where a wrapping has two lines, a break between phrases reads better than one at an arbitrary space.
   return formats.map(({ width, maxLines }) => {
     const lines = wrapText(text, Math.min(width, maxWidth), maxLines, font);
     return phrases && lines.length === 2 ? phrases : lines;

@@ -116,7 +116,10 @@ export class MessageLabeler {
 
   // Ordinary messages
 
-  /** Label further messages where there is space, until the diagram has enough labels. */
+  /**
+   * Label the messages that are not emphasized, in order of priority. A scrolling diagram stops after a few labels or
+   * attempts. The same text is written only a few times, and for single messages at most once per column.
+   */
   labelOrdinaryMessages(): void {
     const maxAttempts = this.isCrowded ? MAX_ATTEMPTS_IF_CROWDED : MAX_ATTEMPTS;
     const fans = this.listUnlabeledFans().sort((a, b) => this.compareFans(a, b));
@@ -140,8 +143,9 @@ export class MessageLabeler {
   }
 
   /**
-   * Return the fans that have no emphasized arrow. A fitted diagram also labels each arrow that says something else
-   * than the emphasized ones of its fan, so these come as fans of their own.
+   * Return the fans (groups of arrows that leave one point) that still need a label: those without an emphasized arrow.
+   * In a fitted diagram, an arrow whose text differs from the emphasized arrows of its fan needs a label too. Each such
+   * arrow is returned as a fan of its own.
    */
   private listUnlabeledFans(): Fan[] {
     const fans: Fan[] = [];
@@ -170,7 +174,10 @@ export class MessageLabeler {
     );
   }
 
-  /** Return the texts for a fan: a single one if its messages have enough in common, else one for each content. */
+  /**
+   * Return the label texts for the arrows that leave one point. They share one text if their messages are equal or, in
+   * a scrolling diagram, start with the same words. Otherwise, each distinct message gets its own text.
+   */
   private chooseTexts(fan: Fan): FanText[] {
     const firstArrow = fan[0]!;
     if (!this.grid.isFitted && !firstArrow.hasTail) return this.chooseTextsOfClippedFan(fan);
@@ -185,7 +192,10 @@ export class MessageLabeler {
     return Array.from(arrowsByText, ([text, arrow]) => ({ text, arrows: [arrow], describesWholeFan: false }));
   }
 
-  /** Of a fan that starts before the left edge, only one long arrow is labeled. Its label also names the sender. */
+  /**
+   * Return at most one label text for a fan of arrows whose common tail is beyond the left edge. The text goes on an
+   * arrow that is longer than a column, and names the sender, because the tail is not there to show who that is.
+   */
   private chooseTextsOfClippedFan(fan: Fan): FanText[] {
     const longArrow = fan.findLast(({ tail: [tailX], tip: [tipX] }) => tipX - tailX > this.grid.axis.columnWidth);
     if (!longArrow) return [];
@@ -195,7 +205,10 @@ export class MessageLabeler {
     return [{ text, arrows: [longArrow], describesWholeFan: false }];
   }
 
-  /** Label a broadcast. If its text is new to the diagram and does not fit, its first word is tried as well. */
+  /**
+   * Label the arrows of a broadcast. With `isRepeat`, the diagram already shows this text, so the label needs a good
+   * position or is left out. Otherwise, a text that does not fit is shortened to its first word.
+   */
   private labelBroadcast(text: string, fan: Fan, isRepeat: boolean): void {
     const firstArrow = fan[0]!;
     const style = { color: getDeviceColor(firstArrow.arrow.source), bold: true };

@@ -41,7 +41,8 @@ function showEarlierFailure({ failure, number, lights, detail }: Step): void {
 }
 
 /**
- * Return what precedes the sentence of a failure. It omits the title of an exception, and one that the indicator shows.
+ * Return the prefix for the sentence that describes a failure, such as "✗ Agreement: ". The prefix is only the cross if
+ * the failure is an exception, or if the indicator in the header already names the violated property.
  */
 function formatFailureHeading({ title, heading }: Failure, properties: PropertyStatus[]): string {
   const violations = properties.filter(({ holds }) => holds === false);

@@ -16,7 +16,8 @@ export class PropertyIndicator {
   constructor(private readonly menu: PopupMenu, private readonly goToStep: (stepNumber: number) => void) {}
 
   /**
-   * Return whether the indicator already shows what it would at a step. Unpacked values are equal only if identical.
+   * Return whether the indicator already shows the status of a step, and so needs no redrawing. Comparing by identity
+   * is enough, because `unpack` returns the same object for equal values.
    */
   isUpToDate({ lights, failure, is_end: isEnd }: Step): boolean {
     const shown = this.shownStep;
@@ -49,7 +50,10 @@ export class PropertyIndicator {
     this.menu.open(this.element.getBoundingClientRect(), ["Properties"], [createElement("ul", "", ...items)]);
   }
 
-  /** Return the title of a property with its sign. That of a violated property leads to the step of the violation. */
+  /**
+   * Return the title of a property, preceded by ✓, ✗ or ○. The title of a violated property is a button that goes to
+   * the step of the violation.
+   */
   private renderTitle({ title, holds, outcome, step: violationStep }: PropertyStatus, step: Step): HTMLElement {
     if (holds === false) return createButton("bad", `${SIGNS.bad} ${title}`, () => this.goToStep(violationStep));
     // An undecided property counts as holding as long as the run can still decide it.

@@ -33,7 +33,10 @@ export class Inquiry {
     this.setPendingStep(player.step.number);
   }
 
-  /** Stop waiting for an answer. Return the number of the step at which it was asked for, or null if none was. */
+  /**
+   * Mark the pending question as answered. Return the number of the step at which the question was asked, or null if no
+   * question was pending.
+   */
   finishQuestion(): number | null {
     const askedAt = this.pendingStep;
     this.setPendingStep(null);

@@ -32,8 +32,9 @@ export class LineMarker {
   constructor(private readonly run: Run, private readonly verdictLine: LineMark | null) {}
 
   /**
-   * Return the marks for a step, the main one first. These are the lines of the answer if it has any for this step, and
-   * otherwise the step's own line. The line of an exception is always included.
+   * Return the lines of the program to highlight at a step, the most important first. If `answer`, the open
+   * explanation, has lines for this step, they replace the step's own line. The line that raised an exception is never
+   * replaced.
    */
   listMarks(step: Step, selectedDevice: number, answer?: Answer): LineMark[] {
     const answerLines = answer ? selectAnswerLines(answer, step.number) : [];
@@ -47,8 +48,8 @@ export class LineMarker {
   }
 
   /**
-   * Return the mark for a line of an answer, with its values as the note. If the answer singles the line out, or it ran
-   * in another step than the current one, the note also says who ran it when.
+   * Return the editor's mark for a line of an explanation. The note shows the line's values. It also names the device
+   * and the step if the explanation emphasizes the line, or if the line ran in another step than the current one.
    */
   markAnswerLine(answerLine: WhyLine, currentStepNumber: number): LineMark {
     const { file, line, values, step, is_marked: isSingledOut } = answerLine;
@@ -83,7 +84,8 @@ export class LineMarker {
   }
 
   /**
-   * Mark where a device raises an exception or waits forever, preferring the verdict's line. Other failures have none.
+   * Return the mark for the line at which a device raises an exception or is deadlocked. If several devices fail,
+   * prefer the line that the site's verdict names. Return null for other kinds of failure, which have no line.
    */
   private markFailure({ title, devices, step: stepNumber }: Failure): LineMark | null {
     if (title !== "error" && title !== "deadlock") return null;
@@ -113,8 +115,9 @@ export class LineMarker {
 }
 
 /**
- * Return the lines of an answer to show at a step: all of them where it was asked, and elsewhere those that ran there.
- * Lines that it singles out come first, and then the latest. A line that ran several times is returned once.
+ * Return the lines of an explanation to highlight at a step. At the step of the question these are all its lines, and
+ * at any other step only the lines that ran in that step. Emphasized lines come first, and otherwise later lines
+ * precede earlier ones. A line that ran several times is returned once.
  */
 function selectAnswerLines({ why, askedAt }: Answer, stepNumber: number): WhyLine[] {
   const lines = why.lines.filter((line) => stepNumber === askedAt || stepNumber === line.step);

@@ -62,11 +62,12 @@ export class LinkLabeler {
     this.obstacles = sheet.occupiedBoxes.map((box) => growBox(box, -0.3));
   }
 
-  /** Write the label of a link along its curve, unless there is no space or an equal label has been written already. */
+  /** Write the label of a link along its curve, unless there is no space or the same text has been written already. */
   labelLink({ label, reach }: Link, curve: Curve, avoidedLines: Segment[]): void {
     if (!label) return;
     const text = label.shapes.map((shape) => shape.text).join("");
     if (this.writtenLabels.has(text)) return;
+    // These are the fractions of the curve to try. If the arrowhead is partway along, the label starts beside it.
     const shares = reach < 1 ? [reach, 0.78, 0.4] : [0.5, 0.35, 0.65];
     const box = this.findBoxAlongCurve(curve, shares, LINK_LABEL_GAPS, [label.width, label.height], avoidedLines);
     if (!box) return;
@@ -100,7 +101,11 @@ export class LinkLabeler {
     this.placePillInCorner(message);
   }
 
-  /** Place one of the variants in ever wider searches, the last of which may cover lines. Return false if none fits. */
+  /**
+   * Draw the pill (the rounded label) of a current message, using the first of its `variants` that finds a free place.
+   * Each round searches farther from the message, and the last round allows covering lines. Return false if no variant
+   * fits.
+   */
   private placeCurrentPill(message: DrawnMessage, variants: PillVariant[], avoidedLines: Segment[]): boolean {
     const { curve, share } = message;
     const shares = this.formation === "column" ? [] : [share, share - 0.15, share + 0.15];
@@ -135,7 +140,10 @@ export class LinkLabeler {
     }
   }
 
-  /** Return a free box at one of the `shares` of a curve and one of the `gaps` from it, or null if there is none. */
+  /**
+   * Return a free box of a given size next to a curve, or null if there is none. `shares` are the fractions of the
+   * curve's length to try, and `gaps` the distances from the curve. The gap "on" puts the box on the curve itself.
+   */
   private findBoxAlongCurve(
     curve: Curve,
     shares: number[],
@@ -213,11 +221,13 @@ function excludeOwnSegments(segments: Segment[], curve: Curve): Segment[] {
 }
 
 /**
- * Return the possible centers of a box at a share of a curve: one on each side, the outer side first.
- * A box can lie on the curve only if that is straight, and long enough to remain visible.
+ * Return the possible centers of a box at a fraction (`share`) of a curve's length. With a numeric gap, there is a
+ * center on each side of the curve, the outer side first. With the gap "on", the center lies on the curve, provided
+ * that the curve is straight and long enough to remain visible.
  */
 function listCentersAlongCurve(curve: Curve, share: number, gap: Gap, [width, height]: Size): Point[] {
   const [x, y] = getPointOnCurve(curve, share);
+  // The point at distance 1 to the side gives the curve's unit normal.
   const [sideX, sideY] = getPointOnCurve(curve, share, 1);
   const normalX = Math.abs(sideX - x);
   const normalY = Math.abs(sideY - y);
@@ -252,8 +262,8 @@ function measurePill({ text, second, width, marks }: PillVariant): Size {
 }
 
 /**
- * Draw a pill with its upper left corner at the origin.
- * That of a current message is bold, and filled if it is all text.
+ * Draw the rounded label of a message, with its upper left corner at the origin. The label of a current message is
+ * bold, and is filled with the message's color unless it contains annotations.
  */
 function drawPill(variant: PillVariant, color: string, { isCurrent }: { isCurrent: boolean }): Shape[] {
   const { text, second, marks } = variant;

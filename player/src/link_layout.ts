@@ -95,7 +95,10 @@ export class LinkLayout {
 
   // Links and their heads
 
-  /** Draw a link up to its head. If the head is not at the end, the rest of the way is drawn faintly. */
+  /**
+   * Draw a link with its arrowhead, and return it with its curve. `link.reach` is the fraction of the curve at which
+   * the head stands. The curve beyond the head is drawn faintly.
+   */
   private drawLink(link: Link): DrawnLink {
     const { pen, head } = link;
     const curve = this.routeLink(link);
@@ -161,6 +164,7 @@ export class LinkLayout {
       const { row, reach, pen } = link;
       const pill = this.getPill(row);
       const message = { row, pill, color: pen.ink!, curve, share: 0.55 * reach };
+      // `holds` means that the message carries a token, and a `reach` below 1 that it has not arrived.
       if (pill.holds && reach < 1) this.drawTravelingToken(message);
       labeler.labelLink(link, curve, avoidedLines);
       // Among freely placed devices, a label that has found no place may cover arrows.

@@ -113,7 +113,10 @@ export class LinkRouter {
     };
   }
 
-  /** Return a straight curve of length 1 from a disc's center toward open space. Its shares are therefore distances. */
+  /**
+   * Return a straight line from a disc's center toward the free part of the picture. The line has length 1, so
+   * `getPointOnCurve(ray, d)` is the point at distance `d` in that direction.
+   */
   private createRayIntoOpenSpace(center: Point): Curve {
     const [x, y] = center;
     const [left, top] = this.sheet.frame;

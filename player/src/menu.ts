@@ -70,7 +70,8 @@ export class PopupMenu {
   }
 
   /**
-   * Close the menu once a click has done its work, unless it was in a form, on a disabled item, or opened a new menu.
+   * Close the menu after a click has been handled. The menu stays open if the click was in a form or on a disabled
+   * item, or if the click's handler has opened the menu anew.
    */
   private closeAfterClick(event: MouseEvent): void {
     const { session } = this;

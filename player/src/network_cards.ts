@@ -83,7 +83,10 @@ export class CardPlacer {
     }
   }
 
-  /** Return the ways to show a card that leave out little or nothing. Those that cover no line come first. */
+  /**
+   * Return the combinations of side and variant to try first for a device's card, from the best to the worst. All of
+   * them show the card completely or nearly so. The combinations that avoid the lines between devices come first.
+   */
   private listPreferredAttempts(device: number, variants: CardVariant[], isDetailed: boolean): CardAttempt[] {
     const { avoidedLines } = this;
     const completeVariants = variants.slice(0, COMPLETE_VARIANT_COUNT);
@@ -100,8 +103,9 @@ export class CardPlacer {
   }
 
   /**
-   * Return the variants to try on a device's best side. Among many devices, a card leaves something out rather than
-   * moving to another side. In a large frame, every card first tries the variants of a foreground device.
+   * Return the variants of a card to try on the best side of its device, before any other side is tried. Among many
+   * devices, these include the shortened variants, because a shorter card is better than one on a worse side. In a wide
+   * frame, they start with the more detailed variants that are otherwise reserved for foreground devices.
    */
   private chooseVariantsForBestSide(device: number, variants: CardVariant[], isDetailed: boolean): CardVariant[] {
     const { cards, stage } = this.board;
@@ -165,7 +169,10 @@ function chooseAlignment([left, , width]: Box, [discX]: Point): number {
   return 0.5;
 }
 
-/** Show devices one below the other in a panel, each with its first variant that fits. Stop at one that has none. */
+/**
+ * Draw devices one below the other in a panel, each as its disc and its annotations. Each device gets the fullest
+ * variant of its annotations that fits into the remaining height. Stop at the first device for which no variant fits.
+ */
 export function fillPanel(sheet: Sheet, board: Board, panel: Box, entries: PanelEntry[]): void {
   const [left, panelTop, width, panelHeight] = panel;
   const discSize = 2 * (board.stage.radius + DISC_MARGIN);

@@ -118,7 +118,10 @@ export class NetworkPicture implements DeviceDiscs {
     this.sheet.frame = [left, top, width, height - 0.1];
   }
 
-  /** Give the bottom line, whose top is at `y`, to the table if that needs it. Otherwise, put the notes there. */
+  /**
+   * Decide what the bottom line of the picture is used for. If the table is short of height, the frame grows to include
+   * that line. Otherwise, the line shows the notes. `y` is the top of the line.
+   */
   private layOutBottomLine(y: number): void {
     const { table, sheet } = this;
     if (table && this.measureSpareHeight(table) < this.dividerHeight) {
@@ -262,7 +265,10 @@ export class NetworkPicture implements DeviceDiscs {
     this.putPartitionName(name, Math.min(left, maxLeft), top + (DIVIDER_HEIGHT - TEXT_LINE_HEIGHT) / 2);
   }
 
-  /** Put each device's strip below or beside its disc. The panel shows what the strips of the foreground leave out. */
+  /**
+   * Put each device's strip, which holds its annotations, below or beside its disc. For the foreground devices, the
+   * annotations that do not fit into the strip are shown in the panel.
+   */
   private putTableStrips(table: Table): void {
     const { sheet, board } = this;
     const [width, height] = table.size;

@@ -82,7 +82,10 @@ function mirrorIntoQuadrants(horizontal: number, vertical: number): Side[] {
 
 // Devices
 
-/** Spread the devices over a frame, as far apart as still leaves space for their cards. */
+/**
+ * Spread the devices over a frame, as far apart as possible while leaving space for their cards. Several sizes are
+ * tried. Each is scored by its area times the quality of the places that remain for the cards.
+ */
 export function arrangeDevices(stage: Stage, frame: Box): Arrangement {
   if (isCrowd(stage)) {
     const [, , width, height] = getAreaOfCenters(stage, frame);
@@ -263,7 +266,11 @@ function listChannelLines({ channels, groups }: Stage, centers: Point[]): Segmen
   return lines;
 }
 
-/** Rank the sides of each device for its card. On the best side, a usual card covers nothing and is far from others. */
+/**
+ * For each device, order the sides of its disc by how well a card of the usual size fits there. The first side is the
+ * best one that overlaps neither a disc nor the card of an earlier device, if there is such a side. Also return the
+ * quality of the whole arrangement, which is the product of the qualities of the first sides.
+ */
 export function rankSides(stage: Stage, arrangement: Arrangement, frame: Box): SideRanking {
   const { centers } = arrangement;
   const cardSize = getUsualCardSize(stage, frame);

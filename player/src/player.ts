@@ -143,8 +143,9 @@ export class Player implements NetworkListener, WhyListener {
   }
 
   /**
-   * Go to the next step at which the filter stops, but not past a caption. At an open question, moving forward reveals
-   * the answer instead. `filterOverrides` change the filter for this move only.
+   * Go to the next step that the filter accepts, but stop early at a step with a caption. If the current caption asks a
+   * question that is still open, moving forward reveals the answer instead. `filterOverrides` change the filter for
+   * this move only.
    */
   move(direction: Direction, filterOverrides: Partial<StepFilter> = {}): void {
     if (direction === FORWARD && this.hasOpenQuestion) {

@@ -96,10 +96,11 @@ export function showPreviousCaption(captions: Caption[], stepNumber: number): vo
 }
 
 /**
- * Return the step of a failure with a headline that leaves the failure out, because the site's verdict describes it.
+ * Return a copy of a failing step whose headline gives the cause of the failure rather than the failure itself. This is
+ * used while the site's verdict already describes the failure.
  *
- * `failureStep` is the same step with the failure as its headline. Its aside says what led to the failure, and the part
- * of that up to the first "·" becomes the new headline.
+ * `failureStep` is the same step with the failure as its headline. Its aside (`above`) has the form "cause · more
+ * details". The cause becomes the new headline, and the details become the new aside.
  */
 export function rewordWithoutFailure(step: Step, failureStep: Step): Step {
   const aside = failureStep.above;

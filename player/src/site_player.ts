@@ -272,7 +272,10 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     return super.isPlaying || this.tour.isRunning;
   }
 
-  /** At the edge of a page that has only a part of its run, ask for the next page, which completes the move. */
+  /**
+   * Move by one step. A long run is split into pages. If the move would leave this page, ask Python for the neighboring
+   * page, and pass the move along so that the new page can complete it.
+   */
   override move(direction: Direction, filterOverrides: Partial<StepFilter> = {}): void {
     const leavesPage = direction === FORWARD
       ? this.stepIndex === this.lastIndex && this.interaction.has_later
@@ -411,7 +414,8 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
   }
 
   /**
-   * Open a menu with a column of actions and one of questions. A device is selected while its menu or state is open.
+   * Open the menu of a device, message or link, with one column of actions and one of questions. A device is selected
+   * while its menu is open, and stays selected afterward only if the state card is open.
    */
   private openTargetMenu(target: ActionTarget, anchor: DOMRect): void {
     const choice = this.choices.getChoice(target);
@@ -551,7 +555,10 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     fitSubtitle(this.story.about);
   }
 
-  /** While the site's verdict describes the failure, the headline of its step says what led to it instead. */
+  /**
+   * The step whose sentence is shown as the headline. Normally, the headline of a failing step describes the failure.
+   * While the site's verdict shows the same text, the headline describes the cause of the failure instead.
+   */
   protected override get headlineStep(): Step {
     const usualStep = super.headlineStep;
     const isHeadedByFailure = usualStep !== this.step;

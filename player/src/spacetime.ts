@@ -122,7 +122,10 @@ export class SpaceTimeView {
   }
 }
 
-/** Return the rows that a click can mean. Where a dense diagram draws no events, these are the nearest column's. */
+/**
+ * Return the rows of the events that a click can mean. A dense diagram draws few individual events, so if the click
+ * finds none there, return all rows of the nearest column.
+ */
 function findClickedRows(diagram: Diagram, point: Point): number[] {
   const rows = diagram.findRowsAt(point);
   const { axis } = diagram.grid;

@@ -22,6 +22,8 @@ export function stopsAt(filter: StepFilter, step: Step, event: EventRow | undefi
   if (filter.changes && !step.changes_mark) return false;
   if (filter.type && filter.type !== event.type) return false;
 
+  // If a broadcast counts as one step, its inner steps are skipped. A filter for changes still stops at them, and so
+  // does a filter for a device that is not the one acting.
   const isInsideBroadcast = filter.broadcasts && step.is_inner;
   if (filter.device === NOBODY) return filter.changes || !isInsideBroadcast;
   const involvesDevice = [event.source, event.destination, event.device].includes(filter.device);

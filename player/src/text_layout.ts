@@ -70,6 +70,7 @@ export function wrapText(text: string, maxWidth: number, maxLines: number, font:
     } else if (lines.length < maxLines && !lastLine.endsWith("…")) {
       lines.push(fits(word) ? word : truncate(word, fits));
     } else {
+      // The lines are used up, or the last line is already truncated. End it with an ellipsis and drop the rest.
       const withoutEllipsis = lastLine.replace(/…$/, "");
       lines[lines.length - 1] = truncate(`${withoutEllipsis} `, fits);
       break;

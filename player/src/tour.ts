@@ -56,7 +56,10 @@ export class Tour {
     this.timerId = window.setTimeout(() => this.moveOn(), delay);
   }
 
-  /** Make the next move and schedule the one after it. While nobody is watching or still reading, try again later. */
+  /**
+   * Move one step forward and schedule the next move. Postpone the move while the page is out of sight, or if it would
+   * replace a caption that the viewer has not had time to read.
+   */
   private moveOn(): void {
     const { player } = this;
     const nextStepHasCaption = player.story.captions.some(({ step }) => step === player.step.number + 1);
@@ -83,12 +86,15 @@ export class Tour {
     return time / stepsPerSecond;
   }
 
-  /** Return how long a step without a caption is shown. The farther apart the captions around it are, the shorter. */
+  /**
+   * Return how long a step without a caption is shown. The more steps lie between the captions before and after it, the
+   * less time each step gets.
+   */
   private computeStepTime(): number {
     const { run, step, stepsPerSecond } = this.player;
     const stops = [0, ...run.story.captions.map((caption) => caption.step), run.lastStep.number];
-    const nextStop = stops.findIndex((stepNumber) => stepNumber > step.number);
-    const stepCount = stops[nextStop]! - stops[nextStop - 1]!;
+    const nextStopIndex = stops.findIndex((stepNumber) => stepNumber > step.number);
+    const stepCount = stops[nextStopIndex]! - stops[nextStopIndex - 1]!;
     return clamp(TIME_BETWEEN_CAPTIONS / stepCount, MIN_STEP_TIME, MAX_STEP_TIME) / stepsPerSecond;
   }
 }

@@ -54,7 +54,10 @@ export class Traffic {
     this.journeys = deliverableArrows.slice(0, MAX_MESSAGES).map((arrow) => this.planJourney(story, arrow));
   }
 
-  /** A message whose fate the story does not know gets as far as a lost one, by the story's last event. */
+  /**
+   * Return the route of a message, the times at which it starts and ends, and how far it gets. A message that is still
+   * in transit when the story ends is treated like a lost message that stops at the last event.
+   */
   private planJourney({ rows, pills }: Story, { source, destination, start, end, fate }: Arrow): Journey {
     const { router } = this.picture;
     const firstEvent = rows[start]!;

@@ -61,7 +61,10 @@ export function isEmptyAnswer({ sentence, steps, lines, notes }: Why): boolean {
   return sentence === "" && steps.length === 0 && lines.length === 0 && notes.length === 0;
 }
 
-/** Return each step with its lines, in the order in which to show them, as `Why.timeline` does in Python. */
+/**
+ * Return the steps of an explanation in display order, each with its lines of code. Lines that belong to no step form
+ * one extra entry. `Why.timeline` does the same in Python.
+ */
 export function buildTimeline({ steps, lines }: Why): TimelineEntry[] {
   const entries = steps.map((step) => {
     const validIndices = (step.lines ?? []).filter((index) => index in lines);

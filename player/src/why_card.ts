@@ -49,8 +49,9 @@ export class WhyCard {
   }
 
   /**
-   * Return the message that the open answer points to, if a step is that of its question or its cause.
-   * Else return null.
+   * Return the serial number of the message that the open answer suggests asking about next, or null if there is none.
+   * The suggestion applies only at the step where the question was asked and at the step that the answer names as the
+   * cause.
    */
   findFollowUpMessage(stepNumber: number): number | null {
     if (!this.isOpen || !this.currentAnswer?.why.message) return null;

@@ -116,6 +116,7 @@ function redirectLink(
   } else if (actions.hasFile(path)) {
     setLinkAction(link, () => actions.showFile(path));
   } else if (lectureNumber === null || !actions.hasLecture(lectureNumber)) {
+    // The site does not have the target, so only the link's label remains.
     link.replaceWith(...link.childNodes);
   } else if (anchor && path.endsWith(".md") && !isSameText) {
     // A click shows just the passage. Opening the link in a new tab shows the whole lecture.
@@ -202,7 +203,10 @@ async function showPage(
   jumpTo(section);
 }
 
-/** Return the actions for a text in a dialog, which closes before one shows something behind it. */
+/**
+ * Return the actions for a text that is shown in a dialog. Running a command or showing a file
+ * closes the dialog first, because the dialog would cover the result.
+ */
 function adaptActionsToDialog(actions: TextActions, dialog: HTMLDialogElement): TextActions {
   return {
     run(words) {

@@ -50,6 +50,8 @@ export async function storeNewestEdition(): Promise<StoredEdition> {
   const isSameEdition = previous !== undefined && previous.edition.name === published.edition;
   const isUpdate = !isSameEdition || previous.version !== published.version;
   if (previous && isUpdate) {
+    // Record the lag before downloading, so that `isOverdue` can notice if the update keeps
+    // failing.
     const behindSince = previous.behindSince ?? Date.now();
     await cache.put(RECORD_URL, Response.json({ ...previous, behindSince }));
   }

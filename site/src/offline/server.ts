@@ -40,7 +40,10 @@ export async function fetchPublishedVersion(): Promise<PublishedVersion> {
   return response.json();
 }
 
-/** Return the edition of the server's page. If it has another name, an upload is only half done. */
+/**
+ * Return the edition that the server's `index.html` belongs to. Reject if its name is not
+ * `expectedName`, which happens while an upload of the site is only half done.
+ */
 export async function fetchEdition(expectedName: string): Promise<Edition> {
   const response = await fetchUncached("index.html");
   const html = await response.text();

@@ -59,8 +59,9 @@ async function findOpenPages(options: { includeUncontrolled: boolean }): Promise
 }
 
 /**
- * Store the server's edition, and return its version, or null if it cannot be stored completely.
- * `afterward` runs under the same lock, which keeps an old and a new service worker apart.
+ * Store the server's edition for offline use. Return its version, or null if it cannot be stored
+ * completely. A lock keeps an old and a new service worker from doing this at the same time.
+ * `afterward` is called with the stored edition while the lock is still held.
  */
 async function updateStore(
   afterward?: (stored: StoredEdition) => Promise<void>,

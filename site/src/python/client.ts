@@ -92,7 +92,10 @@ export class PythonClient {
     return this.#worker !== null && this.#readyWorkers.has(this.#worker);
   }
 
-  /** Return whether a different program than this job's may have changed the worker's Python. */
+  /**
+   * Return whether a job needs a fresh worker. That is the case if an earlier program may have
+   * modified the worker's Python itself, and the job has different files.
+   */
   #isTaintedFor(job: Job): boolean {
     return this.#taintingFiles !== null && this.#taintingFiles !== JSON.stringify(job.files);
   }
@@ -181,7 +184,11 @@ export class PythonClient {
     }
   }
 
-  /** Fail the pending job. Replace a worker that died in it, but not one that failed to load. */
+  /**
+   * Handle the death of the current worker, and fail the pending job with `verdict`. If the worker
+   * died while running a job, start another. Otherwise, as when Python fails to load, report it as
+   * broken; the next job then tries again.
+   */
   #handleCrash(verdict: Verdict): void {
     const wasRunningJob = this.#isReady && this.#pendingJob !== null;
     const lastLocation = this.#pendingJob?.lastLocation ?? null;

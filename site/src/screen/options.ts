@@ -175,8 +175,9 @@ export class OptionsForm {
   }
 
   /**
-   * Return the class that the student has just added, since that is probably the one to run. But if
-   * the current task has cases and its own class exists, that class should stay selected.
+   * Return the class that the student has just added to the program, since that is probably the one
+   * to run next. Return undefined if there is none, or if the current task has cases and the
+   * program defines the task's own class.
    */
   #chooseNewAlgorithm(definedNames: string[], oldNames: string[]): string | undefined {
     const task = this.#task;
@@ -186,7 +187,8 @@ export class OptionsForm {
   }
 
   /**
-   * Switch the network when the selected algorithm is designed for another one than the last was.
+   * Select the type of network that the selected algorithm is designed for. The student's own
+   * choice of network is kept as long as the algorithms are designed for the same type.
    */
   #followAlgorithmNetwork(): void {
     const network = this.#lecture.in_rounds.includes(getValue("algorithm")) ? "sync" : "async";

@@ -200,7 +200,10 @@ export class RunController {
     this.showOutcome(outcome, files, algorithm ? `(${algorithm})` : "");
   }
 
-  /** Show the verdict and the run that some programs have had. The `remark` follows the verdict. */
+  /**
+   * Show the verdict and the run of a finished job. `files` are the programs that the job ran, and
+   * `remark` is shown after the verdict.
+   */
   showOutcome(outcome: Outcome, files: ProgramFiles, remark = ""): void {
     const { text, tone, hint, place } = outcome.verdict ?? NO_VERDICT;
     const isFailure = tone === "bad";
@@ -279,7 +282,8 @@ export class RunController {
   }
 
   /**
-   * Show an update on a job of some lecture. Its output is dropped once the student has left that.
+   * Show an update from a job that was started in `lecture`. If the student has since opened
+   * another lecture, only the progress is shown.
    */
   #showJobUpdate(job: Job, lecture: Lecture, update: JobUpdate): void {
     const isCurrentLecture = lecture === this.#lecture;

@@ -90,7 +90,10 @@ export class Stage {
     this.#send({ kind: "busy", isBusy });
   }
 
-  /** Tell the player that the report no longer describes its run's failure, so it has to itself. */
+  /**
+   * Tell the player that the report no longer shows the verdict on its run. The player then
+   * describes the run's failure itself.
+   */
   detachVerdict(): void {
     this.#send({ kind: "verdict gone" });
   }
@@ -104,8 +107,9 @@ export class Stage {
   }
 
   /**
-   * Load a player's HTML behind the previous player, which stays until the new one has drawn. So
-   * nothing flickers, and both share one browser process, which takes longer to start than a run.
+   * Load a player's HTML into a new frame. The previous frame stays on top until the new player has
+   * drawn. This avoids flicker, and lets the new frame reuse the old frame's browser process, which
+   * is slow to start.
    */
   #openPlayer(html: string, opening: Opening): void {
     const frame = createElement("iframe", {
@@ -128,7 +132,10 @@ export class Stage {
     this.container.prepend(frame);
   }
 
-  /** Remove whatever covers the newest player. If that had the focus, the player inherits it. */
+  /**
+   * Remove the older frames and messages that cover the newest player. If one of them had the
+   * focus, move the focus to that player.
+   */
   #removeOlderContent(): void {
     const olderElements = Array.from(this.container.children).filter(
       (child) => child !== this.#frame,

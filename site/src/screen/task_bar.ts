@@ -67,7 +67,8 @@ function createBox(state: BoxState): HTMLElement {
 }
 
 /**
- * Show the points. They are green only if they are full, and the editor's program earned them all.
+ * Show the student's points. They are green only if the student has full points, and has not edited
+ * the program since its cases passed.
  */
 function updatePointsButton(progress: LectureProgress, programId: string): void {
   const { results } = progress;

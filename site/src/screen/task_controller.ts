@@ -195,7 +195,8 @@ export class TaskController {
   }
 
   /**
-   * Name a case for the progress bar. One that the requested cases only depend on comes "first".
+   * Return the progress bar's text for the case that is running. The text starts with "First" if
+   * the case was not requested, and runs only because a requested case depends on it.
    */
   #describeRunningCase(grading: GradingJob, caseName: string): string {
     const testCase = this.#findCase(caseName);
@@ -250,7 +251,11 @@ export class TaskController {
     return undefined;
   }
 
-  /** Name the graded task if the student has left it, and say how to hand in at full points. */
+  /**
+   * Return a grading verdict with two additions. Its text names the graded task if the student has
+   * since selected another. Its hint says how to hand in if the program in the editor has earned
+   * full points.
+   */
   #amendVerdict(verdict: Verdict, { task, files }: GradingJob): Verdict {
     let { text, hint } = verdict;
     if (task && task !== this.currentTask) text = `Task ${task.label}: ${text}`;
@@ -279,7 +284,8 @@ export class TaskController {
   }
 
   /**
-   * Handle a click on a case: show its result or that of its blocker, or grade it if it has none.
+   * Handle a click on a case by showing its result. For a blocked case, show the result of the case
+   * that blocks it. If the case has no result yet, grade the current task.
    */
   #selectCase({ name }: Case): void {
     const gradedCase = this.#gradedCases.get(name);

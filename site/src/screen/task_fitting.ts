@@ -125,7 +125,8 @@ function listFoldablesKeepingText(): Element[] {
 }
 
 /**
- * Return what to fold, in order: the text, the passed rows, and the others but the selected one.
+ * Return the elements to hide, in order, when the checklist has priority: the task's text, the rows
+ * of passed cases, and then the other rows. The selected row is never hidden.
  */
 function listFoldablesKeepingChecks(): Element[] {
   const rowsBottomUp = Array.from(getElement("checklist").children).reverse();

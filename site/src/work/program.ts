@@ -221,8 +221,12 @@ export class StudentProgram {
     this.#save();
   }
 
-  /** Take over another tab's state. If that lacks changes of this tab, save those as a version. */
+  /**
+   * Replace this tab's state with the state that another tab has stored. If that state lacks
+   * changes made in this tab, first save this tab's text as a version and report the conflict.
+   */
   #adoptState(otherState: ProgramState): void {
+    // The vector clocks count how many of this tab's changes each state includes.
     const ownChanges = this.#state.clock[this.#tabId] ?? 0;
     const includedChanges = otherState.clock[this.#tabId] ?? 0;
     if (includedChanges < ownChanges && this.isModified && otherState.text !== this.text) {
@@ -265,7 +269,10 @@ export class StudentProgram {
     }
   }
 
-  /** Save a text as a version, and return its key. A text without work is skipped, and gives "". */
+  /**
+   * Save a text as a version, and return the version's key. A blank text or the unchanged template
+   * is not worth saving; the key is then "".
+   */
   #saveVersion(reason: string, worth: number, text: string): string {
     if (text === this.template || !text.trim()) return "";
     this.#lastVersionTime = Date.now();
@@ -279,6 +286,7 @@ export class StudentProgram {
     const state = { ...this.#state, ...changes };
     if (state.text === this.template) state.template = this.#templateFingerprint;
     const usesCurrentTemplate = state.template === this.#templateFingerprint;
+    // `passed` lists the templates that must not be offered to the student as an update.
     if (state.template !== previousTemplate) {
       // After a switch, a tab of an older edition must not offer its template as the newer one.
       // When a switch is undone, the current template is to be offered again.

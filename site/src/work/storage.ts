@@ -27,6 +27,7 @@ export class PrefixedStorage {
   get(key: string): string | null {
     const storedValue = this.#read(key);
     const unsaved = this.#unsavedValues.get(key);
+    // The value in memory counts only as long as no other tab has stored a newer one.
     return unsaved?.storedValue === storedValue ? unsaved.value : storedValue;
   }
 
@@ -73,7 +74,11 @@ export class PrefixedStorage {
     });
   }
 
-  /** Move evictable values into memory until a new one fits. If it never does, put them back. */
+  /**
+   * Make room for a value in a full storage, and write it. Evictable values are moved into memory
+   * one by one until the new value fits. If it never fits, store the evicted values again and
+   * return false.
+   */
   #evictAndWrite(key: string, value: string): boolean {
     const candidates = this.listEvictableKeys().filter(
       (candidate) => candidate !== key && !this.isUnsaved(candidate),

@@ -48,7 +48,11 @@ export class VersionStore {
     return versions.sort((a, b) => b.time - a.time);
   }
 
-  /** Save a version, and return its key. It replaces duplicates that say no more than it does. */
+  /**
+   * Save a version, and return its key. An older version with the same text is removed if it has
+   * the same reason, or was only saved while typing. A version that is saved while typing is not
+   * added if its text is stored already; the existing key is returned instead.
+   */
   add(content: Omit<Version, "key" | "time">): string {
     const versions = this.list(content.file);
     const duplicates = versions.filter((version) => version.text === content.text);
@@ -69,7 +73,11 @@ export class VersionStore {
     return key;
   }
 
-  /** Group a file's typing versions by age, on a logarithmic scale, and keep the oldest of each. */
+  /**
+   * Thin out the versions of a file that were saved while typing, so that fewer remain the older
+   * they are. They are grouped by the logarithm of their age, and each group keeps its oldest
+   * version. The version with `protectedKey` always stays.
+   */
   #thinOutTypingVersions(file: string, protectedKey: string): void {
     const typingVersions = this.list(file).filter(
       (version) => version.worth === VERSION_WORTH.typing,
