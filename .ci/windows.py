@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The stage `windows`: the same commands on Linux and under Wine give the same files.
+"""The CI stage `windows`: checks that commands write the same files on Linux and under Wine.
 
 It needs `wine.py install`, and a display. Each system works in a fresh copy of the project.
 """
@@ -13,81 +13,102 @@ from pathlib import Path
 
 import wine
 
-PATIENCE = 300
-"""Seconds after which a command counts as hanging."""
-FIRST_START = "--lecture 0 --algorithm PingPong --type async --devices 3"
-RECORDING = (
+TIMEOUT_SECONDS = 300
+"""A command that takes longer than this is considered to hang."""
+FIRST_COMMAND = "--lecture 0 --algorithm PingPong --type async --devices 3"
+RECORD_COMMAND = (
     "--exercises tests/solutions --lecture 4 --algorithm RicartAgrawala --seed 1 --record run.jsonl"
 )
-CLASS = "grade --lecture 1 --seeds 1 --submissions class --results results --gradebook grades.csv"
+GRADE_COMMAND = (
+    "grade --lecture 1 --seeds 1 --submissions class --results results --gradebook grades.csv"
+)
 STUDENTS = {
     "Jürgen Ø": "",
     "reads text": "assert open(__file__).read().endswith('\\u201d\\n')  # \u201d\n",
     "imports tqdm": "from tqdm import tqdm\nlist(tqdm(range(3)))\n",
     "mistypes": "class RingGossip(Gossip):\n  def run(self):\n    from helper import partnr\n",
 }
-"""What each has added to the solution of lecture 1."""
+"""The code that each student appends to the solution of lecture 1."""
 
 
 def copy_project(folder):
-    """Copy the files that git has or would take into a folder, and add a class."""
-    listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    for name in subprocess.check_output(listing, cwd=wine.PROJECT, text=True).split("\0"):
-        if (wine.PROJECT / name).is_file():
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(wine.PROJECT / name, folder / name)
-    solution = (folder / "tests" / "solutions" / "exercise1.py").read_text("utf-8")
-    for student, lines in STUDENTS.items():
-        (own := folder / "class" / student).mkdir(parents=True)
-        (own / "exercise1.py").write_text(solution + lines, "utf-8")
-        (own / "helper.py").write_text("partner = 1\n", "utf-8")
+    """Copy the project into a folder, without the files that git ignores."""
+    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    listing = subprocess.check_output(command, cwd=wine.PROJECT, text=True)
+    for name in listing.split("\0"):
+        source = wine.PROJECT / name
+        if source.is_file():
+            target = folder / name
+            target.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(source, target)
 
 
-def on_linux(*arguments, cwd):
-    """Start the Python of Linux as `wine.start` does that of Windows."""
-    own = wine.PROJECT / ".venv" / "bin" / "python"
-    command = [own if own.exists() else sys.executable, *arguments]
-    return subprocess.Popen(command, cwd=cwd, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+def write_submissions(project):
+    """Write the submissions of the `STUDENTS` into the folder `class` of a project."""
+    solution = (project / "tests" / "solutions" / "exercise1.py").read_text("utf-8")
+    for student, extra_code in STUDENTS.items():
+        submission = project / "class" / student
+        submission.mkdir(parents=True)
+        (submission / "exercise1.py").write_text(solution + extra_code, "utf-8")
+        (submission / "helper.py").write_text("partner = 1\n", "utf-8")
 
 
-def run(start, folder, command):
-    """Run Python with a command line; end with its output if it fails."""
-    process = start(*command.split(), cwd=folder)
+def start_linux_python(*arguments, cwd):
+    """Start Python on Linux with its output in a pipe, like `wine.start_python`."""
+    venv_python = wine.PROJECT / ".venv" / "bin" / "python"
+    python = venv_python if venv_python.exists() else sys.executable
+    return subprocess.Popen(
+        [python, *arguments], cwd=cwd, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+    )
+
+
+def run_python(start_python, folder, command):
+    """Run Python with a command line. If it fails or hangs, exit with its output."""
+    process = start_python(*command.split(), cwd=folder)
     try:
-        output, _ = process.communicate(timeout=PATIENCE)
-    except subprocess.TimeoutExpired as hanging:
+        output, _ = process.communicate(timeout=TIMEOUT_SECONDS)
+    except subprocess.TimeoutExpired as error:
         process.kill()
-        output = (hanging.output or b"") + f"\nNot done after {PATIENCE} s".encode()
-    if process.wait():
+        output = error.output or b""
+        output += f"\nNot done after {TIMEOUT_SECONDS} s".encode()
+    if process.wait() != 0:
         sys.exit(f"python {command}\n{output.decode('utf-8', 'replace')}")
 
 
-def results(start, folder):
-    """Return what the commands leave on one system, by what it is."""
+def produce_files(start_python, folder):
+    """Run the commands in a fresh copy of the project, and return the lines of each result."""
     copy_project(folder)
-    for command in (FIRST_START, RECORDING, CLASS):
-        run(start, folder, f"exercise_runner.py {command}")
+    write_submissions(folder)
+    for command in (FIRST_COMMAND, RECORD_COMMAND, GRADE_COMMAND):
+        run_python(start_python, folder, f"exercise_runner.py {command}")
     return {
         "recording": (folder / "run.jsonl").read_bytes().splitlines(keepends=True),
-        "gradebook": (folder / "grades.csv").read_bytes().splitlines(),  # each system's line ends
+        # A gradebook has the line endings of its system, so they are not compared.
+        "gradebook": (folder / "grades.csv").read_bytes().splitlines(),
     }
 
 
+def compare_lines(name, linux_lines, windows_lines):
+    """Exit at the first line in which the two versions of the file called `name` differ."""
+    for linux_line, windows_line in zip_longest(linux_lines, windows_lines):
+        if linux_line != windows_line:
+            sys.exit(f"The {name} differs.\nLinux:   {linux_line}\nWindows: {windows_line}")
+    print(f"The {name} is that of Linux, in all {len(linux_lines)} lines")
+
+
 def main():
-    """Compare the systems, and try the window."""
+    """Compare the files of the two systems, and check the start window under Wine."""
     with (
-        tempfile.TemporaryDirectory() as linux,
-        tempfile.TemporaryDirectory(prefix="Studium Jürgen Ø ", dir=wine.DRIVE) as windows,
-        wine.desktop(),
+        tempfile.TemporaryDirectory() as linux_folder,
+        tempfile.TemporaryDirectory(prefix="Studium Jürgen Ø ", dir=wine.DRIVE) as windows_folder,
+        wine.keep_desktop_open(),
     ):
-        found = results(wine.start, Path(windows))
+        windows_files = produce_files(wine.start_python, Path(windows_folder))
         print("The first start has installed what it needs")
-        for what, lines in results(on_linux, Path(linux)).items():
-            for pair in zip_longest(lines, found[what]):
-                if pair[0] != pair[1]:
-                    sys.exit("The {} differs.\nLinux:   {}\nWindows: {}".format(what, *pair))
-            print(f"The {what} is that of Linux, in all {len(lines)} lines")
-        run(wine.start, windows, ".ci/stop_in_window.py")
+        linux_files = produce_files(start_linux_python, Path(linux_folder))
+        for name, linux_lines in linux_files.items():
+            compare_lines(name, linux_lines, windows_files[name])
+        run_python(wine.start_python, windows_folder, ".ci/stop_in_window.py")
         print("The start window has opened, and Stop has left no process")
 
 

@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 DOCS = Path(__file__).resolve().parent
-sys.path[:1] = [str(DOCS.parent)]
+sys.path[0] = str(DOCS.parent)  # import from the project, not from `docs`
 
 from emulators.bootstrap.dependencies import ensure
 

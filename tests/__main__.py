@@ -1,7 +1,7 @@
 """`python3 tests`: test the framework quickly; `python3 tests --all`: all of it.
 
 The quick tests leave out what is marked `slow` or `content`, and most cases of what is marked
-`sampled`. `tests/lectures`, which judges submissions, is no part of either. Other arguments go to
+`sampled`. `tests/lectures`, which grades submissions, is not part of either. Other arguments go to
 pytest: `python3 tests -k gossip`. Missing tools are installed first.
 """
 
@@ -9,10 +9,10 @@ import os
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[:1] = [ROOT]  # in place of `tests`, whose folders are no packages of their own
-sys.dont_write_bytecode = False  # hundreds of processes would each compile the framework anew
+sys.path[0] = ROOT  # replaces `tests`, whose folders must not become top-level packages
+sys.dont_write_bytecode = False  # hundreds of processes would each compile the framework again
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
-os.environ.setdefault("TEACHING_FRAMEWORK_SEEDS", "suite")  # a run without --seed repeats, too
+os.environ.setdefault("TEACHING_FRAMEWORK_SEEDS", "suite")  # makes runs without --seed repeatable
 
 from emulators.bootstrap.dependencies import ensure
 
@@ -20,7 +20,7 @@ ensure("test")
 
 import pytest
 
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 
 WORKERS = ["-n", str(os.cpu_count() or 1), "--dist", "worksteal"]
 PLUGINS = ["-p", "tests.sampling", "-p", "tests.garbage_collection", "-p", "tests.windows_lacks"]
@@ -37,20 +37,28 @@ This tests the framework, not your solutions. For your own work:
 DURATION = "It takes 1 min 40 s on two cores. All of it: python3 tests --all"
 
 
+def build_pytest_arguments(arguments: list[str]) -> list[str]:
+    """Return the suite's own options, followed by the user's `arguments` other than `--all`."""
+    overrides = [f"-o{setting}" for setting in SETTINGS]
+    marker_expression = "" if "--all" in arguments else "not slow"
+    user_options = [argument for argument in arguments if argument != "--all"]
+    return [*WORKERS, *PLUGINS, *overrides, "-m", marker_expression, *user_options]
+
+
 def main() -> int:
     """Run pytest from the project's folder, wherever the command was typed."""
     os.chdir(ROOT)
-    given = sys.argv[1:]
-    chosen = [argument for argument in given if argument != "--all"]
-    print(INTRODUCTION, *([] if given else [DURATION]), sep="\n", flush=True)
-    options = [*WORKERS, *PLUGINS, *(f"-o{setting}" for setting in SETTINGS)]
-    options += ["-m", "" if "--all" in given else "not slow"]
-    status = int(pytest.main([*options, *chosen]))
-    if not given:
+    arguments = sys.argv[1:]
+    print(INTRODUCTION, flush=True)
+    if not arguments:
+        print(DURATION, flush=True)
+
+    status = int(pytest.main(build_pytest_arguments(arguments)))
+
+    if not arguments:
         print("Left out: slow tests and most checks of the course's content; --all runs them.")
-    solved = changed()
-    if solved:
-        print(f"Left out, because you have changed them: {', '.join(solved)}")
+    if changed_files := find_changed_exercises():
+        print(f"Left out, because you have changed them: {', '.join(changed_files)}")
     return status
 
 

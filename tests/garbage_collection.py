@@ -1,4 +1,4 @@
-"""A plugin that keeps the garbage collector from going through what earlier tests have left."""
+"""A plugin that saves time by keeping the garbage collector from rescanning long-lived objects."""
 
 import gc
 
@@ -7,7 +7,7 @@ import pytest
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection():
-    """Look for no garbage while the tests are imported and listed, since nearly all of it stays."""
+    """Pause the garbage collector while tests are collected, as nearly all new objects survive."""
     gc.disable()
     try:
         return (yield)
@@ -17,6 +17,6 @@ def pytest_collection():
 
 
 def pytest_runtest_setup():
-    """Collect the garbage of the test before, and exempt what remains from later collections."""
+    """Collect the previous test's garbage, and exempt what remains from later collections."""
     gc.collect()
     gc.freeze()

@@ -1,4 +1,4 @@
-"""How the suites run an exercise: quietly, with everything that came of it in one result."""
+"""Runs an exercise for a test, and collects its output and its results in one object."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SOLUTIONS = Path(__file__).resolve().parent / "solutions"
 
 @dataclass
 class Outcome:
-    """What came of a run."""
+    """The results of a run, with everything that it printed in `output`."""
 
     devices: list[Device]
     failures: list[Failure]
@@ -44,19 +44,23 @@ def run(
     quiet: bool = True,
     **options: Any,
 ) -> Outcome:
-    """Run an algorithm of the templates, or of the reference solutions."""
-    exercises = options.pop("exercises", SOLUTIONS if solution else EXERCISES)
+    """Run an algorithm from the templates, or from the reference solutions if `solution` is set.
+
+    The option `properties` lists property objects to check. All others go to `RunConfig`.
+    """
+    default_folder = SOLUTIONS if solution else EXERCISES
+    exercises = options.pop("exercises", default_folder)
     properties = options.pop("properties", ())
     config = RunConfig(lecture, algorithm, type, devices, seed, exercises, **options)
     output = io.StringIO()
     with (
         contextlib.redirect_stdout(output),
         contextlib.redirect_stderr(output),
-        prepared(config, quiet=quiet, trace=True, properties=properties) as made,
+        prepared(config, quiet=quiet, trace=True, properties=properties) as prepared_run,
     ):
-        result = made.go()
+        result = prepared_run.go()
         result.emulator.print_result()
-    assert made.trace is not None
+    assert prepared_run.trace is not None
     return Outcome(
         devices=result.devices,
         failures=result.failures,
@@ -64,7 +68,7 @@ def run(
         todos=result.todos,
         output=output.getvalue(),
         module=result.module,
-        trace=made.trace,
+        trace=prepared_run.trace,
         statistics=result.statistics,
         violations=result.violations,
     )

@@ -12,22 +12,22 @@ import pytest
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     """Mark what the quick tests leave out as slow, and what CI leaves out as exhaustive."""
-    not_slow = [item for item in items if not item.get_closest_marker("slow")]
-    for item in not_slow:
+    quick_items = [item for item in items if not item.get_closest_marker("slow")]
+    for item in quick_items:
         if item.get_closest_marker("content") and not item.get_closest_marker("sampled"):
             item.add_marker(pytest.mark.slow)
-    for item in outside_the_sample(not_slow, "sampled"):
+    for item in find_unsampled_cases(quick_items, "sampled"):
         item.add_marker(pytest.mark.slow)
-    for item in outside_the_sample(items, "sampled_in_ci"):
+    for item in find_unsampled_cases(items, "sampled_in_ci"):
         item.add_marker(pytest.mark.exhaustive)
 
 
-def outside_the_sample(items, marker_name):
-    """Of each test with the marker `marker_name(every=n)`, yield all but every n-th case."""
-    seen = Counter()
+def find_unsampled_cases(items, marker_name):
+    """Yield all but every n-th case of each test that is marked with `marker_name(every=n)`."""
+    case_counts = Counter()
     for item in items:
         marker = item.get_closest_marker(marker_name)
         if marker:
-            if seen[item.function] % marker.kwargs["every"]:
+            if case_counts[item.function] % marker.kwargs["every"] != 0:
                 yield item
-            seen[item.function] += 1
+            case_counts[item.function] += 1

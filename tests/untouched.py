@@ -1,7 +1,7 @@
-"""Which exercise files are as they were published: what a student has changed is no test of ours.
+"""Finds the exercise files that a student has changed, so that the framework's tests can skip them.
 
-`python3 -m tests.untouched` writes the digests anew, after a change of the published files; also
-the copy of them by which given code is told from a student's own.
+After changing a template, run `python3 -m tests.untouched`. It updates the stored digests, and the
+manifest with which the framework tells provided code from a student's own.
 """
 
 from __future__ import annotations
@@ -19,49 +19,61 @@ DIGESTS = Path(__file__).with_name("untouched.sha256")
 
 
 @cache
-def digests() -> dict[str, str]:
-    """Return the digest of each exercise file, whatever its line breaks are."""
+def compute_digests() -> dict[str, str]:
+    """Return the digest of each exercise file by name, ignoring the style of its line endings."""
+    # Sorting by length first puts exercise2.py before exercise10.py.
     files = sorted(EXERCISES.glob("*.py"), key=lambda file: (len(file.name), file.name))
-    texts = {file.name: file.read_bytes().replace(b"\r\n", b"\n") for file in files}
-    return {name: hashlib.sha256(text).hexdigest() for name, text in texts.items()}
+    digests = {}
+    for file in files:
+        content = file.read_bytes().replace(b"\r\n", b"\n")
+        digests[file.name] = hashlib.sha256(content).hexdigest()
+    return digests
 
 
-def published() -> dict[str, str]:
-    """Return the digests that are written down."""
-    lines = DIGESTS.read_text(encoding="utf-8").splitlines()
-    return {name: digest for digest, name in map(str.split, lines)}
+def read_published_digests() -> dict[str, str]:
+    """Return the digest of each exercise file as it was published, by name."""
+    digests = {}
+    for line in DIGESTS.read_text(encoding="utf-8").splitlines():
+        digest, name = line.split()
+        digests[name] = digest
+    return digests
 
 
-def changed() -> list[str]:
+def find_changed_exercises() -> list[str]:
     """Return the names of the exercise files that were changed or added."""
-    known = published()
-    return [name for name, digest in digests().items() if known.get(name) != digest]
+    published_digests = read_published_digests()
+    current_digests = compute_digests()
+    return [
+        name for name, digest in current_digests.items() if published_digests.get(name) != digest
+    ]
 
 
 def skip_changed() -> None:
     """Skip a test as soon as it reads or executes a file that a student has changed."""
     import pytest
 
-    files = {str(EXERCISES / name): name for name in changed()}
+    names_by_path = {str(EXERCISES / name): name for name in find_changed_exercises()}
 
-    def leave_out(event: str, arguments: tuple[Any, ...]) -> None:
-        if event == "open" and "PYTEST_CURRENT_TEST" in os.environ:  # not to list what there is
-            file = arguments[0]
+    def skip_on_access(event: str, arguments: tuple[Any, ...]) -> None:
+        # While tests are being collected, they may read the files to list their cases.
+        if event == "open" and "PYTEST_CURRENT_TEST" in os.environ:
+            path, *_ = arguments
         elif event == "compile":
-            file = arguments[1]
+            _source, path = arguments
         elif event == "exec":
-            file = getattr(arguments[0], "co_filename", None)
+            (code,) = arguments
+            path = getattr(code, "co_filename", None)
         else:
             return
-        if name := files.get(file):
+        if name := names_by_path.get(path):
             pytest.skip(f"exercises/{name} has changed", allow_module_level=True)
 
-    if files:
-        sys.addaudithook(leave_out)
+    if names_by_path:
+        sys.addaudithook(skip_on_access)
 
 
-def list_templates(course: Path) -> bool:
-    """Write down the templates of a course; return whether any of them has changed."""
+def update_template_manifest(course: Path) -> bool:
+    """Record the templates of a course in its manifest. Return whether that was out of date."""
     from emulators.course.manifest import (
         Manifest,
         content_digest,
@@ -70,24 +82,25 @@ def list_templates(course: Path) -> bool:
     )
     from emulators.course.provided_templates import TEMPLATE_MANIFEST
 
-    texts = {f"exercises/{file.name}": file.read_bytes() for file in course.glob("exercises/*.py")}
-    known = (
-        json.loads((course / TEMPLATE_MANIFEST).read_bytes())["files"]
-        if (course / TEMPLATE_MANIFEST).is_file()
-        else {}
-    )
-    if {name: known[name]["digest"] for name in known} == {
-        n: content_digest(texts[n]) for n in texts
-    }:
+    files = course.glob("exercises/*.py")
+    templates = {f"exercises/{file.name}": file.read_bytes() for file in files}
+    current_digests = {name: content_digest(content) for name, content in templates.items()}
+
+    manifest_path = course / TEMPLATE_MANIFEST
+    recorded_digests = {}
+    if manifest_path.is_file():
+        recorded_entries = json.loads(manifest_path.read_bytes())["files"]
+        recorded_digests = {name: entry["digest"] for name, entry in recorded_entries.items()}
+    if recorded_digests == current_digests:
         return False
-    (course / TEMPLATE_MANIFEST).parent.mkdir(exist_ok=True)
-    (course / TEMPLATE_MANIFEST).write_bytes(
-        encode_manifest(Manifest({n: make_manifest_entry(n, texts[n]) for n in texts}, ""))
-    )
+
+    entries = {name: make_manifest_entry(name, content) for name, content in templates.items()}
+    manifest_path.parent.mkdir(exist_ok=True)
+    manifest_path.write_bytes(encode_manifest(Manifest(entries, "")))
     return True
 
 
 if __name__ == "__main__":
-    text = "".join(f"{digest}  {name}\n" for name, digest in digests().items())
+    text = "".join(f"{digest}  {name}\n" for name, digest in compute_digests().items())
     DIGESTS.write_text(text, encoding="utf-8", newline="\n")
-    list_templates(EXERCISES.parent)
+    update_template_manifest(EXERCISES.parent)

@@ -1,4 +1,4 @@
-"""Skips a test at the moment when it needs what Windows or Wine lacks, and says which."""
+"""A plugin that skips a test as soon as it needs a feature that Windows or Wine lacks."""
 
 import os
 import sys
@@ -7,12 +7,15 @@ from pathlib import Path
 
 import pytest
 
-_NO_PRIVILEGE = 1314
-_OF_RUST = ("cryptography.", "grimp.", "pydantic_core.")
-"""Packages with code in Rust, which needs bcryptprimitives.dll."""
+_ERROR_PRIVILEGE_NOT_HELD = 1314
+_RUST_PACKAGE_PREFIXES = ("cryptography.", "grimp.", "pydantic_core.")
+"""Packages with extensions written in Rust, which need bcryptprimitives.dll."""
+
+_original_symlink_to = Path.symlink_to
+_original_create_module = ExtensionFileLoader.create_module
 
 
-def _lacks_library_of_rust():
+def _is_bcryptprimitives_missing():
     import ctypes
 
     try:
@@ -24,30 +27,36 @@ def _lacks_library_of_rust():
 
 def need_rust(package):
     """Skip the test on a system that cannot load this package, which has code in Rust."""
-    if sys.platform == "win32" and _lacks_library_of_rust():
+    if sys.platform == "win32" and _is_bcryptprimitives_missing():
         reason = f"Wine lacks bcryptprimitives.dll, which {package} needs"
         pytest.skip(reason, allow_module_level=True)
 
 
-def _symlink_to(path, *arguments, real=Path.symlink_to, **named):
-    if not sys._getframe(1).f_code.co_filename.startswith(os.path.dirname(__file__)):
-        return real(path, *arguments, **named)  # pytest makes links, too, and does without
+def _symlink_or_skip(path, *args, **kwargs):
+    """Stand in for `Path.symlink_to`, and skip the test if the system cannot create the link."""
+    caller_file = sys._getframe(1).f_code.co_filename
+    if not caller_file.startswith(os.path.dirname(__file__)):
+        # pytest creates links too, and handles a failure itself.
+        _original_symlink_to(path, *args, **kwargs)
+        return
     try:
-        real(path, *arguments, **named)
+        _original_symlink_to(path, *args, **kwargs)
     except OSError as error:
-        if error.winerror != _NO_PRIVILEGE:
+        if error.winerror != _ERROR_PRIVILEGE_NOT_HELD:
             raise
         pytest.skip("Windows lets only administrators and developers make symbolic links")
     if not os.path.lexists(path):
         pytest.skip("Wine makes no symbolic links")
 
 
-def _create_module(loader, spec, real=ExtensionFileLoader.create_module):
-    if spec.name.startswith(_OF_RUST):
-        need_rust(spec.name.partition(".")[0])
-    return real(loader, spec)
+def _create_module_or_skip(loader, spec):
+    """Load an extension module, or skip the test if it is written in Rust and cannot load."""
+    if spec.name.startswith(_RUST_PACKAGE_PREFIXES):
+        package, _, _ = spec.name.partition(".")
+        need_rust(package)
+    return _original_create_module(loader, spec)
 
 
 if sys.platform == "win32":
-    Path.symlink_to = _symlink_to
-    ExtensionFileLoader.create_module = _create_module
+    Path.symlink_to = _symlink_or_skip
+    ExtensionFileLoader.create_module = _create_module_or_skip

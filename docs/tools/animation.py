@@ -1,6 +1,6 @@
 """Makes the animation of README.md: ``.venv/bin/python docs/tools/animation.py``.
 
-It plays Raft as a person would, bookmarks some steps, and exports the saved run.
+It steps through a run of Raft, bookmarks some steps, and exports the saved run.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import sys
 import tempfile
 from contextlib import closing
 from pathlib import Path
+from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
@@ -20,44 +21,66 @@ from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.stepper import Stepper
 
 TARGET = ROOT / "docs" / "pictures" / "raft.gif"
-LARGEST = 1_000_000
+MAX_FILE_BYTES = 1_000_000
 RUN = RunConfig(18, "Replication", "async", 6, seed=1, exercises=ROOT / "tests" / "solutions")
+MAX_STEPS_TO_CONDITION = 500
+MAX_STEPS_TO_DELIVER = 20
+
+
+class Shot(NamedTuple):
+    """A bookmark in the run. To reach it, do `action`, and run to the condition `until`."""
+
+    caption: str
+    action: str = ""
+    until: str = ""
+
+
 SCENE = (
-    ("live", "device[0].role == 'leader'", "Five Raft servers elect a leader."),
-    (
-        "request 0 submit A",
-        "all(device[n].commit_index == 1 for n in (0, 1, 2, 3, 4))",
+    Shot("Five Raft servers elect a leader.", action="live", until="device[0].role == 'leader'"),
+    Shot(
         "You submit A, and all five commit it.",
+        action="request 0 submit A",
+        until="all(device[n].commit_index == 1 for n in (0, 1, 2, 3, 4))",
     ),
-    ("partition 0 1 | 2 3 4", "", "You cut the leader off from the majority."),
-    ("request 0 submit X", "", "It still takes a request. Can it commit X?"),
-    ("", "len(device[1].log) == 2", "Only two of five servers get X. That is no majority."),
-    ("timeout 4", "device[4].role == 'candidate'", "On the other side, an election begins."),
-    ("", "device[4].role == 'leader'", "There are two leaders, in different terms."),
-    ("request 4 submit Y", "device[4].commit_index == 2", "You submit Y to the new leader."),
-    ("heal", "", "You heal the network."),
-    ("", "device[0].commit_index == 2", "The old leader steps down. X was never committed."),
-    ("", "device[1].commit_index == 2", "All five logs agree again."),
+    Shot("You cut the leader off from the majority.", action="partition 0 1 | 2 3 4"),
+    Shot("It still takes a request. Can it commit X?", action="request 0 submit X"),
+    Shot("Only two of five servers get X. That is no majority.", until="len(device[1].log) == 2"),
+    Shot(
+        "On the other side, an election begins.",
+        action="timeout 4",
+        until="device[4].role == 'candidate'",
+    ),
+    Shot("There are two leaders, in different terms.", until="device[4].role == 'leader'"),
+    Shot(
+        "You submit Y to the new leader.",
+        action="request 4 submit Y",
+        until="device[4].commit_index == 2",
+    ),
+    Shot("You heal the network.", action="heal"),
+    Shot("The old leader steps down. X was never committed.", until="device[0].commit_index == 2"),
+    Shot("All five logs agree again.", until="device[1].commit_index == 2"),
 )
-"""For each bookmark: the action before it, the condition to run to, and its caption."""
 
 
 def go_to_cause(stepper: Stepper, condition: str) -> None:
-    """Go to the step that makes a condition true; it holds once the device has handled that."""
-    holds = parse_condition(condition)
-    if not stepper.run_until(lambda event: holds(stepper.emulator, event), 500):
+    """Go to the step that causes a condition to become true."""
+    is_satisfied = parse_condition(condition)
+    if not stepper.run_until(
+        lambda event: is_satisfied(stepper.emulator, event), MAX_STEPS_TO_CONDITION
+    ):
         sys.exit(f"the run never comes to: {condition}")
+    # The condition only holds one step later, when the device has handled the event.
     stepper.back()
 
 
-def play(path: Path) -> None:
-    """Play the scene, and save it."""
+def record_scene(path: Path) -> None:
+    """Play the scene with a bookmark for each shot, and save the run at `path`."""
     config, stepper = in_steps(with_default_checks(RUN))
     with closing(stepper):
-        for action, until, caption in SCENE:
+        for caption, action, until in SCENE:
             if action:
                 if stepper.waiting():  # a picture is clearer without messages in transit
-                    stepper.run_until(lambda event: not stepper.waiting(), 20)
+                    stepper.run_until(lambda event: not stepper.waiting(), MAX_STEPS_TO_DELIVER)
                 stepper.do(action)
             if until:
                 go_to_cause(stepper, until)
@@ -71,14 +94,15 @@ def play(path: Path) -> None:
 
 
 def main() -> None:
-    """Make the animation."""
+    """Export the scene as an animation, and check that the file is small enough."""
     with tempfile.TemporaryDirectory() as folder:
-        saved = Path(folder) / "raft.jsonl"
-        play(saved)
+        recording = Path(folder) / "raft.jsonl"
+        record_scene(recording)
         runner = ROOT / "exercise_runner.py"
-        subprocess.run([sys.executable, runner, "export", saved, "--to", TARGET], check=True)
-    if (size := TARGET.stat().st_size) > LARGEST:
-        sys.exit(f"{TARGET} has {size:,} bytes, more than {LARGEST:,}")
+        subprocess.run([sys.executable, runner, "export", recording, "--to", TARGET], check=True)
+    size = TARGET.stat().st_size
+    if size > MAX_FILE_BYTES:
+        sys.exit(f"{TARGET} has {size:,} bytes, more than {MAX_FILE_BYTES:,}")
 
 
 if __name__ == "__main__":

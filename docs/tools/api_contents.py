@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.commands.explore_request import ExploreRequest
 from emulators.commands.grade_request import ClassRequest, GradeRequest
@@ -127,12 +127,23 @@ MEMBERS = {
 Any other class shows its constructor and, unless it is a property, all its own public members.
 """
 
-COMMANDS: dict[str, tuple[Any, ...]] = {
-    "run": ("RunResult", RunRequest),
-    "explore": ("ExploreResult", ExploreRequest),
-    "stress": ("StressResult", StressRequest),
-    "sweep": ("SweepResult", RunOptions, SweepRequest),
-    "grade": ("GradeResult", GradeRequest),
-    "grade_class": ("ClassResult", ClassRequest),
+
+class CommandFunction(NamedTuple):
+    """The result type of a command function, and the classes that declare its options.
+
+    The last of these classes is the command's request.
+    """
+
+    result_type: str
+    option_classes: list[Any]
+
+
+COMMANDS = {
+    "run": CommandFunction("RunResult", [RunRequest]),
+    "explore": CommandFunction("ExploreResult", [ExploreRequest]),
+    "stress": CommandFunction("StressResult", [StressRequest]),
+    "sweep": CommandFunction("SweepResult", [RunOptions, SweepRequest]),
+    "grade": CommandFunction("GradeResult", [GradeRequest]),
+    "grade_class": CommandFunction("ClassResult", [ClassRequest]),
 }
-"""The result of each command function, and the classes that declare its options."""
+"""The functions of `emulators.api.scripts` that run a command, by name."""

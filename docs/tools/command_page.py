@@ -5,9 +5,10 @@ from __future__ import annotations
 import argparse
 import contextlib
 from collections.abc import Iterator
+from typing import NamedTuple
 from unittest import mock
 
-from docs.tools.markdown import document, prose, table
+from docs.tools.markdown import format_prose, format_table, format_usage, join_blocks
 from emulators.cli.handlers.command_table import collect_commands
 from emulators.cli.main import main
 from emulators.cli.options.parser import CommandParser
@@ -17,27 +18,43 @@ _INTRODUCTION = """\
 Type `python3 exercise_runner.py COMMAND`, or `exercise-runner COMMAND` if you installed the
 package. Every command accepts `--help`. If the course is not in the current folder, add
 `--course DIR`. `python3 exercise_runner_overlay.py` opens the start window."""
-_EVERYWHERE = ("-h", "--course")
-_HEADER = ("Option", "Meaning")
+_COMMON_FLAGS = {"-h", "--course"}
+"""The flags that every command has. The introduction describes them."""
 
 
-def page() -> str:
+class _OptionRow(NamedTuple):
+    usage: str
+    meaning: str
+
+
+class _OptionGroup(NamedTuple):
+    title: str
+    rows: list[_OptionRow]
+
+
+def render_page() -> str:
     """Return the page as Markdown."""
     commands = collect_commands()
-    overview = ((f"[`{name}`](#{name})", prose(commands[name].purpose)) for name in commands)
-    blocks = ["# Commands and options", _INTRODUCTION, table(("Command", "Purpose"), overview)]
-    of_run = {row for _, rows in _groups(parser_of("run")) for row in rows}
+    overview_rows = [
+        (f"[`{name}`](#{name})", format_prose(command.purpose))
+        for name, command in commands.items()
+    ]
+    overview = format_table(("Command", "Purpose"), overview_rows)
+    blocks = ["# Commands and options", _INTRODUCTION, overview]
+
+    run_rows: set[_OptionRow] = set()
+    for group in _list_option_groups(capture_parser("run")):
+        run_rows.update(group.rows)
     for name in commands:
-        blocks += _section(name, set() if name == "run" else of_run)
-    of_pytest = (
-        (f"`{flag} {how.get('metavar', '')}`".replace(" `", "`"), prose(how["help"]))
-        for flag, how in OPTIONS.items()
-    )
-    return document([*blocks, "## pytest", table(_HEADER, of_pytest)])
+        rows_to_omit = set() if name == "run" else run_rows
+        blocks.extend(_render_command(name, rows_to_omit))
+
+    blocks += ["## pytest", _render_pytest_options()]
+    return join_blocks(blocks)
 
 
-def parser_of(command: str) -> CommandParser:
-    """Return the parser that prints the help of a command."""
+def capture_parser(command: str) -> CommandParser:
+    """Return the parser of a command, by running it with `--help` and intercepting the output."""
     with (
         mock.patch.object(CommandParser, "print_help", autospec=True) as print_help,
         contextlib.suppress(SystemExit),
@@ -47,35 +64,63 @@ def parser_of(command: str) -> CommandParser:
     return parser
 
 
-def _section(command: str, described: set[tuple[str, str]]) -> Iterator[str]:
-    """Return the blocks about a command. Options that are `described` already are only named."""
-    parser = parser_of(command)
+def _render_command(command: str, run_rows: set[_OptionRow]) -> Iterator[str]:
+    """Yield the blocks about a command. For options in `run_rows`, they only refer to `run`."""
+    parser = capture_parser(command)
     yield f"## {command}"
-    yield prose(parser.description or "")
-    groups = list(_groups(parser))
-    for title, rows in groups:
-        if own := [row for row in rows if row not in described]:
-            yield table((title.capitalize() if len(groups) > 1 else _HEADER[0], _HEADER[1]), own)
-    if shared := [row[0] for _, rows in groups for row in rows if row in described]:
-        yield f"These options are the same as for [`run`](#run): {', '.join(shared)}."
-    yield prose(parser.epilog or "")
+    yield format_prose(parser.description or "")
+
+    groups = _list_option_groups(parser)
+    shared_usages: list[str] = []
+    for group in groups:
+        shared_usages.extend(row.usage for row in group.rows if row in run_rows)
+        specific_rows = [row for row in group.rows if row not in run_rows]
+        if specific_rows:
+            title = group.title.capitalize() if len(groups) > 1 else "Option"
+            yield format_table((title, "Meaning"), specific_rows)
+    if shared_usages:
+        yield f"These options are the same as for [`run`](#run): {', '.join(shared_usages)}."
+    yield format_prose(parser.epilog or "")
 
 
-def _groups(parser: CommandParser) -> Iterator[tuple[str, list[tuple[str, str]]]]:
-    """Return the title of each group of options, with a row for each option."""
+def _render_pytest_options() -> str:
+    rows = []
+    for flag, settings in OPTIONS.items():
+        usage = format_usage(flag, settings.get("metavar", ""))
+        rows.append(_OptionRow(usage, format_prose(settings["help"])))
+    return format_table(("Option", "Meaning"), rows)
+
+
+def _list_option_groups(parser: CommandParser) -> list[_OptionGroup]:
+    """Return the parser's groups of options, leaving out those that have nothing to show."""
+    groups = []
     for group in parser._action_groups:
-        rows = [
-            (f"`{_usage(action)}`", prose((action.help or "").replace("%%", "%")))
-            for action in group._group_actions
-            if action.help != argparse.SUPPRESS and not {*action.option_strings} & {*_EVERYWHERE}
-        ]
-        if rows:
-            yield "argument" if group is parser._positionals else group.title or "", rows
+        rows = [_describe_option(action) for action in group._group_actions if _is_listed(action)]
+        if not rows:
+            continue
+        title = "argument" if group is parser._positionals else group.title
+        groups.append(_OptionGroup(title or "", rows))
+    return groups
 
 
-def _usage(action: argparse.Action) -> str:
+def _is_listed(action: argparse.Action) -> bool:
+    return action.help != argparse.SUPPRESS and _COMMON_FLAGS.isdisjoint(action.option_strings)
+
+
+def _describe_option(action: argparse.Action) -> _OptionRow:
+    help_text = action.help or ""
+    meaning = format_prose(help_text.replace("%%", "%"))  # argparse needs `%` to be doubled
+    return _OptionRow(f"`{_format_invocation(action)}`", meaning)
+
+
+def _format_invocation(action: argparse.Action) -> str:
     """Return an option as it is typed, such as `--json [FILE]`."""
-    value = "" if action.nargs == 0 else str(action.metavar or action.dest.upper())
-    if action.option_strings and action.nargs == "?":
-        value = f"[{value}]"
-    return " ".join([", ".join(action.option_strings), value]).strip()
+    flags = ", ".join(action.option_strings)
+    if action.nargs == 0:
+        return flags
+    placeholder = str(action.metavar or action.dest.upper())
+    if not flags:
+        return placeholder
+    if action.nargs == argparse.OPTIONAL:
+        return f"{flags} [{placeholder}]"
+    return f"{flags} {placeholder}"

@@ -29,23 +29,33 @@ html_static_path = html_css_files = ["manual.css"]
 html_show_copyright = html_show_sphinx = html_copy_source = html_use_index = False
 
 _SECTION = re.compile(r"^## (.*)\n((?:(?!## ).*\n)*)", re.MULTILINE)
-_PAGE = re.compile(r"^(?:- |\| )\[(.*?)\]\((.*?)\.md\)", re.MULTILINE)
+_PAGE_LINK = re.compile(r"^(?:- |\| )\[(.*?)\]\((.*?)\.md\)", re.MULTILINE)
 
 
-def _toctree(entries: list[str], caption: str = "") -> str:
-    options = [":hidden:", *([f":caption: {caption}"] if caption else [])]
-    return "\n".join(["", "```{toctree}", *options, *entries, "```", ""])
+def _format_toctree(entries: list[str], caption: str = "") -> str:
+    """Return a directive that adds pages to the navigation, and shows nothing on the page."""
+    lines = [":hidden:"]
+    if caption:
+        lines.append(f":caption: {caption}")
+    lines.extend(entries)
+    return "\n```{toctree}\n" + "\n".join(lines) + "\n```\n"
 
 
-def _add_navigation(app: Sphinx, name: str, source: list[str]) -> None:
-    """Make the pages that a README lists into its children in the navigation."""
-    text = source[0]
-    if name == root_doc:
+def _add_navigation(app: Sphinx, document_name: str, source: list[str]) -> None:
+    """Make the pages that a README lists into its children in the navigation.
+
+    Sphinx passes the text as the only item of `source`, so that a hook can replace it.
+    """
+    (text,) = source
+    toctrees = []
+    if document_name == root_doc:
         for caption, section in _SECTION.findall(text):
-            pages = _PAGE.findall(section)
-            source[0] += _toctree([f"{title} <{page}>" for title, page in pages], caption)
-    elif name == posixpath.join("docs", "lectures", "README"):
-        source[0] += _toctree([page for _, page in _PAGE.findall(text)])
+            entries = [f"{title} <{page}>" for title, page in _PAGE_LINK.findall(section)]
+            toctrees.append(_format_toctree(entries, caption))
+    elif document_name == posixpath.join("docs", "lectures", "README"):
+        pages = [page for _, page in _PAGE_LINK.findall(text)]
+        toctrees.append(_format_toctree(pages))
+    source[0] = text + "".join(toctrees)
 
 
 def setup(app: Sphinx) -> None:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from docs.tools.markdown import document, prose, table
+from docs.tools.markdown import format_prose, format_table, format_usage, join_blocks
 from emulators.cli.stepping.step_commands import KEY_HELP
 from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
 from emulators.window.action_table import ACTIONS
 
-_WITHIN_PANES = """\
+_WINDOW_KEY_NOTES = """\
 On macOS, use Cmd instead of Ctrl. The arrow keys select a device, a message or an event, and
 Shift+Return opens the selected row of a list. In a diagram, press `+` or `-` to zoom, and Home or
 End to scroll. Escape cancels or closes whatever is in progress.
@@ -15,37 +15,45 @@ End to scroll. Escape cancels or closes whatever is in progress.
 These keys do the same wherever the focus is, except in text fields and forms. So on a button
 that has the focus, Shift+Return presses it, and the arrow keys move on. Shift+Tab moves the focus
 backward."""
-_TYPING = """\
+_COMMAND_INTRODUCTION = """\
 In the terminal, press `:` first; Tab completes a command. In the window, press Ctrl+T to type
 a command. [How stepping works](stepping.md) explains rules, questions and conditions."""
 
 
-def page() -> str:
+def render_page() -> str:
     """Return the page as Markdown."""
-    in_window = (
-        (" or ".join(f"`{key}`" for key in action.keys), prose(action.text), prose(action.tip))
-        for action in ACTIONS
-        if action.keys
-    )
-    in_terminal = ((f"`{key}`", prose(effect)) for key, effect in KEY_HELP)
-    commands = (
-        (
-            f"`{command.keyword} {command.usage}`".replace(" `", "`"),
-            prose(command.description),
-            command.example and f"`{command.example}`",
-        )
-        for command in COMMAND_SYNTAX.values()
-    )
-    return document(
-        [
-            "# Keys and stepping commands",
-            "## Window keys",
-            table(("Key", "Action", "Effect"), in_window),
-            _WITHIN_PANES,
-            "## Terminal keys",
-            table(("Key", "Effect"), in_terminal),
-            "## Stepping commands",
-            _TYPING,
-            table(("Command", "Effect", "Example"), commands),
-        ]
-    )
+    blocks = [
+        "# Keys and stepping commands",
+        "## Window keys",
+        _render_window_keys(),
+        _WINDOW_KEY_NOTES,
+        "## Terminal keys",
+        _render_terminal_keys(),
+        "## Stepping commands",
+        _COMMAND_INTRODUCTION,
+        _render_stepping_commands(),
+    ]
+    return join_blocks(blocks)
+
+
+def _render_window_keys() -> str:
+    rows = []
+    for action in ACTIONS:
+        if action.keys:
+            keys = " or ".join(f"`{key}`" for key in action.keys)
+            rows.append((keys, format_prose(action.text), format_prose(action.tip)))
+    return format_table(("Key", "Action", "Effect"), rows)
+
+
+def _render_terminal_keys() -> str:
+    rows = [(f"`{key}`", format_prose(effect)) for key, effect in KEY_HELP]
+    return format_table(("Key", "Effect"), rows)
+
+
+def _render_stepping_commands() -> str:
+    rows = []
+    for command in COMMAND_SYNTAX.values():
+        usage = format_usage(command.keyword, command.usage)
+        example = f"`{command.example}`" if command.example else ""
+        rows.append((usage, format_prose(command.description), example))
+    return format_table(("Command", "Effect", "Example"), rows)

@@ -1,30 +1,43 @@
-"""Pieces of Markdown for the generated pages."""
+"""Formats the pieces of Markdown that the generated pages have in common."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
 
-_LITERAL = re.compile(r"(`+[^`]*`+)|(?<![\w-])(--[a-z][\w-]*)|([<*])")
+_CODE_FLAG_OR_SPECIAL = re.compile(r"(`+[^`]*`+)|(?<![\w-])(--[a-z][\w-]*)|([<*])")
 
 
-def prose(text: str) -> str:
-    """Return plain text as one line of Markdown, with flags set as code."""
+def format_prose(text: str) -> str:
+    """Return plain text as one line of Markdown, with flags set as code and `<` and `*` escaped."""
 
-    def replace(match: re.Match[str]) -> str:
-        code, flag, special = match.groups()
-        return code or (f"`{flag}`" if flag else f"\\{special}")
+    def convert(match: re.Match[str]) -> str:
+        code_span, flag, special_character = match.groups()
+        if code_span:
+            return code_span
+        if flag:
+            return f"`{flag}`"
+        return f"\\{special_character}"
 
-    return _LITERAL.sub(replace, " ".join(text.split()))
-
-
-def table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
-    """Return a table whose cells are Markdown."""
-    lines = [header, ["---"] * len(header), *rows]
-    cells = ([cell.replace("|", r"\|") for cell in line] for line in lines)
-    return "\n".join(f"| {' | '.join(line)} |" for line in cells)
+    line = " ".join(text.split())
+    return _CODE_FLAG_OR_SPECIAL.sub(convert, line)
 
 
-def document(blocks: Iterable[str]) -> str:
-    """Join the headings, paragraphs and tables that are not empty."""
-    return "\n\n".join(filter(None, blocks)) + "\n"
+def format_usage(name: str, arguments: str) -> str:
+    """Return a flag or a command as a code span, followed by its arguments if it has any."""
+    return f"`{name} {arguments}`" if arguments else f"`{name}`"
+
+
+def format_table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """Return a table whose cells are already Markdown."""
+    separator = ["---"] * len(header)
+    lines = []
+    for row in [header, separator, *rows]:
+        cells = [cell.replace("|", r"\|") for cell in row]
+        lines.append(f"| {' | '.join(cells)} |")
+    return "\n".join(lines)
+
+
+def join_blocks(blocks: Iterable[str]) -> str:
+    """Join headings, paragraphs and tables into a page, leaving out the empty ones."""
+    return "\n\n".join(block for block in blocks if block) + "\n"

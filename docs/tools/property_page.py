@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from inspect import cleandoc
 from textwrap import indent
 
-from docs.tools.markdown import document, prose
+from docs.tools.markdown import format_prose, join_blocks
+from emulators.api.lectures import Lecture
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.property_registry import load_declared_properties
 from emulators.properties.factories import GENERAL_PROPERTIES, PropertyFactory
@@ -20,25 +21,33 @@ A message that is still in transit when a run is stopped does not count as missi
 is expected of a device that has crashed."""
 
 
-def page() -> str:
+def render_page() -> str:
     """Return the page as Markdown."""
-    blocks = ["# Properties", _INTRODUCTION, "## For any program", _entries(GENERAL_PROPERTIES)]
+    blocks = ["# Properties", _INTRODUCTION, "## For any program", _render_list(GENERAL_PROPERTIES)]
     for lecture in BUILTIN_COURSE.values():
-        own = load_declared_properties(lecture.properties)
-        for algorithm in lecture.algorithms.values():
-            further = load_declared_properties(algorithm.properties or ())
-            known = own.keys() | GENERAL_PROPERTIES.keys()
-            own |= {name: factory for name, factory in further.items() if name not in known}
-        if own:
-            blocks += [f"## Lecture {lecture.number}", _entries(own)]
-    return document(blocks)
+        if factories := _collect_properties(lecture):
+            blocks += [f"## Lecture {lecture.number}", _render_list(factories)]
+    return join_blocks(blocks)
 
 
-def _entries(factories: Mapping[str, PropertyFactory]) -> str:
-    """Return a list with the sentence of each property, and what its check allows."""
-    entries = []
+def _collect_properties(lecture: Lecture) -> dict[str, PropertyFactory]:
+    """Return the properties of a lecture by name, followed by those that its algorithms add."""
+    factories = dict(load_declared_properties(lecture.properties))
+    for algorithm in lecture.algorithms.values():
+        for name, factory in load_declared_properties(algorithm.properties or ()).items():
+            if name not in GENERAL_PROPERTIES:
+                factories.setdefault(name, factory)
+    return factories
+
+
+def _render_list(factories: Mapping[str, PropertyFactory]) -> str:
+    """Return a list with each property's sentence, and its docstring after the first paragraph."""
+    items = []
     for name, factory in factories.items():
-        details = cleandoc(factory.kind.__doc__ or "").partition("\n\n")[2]
-        heading = f"- `{name}{'=N' * factory.numbered}`: **{prose(factory.kind.sentence)}**"
-        entries.append(f"{heading}\n{indent(details, '  ')}".rstrip())
-    return "\n".join(entries)
+        usage = f"{name}=N" if factory.numbered else name
+        heading = f"- `{usage}`: **{format_prose(factory.kind.sentence)}**"
+        docstring = cleandoc(factory.kind.__doc__ or "")
+        _, _, details = docstring.partition("\n\n")
+        item = heading + "\n" + indent(details, "  ")
+        items.append(item.rstrip())
+    return "\n".join(items)

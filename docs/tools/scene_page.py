@@ -100,28 +100,44 @@ class Scene:
     cues: tuple[Cue, ...]
 
 
-def _times(match: re.Match[str]) -> int:
-    return 2 if match["twice"] else int(match["times"] or 1)
+def _parse_repetitions(match: re.Match[str]) -> int:
+    """Return how often to do something, from a match that ends with `_REPETITIONS`."""
+    if match["twice"]:
+        return 2
+    if match["times"]:
+        return int(match["times"])
+    return 1
 
 
-def _annotation(match: re.Match[str]) -> Annotation:
-    return Annotation(match["name"], tuple(re.findall(r"`([^`]+)`", match["values"])))
+def _parse_choice(match: re.Match[str]) -> Choose:
+    return Choose(match["item"], match["device"].removeprefix("the "))
 
 
-_TIMES = r"(?:(?P<twice> twice)| (?P<times>\d+) times)?"
-_PHRASES: dict[str, Callable[[re.Match[str]], Cue]] = {
-    r"[Cc]hoose \*([^*]+)\* at ((?:[a-z]+ )+?\d+|the [a-z]+)": lambda match: Choose(
-        match[1], match[2].removeprefix("the ")
-    ),
-    r"[Pp]ress ([A-Z][\w+]*)" + _TIMES: lambda match: Press(match[1], _times(match)),
-    r"[Rr]un until `([^`]+)`" + _TIMES: lambda match: RunUntil(match[1], _times(match)),
-    r"[Tt]ype the action `([^`]+)`": lambda match: TypeAction(match[1]),
-    r"[Cc]ut off `([^`]+)`": lambda match: CutOff(match[1]),
-    r"[Tt]he headline says “([^”]+)”": lambda match: Headline(match[1]),
-    r"\*(?P<name>[^*]+)\* shows (?P<values>`[^`]+`(?:(?:, | and )`[^`]+`)*)": _annotation,
+def _parse_key_press(match: re.Match[str]) -> Press:
+    return Press(match["key"], _parse_repetitions(match))
+
+
+def _parse_run_until(match: re.Match[str]) -> RunUntil:
+    return RunUntil(match["condition"], _parse_repetitions(match))
+
+
+def _parse_annotation(match: re.Match[str]) -> Annotation:
+    values = re.findall(r"`([^`]+)`", match["values"])
+    return Annotation(match["name"], tuple(values))
+
+
+_REPETITIONS = r"(?:(?P<twice> twice)| (?P<times>\d+) times)?"
+_CUE_PARSERS: dict[str, Callable[[re.Match[str]], Cue]] = {
+    r"[Cc]hoose \*(?P<item>[^*]+)\* at (?P<device>(?:[a-z]+ )+?\d+|the [a-z]+)": _parse_choice,
+    r"[Pp]ress (?P<key>[A-Z][\w+]*)" + _REPETITIONS: _parse_key_press,
+    r"[Rr]un until `(?P<condition>[^`]+)`" + _REPETITIONS: _parse_run_until,
+    r"[Tt]ype the action `(?P<action>[^`]+)`": lambda match: TypeAction(match["action"]),
+    r"[Cc]ut off `(?P<devices>[^`]+)`": lambda match: CutOff(match["devices"]),
+    r"[Tt]he headline says “(?P<text>[^”]+)”": lambda match: Headline(match["text"]),
+    r"\*(?P<name>[^*]+)\* shows (?P<values>`[^`]+`(?:(?:, | and )`[^`]+`)*)": _parse_annotation,
 }
 _SECTION = re.compile(r"^## Lecture (\d+).*\n((?:(?!## ).*\n)*)", re.MULTILINE)
-_COMMAND = re.compile(r"```\npython3 exercise_runner.py (.*)\n```\n")
+_COMMAND = re.compile(r"```\npython3 exercise_runner.py (?P<arguments>.*)\n```\n")
 _BOLD = re.compile(r"\*\*[^*]+\*\*")
 _MARKUP = re.compile(r"[*`“]")
 
@@ -133,9 +149,11 @@ def read_scenes(page: Path = PAGE) -> list[Scene]:
         command = _COMMAND.search(body)
         if command is None:
             raise ValueError(f"the scene of lecture {number} has no command")
-        paragraphs = body[command.end() :].split("\n\n")
-        cues = [cue for paragraph in paragraphs for cue in read_cues(paragraph)]
-        scenes.append(Scene(int(number), tuple(shlex.split(command[1])), tuple(cues)))
+        arguments = shlex.split(command["arguments"])
+        cues = []
+        for paragraph in body[command.end() :].split("\n\n"):
+            cues.extend(read_cues(paragraph))
+        scenes.append(Scene(int(number), tuple(arguments), tuple(cues)))
     return scenes
 
 
@@ -147,11 +165,11 @@ def read_cues(paragraph: str) -> list[Cue]:
 
     text = _BOLD.sub("", " ".join(paragraph.split()))
     cues_by_position = {}
-    unread = text
-    for pattern, make_cue in _PHRASES.items():
+    remaining_text = text
+    for pattern, parse_cue in _CUE_PARSERS.items():
         for match in re.finditer(pattern, text):
-            cues_by_position[match.start()] = make_cue(match)
-        unread = re.sub(pattern, "", unread)
-    if markup := _MARKUP.search(unread):
-        raise ValueError(f"no cue covers {unread[markup.start() :]!r}")
+            cues_by_position[match.start()] = parse_cue(match)
+        remaining_text = re.sub(pattern, "", remaining_text)
+    if markup := _MARKUP.search(remaining_text):
+        raise ValueError(f"no cue covers {remaining_text[markup.start() :]!r}")
     return [cues_by_position[position] for position in sorted(cues_by_position)]

@@ -40,7 +40,7 @@ class SceneError(Exception):
 
 
 class Hand(Protocol):
-    """Works the mouse and the keyboard. Each method returns when the window has got the input."""
+    """Operates the mouse and keyboard. Each method returns once the window has the input."""
 
     def click(self, widget: QWidget, position: QPoint, button: Qt.MouseButton) -> None:
         """Click at a position in a widget."""
@@ -60,7 +60,8 @@ def use_window(arguments: Sequence[str], use: Callable[[MainWindow], None]) -> N
         # The command line would report an exception as a bug of its own, so it is raised later.
         try:
             widgets = QApplication.topLevelWidgets()
-            use(next(widget for widget in widgets if isinstance(widget, MainWindow)))
+            window = next(widget for widget in widgets if isinstance(widget, MainWindow))
+            use(window)
         except Exception as error:
             errors.append(error)
         return 0
@@ -112,9 +113,10 @@ class ScenePlayer:
     # -- acting
 
     def _choose(self, item: str, name: str) -> None:
+        """Right-click the device called `name`, and click an item of its menu."""
         network = self._window.network
         assert network.picture is not None
-        x, y = network.picture.centers[self._index_of(name)]
+        x, y = network.picture.centers[self._find_device_index(name)]
         center = QPoint(round(network.em * x), round(network.em * y))
         self._hand.click(network, center, Qt.MouseButton.RightButton)
 
@@ -129,7 +131,7 @@ class ScenePlayer:
         self._hand.click(menu, position, Qt.MouseButton.LeftButton)
         self._wait_for_run()
 
-    def _index_of(self, name: str) -> int:
+    def _find_device_index(self, name: str) -> int:
         names = [device_name(view.index, self._session.names) for view in self._step.devices]
         if name not in names:
             raise SceneError(f"no device is called {name!r}; there are {names}")
@@ -147,7 +149,7 @@ class ScenePlayer:
         self._press("Enter")
 
     def _wait_for_run(self) -> None:
-        """Wait until the run has done what it was asked to, and the window has the keyboard."""
+        """Wait until the run has handled all requests, and give the window the keyboard focus."""
         loop = QEventLoop()
         timeout = QTimer()
         timeout.setSingleShot(True)
@@ -161,7 +163,8 @@ class ScenePlayer:
         if self._session.is_busy:
             raise SceneError("the run does not come to rest")
         # Without a window manager, nothing hands the keyboard on when a menu or a dialog closes.
-        (QApplication.activeModalWidget() or self._window).activateWindow()
+        front_window = QApplication.activeModalWidget() or self._window
+        front_window.activateWindow()
         QCoreApplication.processEvents()
 
     # -- checking
@@ -173,26 +176,28 @@ class ScenePlayer:
         return self._session.snapshot.step
 
     def _check_headline(self, text: str) -> None:
-        shown = self._window.headline.text
+        actual = self._window.headline.text
         pattern = ".*".join(re.escape(part) for part in text.split("…"))
-        if not re.fullmatch(pattern, shown):
-            raise SceneError(f"the headline says {shown!r}, not {text!r}")
+        if not re.fullmatch(pattern, actual):
+            raise SceneError(f"the headline says {actual!r}, not {text!r}")
 
     def _check_annotation(self, name: str, values: Sequence[str]) -> None:
-        marks = [mark for view in self._step.devices for mark in view.marks if mark.name == name]
-        shown = [text for text in map(_text_of, marks) if text]
-        if shown != list(values):
-            raise SceneError(f"{name} shows {shown}, not {list(values)}")
+        texts: list[str] = []
+        for view in self._step.devices:
+            texts.extend(_format_mark(mark) for mark in view.marks if mark.name == name)
+        actual = [text for text in texts if text]
+        if actual != list(values):
+            raise SceneError(f"{name} shows {actual}, not {list(values)}")
 
     def _check_key_moment(self, sentence: str) -> None:
         key_moment = self._step.key_moment
-        shown = None if key_moment is None else to_plain_text(key_moment.sentence)
-        if shown != sentence:
-            raise SceneError(f"the key moment is {shown!r}, not {sentence!r}")
+        actual = None if key_moment is None else to_plain_text(key_moment.sentence)
+        if actual != sentence:
+            raise SceneError(f"the key moment is {actual!r}, not {sentence!r}")
         self._check_headline(sentence)
 
 
-def _text_of(mark: Mark) -> str:
+def _format_mark(mark: Mark) -> str:
     if mark.kind == "cells":
         return " ".join(cell.text for cell in mark.cells)
     return describe_annotation_value(mark)

@@ -31,7 +31,8 @@ from docs.tools.scene_player import SceneError, ScenePlayer, use_window
 from emulators.window.main_window import MainWindow
 from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
 
-WIDTH, HEIGHT = 1280, 720
+WIDTH = 1280
+HEIGHT = 720
 _ANIMATION_MS = 1200
 """How long to wait before a screenshot, so that no message is caught in flight."""
 _X_KEY_NAMES = {"Enter": "Return", "Space": "space"}
@@ -39,7 +40,7 @@ _X_BUTTONS = {Qt.MouseButton.LeftButton: "1", Qt.MouseButton.RightButton: "3"}
 
 
 class RealHand:
-    """Works the pointer and the keyboard of the X server."""
+    """Operates the pointer and the keyboard of the X server."""
 
     def click(self, widget: QWidget, position: QPoint, button: Qt.MouseButton) -> None:
         """Click at a position in a widget."""
@@ -114,33 +115,43 @@ def virtual_screen() -> Iterator[str]:
             server.terminate()
 
 
-def main() -> int:
-    """Take the screenshots that the command line asks for, and return the exit status."""
-    scenes = {scene.lecture: scene for scene in read_scenes()}
+def photograph_in_new_process(scene: Scene, path: Path, settings_folder: str) -> bool:
+    """Photograph a scene as if its command had just been typed. Return whether that succeeded."""
+    os.environ[SETTINGS_VARIABLE] = os.path.join(settings_folder, f"{scene.lecture}.ini")
+    context = multiprocessing.get_context("spawn")
+    process = context.Process(target=photograph, args=(scene, path))
+    process.start()
+    process.join()
+    return process.exitcode == 0
+
+
+def parse_arguments(scenes: dict[int, Scene]) -> argparse.Namespace:
+    """Parse the command line, and exit if a lecture has no scene or a program is missing."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path, help="where to save the screenshots")
     parser.add_argument("lectures", type=int, nargs="*", help="the default is all lectures")
     options = parser.parse_args()
-    if unknown := sorted(set(options.lectures) - set(scenes)):
-        parser.error(f"lecture {unknown[0]} has no scene")
+    if unknown_lectures := sorted(set(options.lectures) - set(scenes)):
+        parser.error(f"lecture {unknown_lectures[0]} has no scene")
     if not (shutil.which("Xvfb") and shutil.which("xdotool")):
         parser.error("this needs Xvfb and xdotool (on Debian: apt-get install xvfb xdotool)")
+    return options
+
+
+def main() -> int:
+    """Take the screenshots that the command line asks for, and return the exit status."""
+    scenes = {scene.lecture: scene for scene in read_scenes()}
+    options = parse_arguments(scenes)
     folder = options.folder.resolve()
     folder.mkdir(parents=True, exist_ok=True)
 
     os.chdir(ROOT)  # the commands name their files from here
     status = 0
-    with virtual_screen() as display, tempfile.TemporaryDirectory() as settings:
+    with virtual_screen() as display, tempfile.TemporaryDirectory() as settings_folder:
         os.environ.update(DISPLAY=display, QT_QPA_PLATFORM="xcb", PYTHONHASHSEED="0")
         for lecture in options.lectures or scenes:
-            # Each scene has a process and settings of its own, as if its command had been typed.
-            os.environ[SETTINGS_VARIABLE] = os.path.join(settings, f"{lecture}.ini")
             path = folder / f"lecture-{lecture:02}.png"
-            context = multiprocessing.get_context("spawn")
-            process = context.Process(target=photograph, args=(scenes[lecture], path))
-            process.start()
-            process.join()
-            if process.exitcode == 0:
+            if photograph_in_new_process(scenes[lecture], path, settings_folder):
                 print(f"Saved {path}", flush=True)
             else:
                 status = 1

@@ -33,11 +33,14 @@ from emulators.window.widgets.theme import apply_theme, get_theme
 from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
 
 FOLDER = ROOT / "docs" / "pictures"
-FAMILY = "DejaVu Sans"
-SIZE = QSize(1280, 720)
-LARGEST = 150_000
-RUN = RunConfig(4, "SuzukiKasami", "stepping", 5, seed=3, exercises=ROOT / "exercises")
+FONT_FAMILY = "DejaVu Sans"
+WINDOW_SIZE = QSize(1280, 720)
+MAX_FILE_BYTES = 150_000
+SUZUKI_KASAMI = RunConfig(4, "SuzukiKasami", "stepping", 5, seed=3, exercises=ROOT / "exercises")
 PAXOS = RunConfig(6, "PAXOS", "stepping", 5, seed=1, exercises=ROOT / "tests" / "solutions")
+EXAMPLE_STEP = 60
+"""The step of `SUZUKI_KASAMI` that the pictures show."""
+DROPPED_MESSAGE = 29
 HASTY_GOSSIP = """from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 
@@ -61,52 +64,55 @@ class Gossip(Device):
 """
 
 
-def wait(signal: pyqtBoundSignal) -> None:
-    """Return at the next signal."""
+def wait_for_signal(signal: pyqtBoundSignal) -> None:
+    """Process events until the signal is emitted."""
     loop = QEventLoop()
     signal.connect(loop.quit)
     loop.exec()
     signal.disconnect(loop.quit)
 
 
-def settle(session: Session) -> None:
-    """Wait until the run has done what it was asked for."""
+def wait_until_idle(session: Session) -> None:
+    """Wait until the run has handled all requests, and the window shows the result."""
     if session.is_busy:
-        wait(session.busy)
+        wait_for_signal(session.busy)
     QCoreApplication.processEvents()
 
 
-def write(window: QWidget, name: str) -> None:
-    """Write what a window shows, in the colours that it has most of."""
+def save_screenshot(window: QWidget, name: str) -> None:
+    """Save a window as `name`.png, reduced to its most common colors. Exit if it is too large."""
     QCoreApplication.processEvents()
     path = FOLDER / f"{name}.png"
-    reduce_colors(window.grab().toImage()).save(str(path), "PNG", 0)  # 0: as small as it gets
+    image = reduce_colors(window.grab().toImage())
+    image.save(str(path), "PNG", quality=0)  # for PNG, this means the strongest compression
     size = path.stat().st_size
     print(f"{path.relative_to(ROOT)}: {size // 1000} kB")
-    if size > LARGEST:
-        sys.exit(f"{path} is larger than {LARGEST} bytes")
+    if size > MAX_FILE_BYTES:
+        sys.exit(f"{path} is larger than {MAX_FILE_BYTES} bytes")
 
 
 @contextmanager
-def window_at(position: int, theme: str, run: RunConfig = RUN) -> Iterator[MainWindow]:
-    """Show the run at a position."""
+def open_window_at(
+    position: int, theme: str, run: RunConfig = SUZUKI_KASAMI
+) -> Iterator[MainWindow]:
+    """Yield a window that shows a run at the step `position`, and close it afterward."""
     window = MainWindow(Session(run, theme=theme))
-    window.resize(SIZE)
-    window.network.animate(False)
+    window.resize(WINDOW_SIZE)
+    window.network.animate(False)  # no message should be caught halfway
     window.show()
     window.session.start()
-    settle(window.session)
+    wait_until_idle(window.session)
     window.session.request("go_to", position)
-    settle(window.session)
+    wait_until_idle(window.session)
     yield window
     window.close()
     window.session.close()
 
 
-def lecture_view() -> None:
-    """Show the key moment of a duel between two proposers, in a live run."""
+def capture_lecture_view() -> None:
+    """Capture the key moment of a duel between two proposers, in a live run."""
     run = replace(PAXOS.for_stepping(), actions=(Action(0, "live"),), operation_steps=True)
-    with window_at(0, "light", run) as window:
+    with open_window_at(0, "light", run) as window:
         for request in (
             ("act_as_typed", "request 0 propose 1"),
             ("step",),
@@ -115,66 +121,66 @@ def lecture_view() -> None:
             ("run_until", "key moment"),
         ):
             window.session.request(*request)
-            settle(window.session)
-        write(window, "window-lecture")
+            wait_until_idle(window.session)
+        save_screenshot(window, "window-lecture")
 
 
-def stepping() -> None:
-    """Show a step with the state of its device, and the line at which that stands."""
-    with window_at(60, "light") as window:
-        write(window, "window-light")
+def capture_stepping() -> None:
+    """Capture a step with its device's state and current line of code."""
+    with open_window_at(EXAMPLE_STEP, "light") as window:
+        save_screenshot(window, "window-light")
 
 
-def branches() -> None:
-    """Show two branches, one over the other: in one a message was lost."""
-    with window_at(60, "dark") as window:
+def capture_branches() -> None:
+    """Capture the comparison of two branches, in one of which a message was lost."""
+    with open_window_at(EXAMPLE_STEP, "dark") as window:
         session = window.session
         session.back()
-        settle(session)
-        session.request("act", "drop", 29)
+        wait_until_idle(session)
+        session.request("act", "drop", DROPPED_MESSAGE)
         session.step()
-        settle(session)
+        wait_until_idle(session)
         session.select_device(3)
         session.request("compare", 1, 2)
-        settle(session)
-        write(window, "window-dark")
+        wait_until_idle(session)
+        save_screenshot(window, "window-dark")
 
 
-def with_mistake(file: Path, right: str, wrong: str, folder: Path) -> None:
+def copy_with_mistake(file: Path, correct_text: str, wrong_text: str, folder: Path) -> None:
     """Copy an exercise file into a folder, with one text replaced."""
     source = file.read_text(encoding="utf-8")
-    (folder / file.name).write_text(source.replace(right, wrong), encoding="utf-8")
+    (folder / file.name).write_text(source.replace(correct_text, wrong_text), encoding="utf-8")
 
 
-def write_failure(run: RunConfig, name: str) -> None:
-    """Show the step at which a run fails."""
-    with window_at(sys.maxsize, "light", run) as window:
+def capture_failing_step(run: RunConfig, name: str) -> None:
+    """Capture the step at which a run fails."""
+    with open_window_at(sys.maxsize, "light", run) as window:
         snapshot = window.session.snapshot
         if snapshot is None or snapshot.step.failure is None:
             sys.exit(f"the run for {name}.png does not fail")
         window.session.request("go_to", snapshot.step.failure.step)
-        settle(window.session)
-        write(window, name)
+        wait_until_idle(window.session)
+        save_screenshot(window, name)
 
 
-def failure(folder: Path) -> None:
-    """Show a violation, of a program in which a device answers requests while it is inside."""
-    given = ROOT / "exercises" / "exercise4.py"
-    with_mistake(given, "if self._state == State.HELD or (", "if (", folder)
+def capture_violation(folder: Path) -> None:
+    """Capture a violation: a device replies to requests while it is in the critical section."""
+    template = ROOT / "exercises" / "exercise4.py"
+    copy_with_mistake(template, "if self._state == State.HELD or (", "if (", folder)
     run = RunConfig(4, "RicartAgrawala", "stepping", 3, seed=1, exercises=folder)
-    write_failure(run, "window-failure")
+    capture_failing_step(run, "window-failure")
 
 
-def why() -> None:
-    """Show the answer to why a device has a value, in a program that is given."""
-    with window_at(60, "light") as window:
+def capture_explanation() -> None:
+    """Capture the answer to why a variable of a device has its value."""
+    with open_window_at(EXAMPLE_STEP, "light") as window:
         window.session.ask("1 rn[2]")
-        settle(window.session)
-        write(window, "window-why")
+        wait_until_idle(window.session)
+        save_screenshot(window, "window-why")
 
 
-def start(folder: Path) -> None:
-    """Show the start window after a wrong program has been saved."""
+def capture_start_window(folder: Path) -> None:
+    """Capture the start window after a wrong program has been saved."""
     file = folder / "exercises" / "exercise1.py"
     file.parent.mkdir()
     file.write_text(HASTY_GOSSIP, encoding="utf-8")
@@ -185,27 +191,27 @@ def start(folder: Path) -> None:
         window.show()
         window.check()
         while window.checker.is_running:
-            wait(window.checker.changed)
-        write(window, "start")
+            wait_for_signal(window.checker.changed)
+        save_screenshot(window, "start")
         window.close()
 
 
 def main() -> None:
     """Make all pictures."""
-    made = get_application()
-    if FAMILY not in QFontDatabase.families():
-        sys.exit(f"the font {FAMILY} is not installed, with which the pictures are made")
-    made.setFont(QFont(FAMILY, 9))
+    application = get_application()
+    if FONT_FAMILY not in QFontDatabase.families():
+        sys.exit(f"the font {FONT_FAMILY} is not installed, with which the pictures are made")
+    application.setFont(QFont(FONT_FAMILY, 9))
     FOLDER.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory() as folder:
         os.environ[SETTINGS_VARIABLE] = str(Path(folder) / "settings.ini")
-        apply_theme(made, get_theme("light"))
-        start(Path(folder))
-        lecture_view()
-        stepping()
-        why()
-        failure(Path(folder))
-        branches()
+        apply_theme(application, get_theme("light"))
+        capture_start_window(Path(folder))
+        capture_lecture_view()
+        capture_stepping()
+        capture_explanation()
+        capture_violation(Path(folder))
+        capture_branches()
     destroy_windows()
 
 

@@ -49,7 +49,7 @@ def difference(module, name, arguments):
 
 def keywords_of(command):
     """Return the keywords that a command function accepts, even if it takes them as `**options`."""
-    _, *requests = COMMANDS[command]
+    requests = COMMANDS[command].option_classes
     return [
         inspect.Parameter(option.name, inspect.Parameter.KEYWORD_ONLY, default=None)
         for request in requests

@@ -12,13 +12,13 @@ from emulators.inspection.file_parts import split_into_parts
 from emulators.stand_ins.loader import Loader
 from tests.contract.published import published
 from tests.running import EXERCISES
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 
 EDITIONS = {
     file.name: editions
     for file in sorted(EXERCISES.glob("*.py"))
     if (editions := released_editions(file.name, BUILTIN_COURSE.roots))
-    and file.name not in changed()
+    and file.name not in find_changed_exercises()
 }
 LECTURES = [lecture for lecture in BUILTIN_COURSE.values() if f"{lecture.file}.py" in EDITIONS]
 

@@ -228,7 +228,7 @@ def pictures():
 
 @pytest.mark.parametrize("seed", [6, 7, 8])
 def test_a_vector_clock_is_smaller_exactly_where_there_is_a_path(pictures, seed):
-    points = pictures.points_of_run(seed)
+    points = pictures.record_points(seed)
     pictures.set_clocks(points)
     reached = {}
     last = {}

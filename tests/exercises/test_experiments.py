@@ -5,12 +5,12 @@ import re
 
 import pytest
 
-from docs.lectures.pictures.draw_experiments import GIVEN, HERE, SOLVED, sweeps
+from docs.lectures.pictures.draw_experiments import HERE, SOLUTIONS, TEMPLATES, find_sweeps
 from emulators.course.catalog import BUILTIN_COURSE
 from tests.framework.command_line import in_one_process
 
 pytestmark = pytest.mark.content
-SWEEPS = sweeps()
+SWEEPS = find_sweeps()
 TEXTS = {int(path.stem): path.read_text("utf-8") for path in HERE.parent.glob("[0-9][0-9].md")}
 LAWS = [
     (lecture.number, name, measure)
@@ -33,7 +33,7 @@ def measured(*words):
 
 def means(lecture, options):
     """Return the measures of one run of a reference solution."""
-    words = ("--lecture", lecture, "--exercises", SOLVED, "--seeds", 1, *options.split())
+    words = ("--lecture", lecture, "--exercises", SOLUTIONS, "--seeds", 1, *options.split())
     (row,) = measured(*words)["rows"]
     return {name: told["mean"] for name, told in row.items() if is_measure(told)}
 
@@ -71,9 +71,9 @@ def test_a_sweep_names_its_button_and_stands_in_a_plain_block(number):
 
 @pytest.mark.parametrize("sweep", SWEEPS, ids=lambda sweep: f"{sweep.lecture}-{sweep.plot}")
 def test_the_command_of_a_text_yields_its_measures(sweep):
-    options = dict(zip(sweep.words[1::2], sweep.words[2::2], strict=True))
+    options = dict(zip(sweep.arguments[1::2], sweep.arguments[2::2], strict=True))
     fewer = ("--devices", two_smallest(options["--devices"]), "--seeds", 1)
-    rows = measured(*sweep.words[1:], *fewer, "--exercises", sweep.exercises)["rows"]
+    rows = measured(*sweep.arguments[1:], *fewer, "--exercises", sweep.exercises)["rows"]
     measures = options.get("--measures", "messages").split(",")
     assert rows
     for row in rows:
@@ -84,8 +84,8 @@ def test_the_command_of_a_text_yields_its_measures(sweep):
 
 @pytest.mark.parametrize(("lecture", "algorithm", "measure"), LAWS)
 def test_a_declared_law_holds(lecture, algorithm, measure):
-    solution = (SOLVED / f"exercise{lecture}.py").read_text("utf-8")
-    folder = SOLVED if re.search(rf"^class {algorithm}\b", solution, re.MULTILINE) else GIVEN
+    solution = (SOLUTIONS / f"exercise{lecture}.py").read_text("utf-8")
+    folder = SOLUTIONS if re.search(rf"^class {algorithm}\b", solution, re.MULTILINE) else TEMPLATES
     words = ("--lecture", lecture, "--algorithm", algorithm, "--exercises", folder)
     runs = ("--devices", "4,9", "--seeds", 1, *(("--max-rounds", 60) if lecture == 5 else ()))
     found = measured(*words, *runs, "--measures", measure)

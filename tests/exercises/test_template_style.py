@@ -7,11 +7,15 @@ import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
 from tests.running import EXERCISES
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 
 MAX_HEADER_WORDS = 150
 KEEP_COMMENT = re.compile(r"^# Keep these names.*\n(?:#.*\n)*", re.MULTILINE)
-LECTURES = [lecture for lecture in BUILTIN_COURSE.values() if f"{lecture.file}.py" not in changed()]
+LECTURES = [
+    lecture
+    for lecture in BUILTIN_COURSE.values()
+    if f"{lecture.file}.py" not in find_changed_exercises()
+]
 each_lecture = pytest.mark.parametrize("lecture", LECTURES, ids=lambda lecture: lecture.file)
 
 

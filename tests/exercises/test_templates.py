@@ -11,13 +11,13 @@ from emulators.course.roles import algorithms_and_parts
 from tests.exercises.pasting import pasted
 from tests.framework.command_line import ROOT, refusal
 from tests.running import EXERCISES, run
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 
 KINDS = ["sync", "async"]
 FILES = {
     lecture.file: lecture.number
     for lecture in BUILTIN_COURSE.values()
-    if lecture.file and f"{lecture.file}.py" not in changed()
+    if lecture.file and f"{lecture.file}.py" not in find_changed_exercises()
 }
 LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 18: 5, 20: 6}  # devices; all others need 2
 # NoLock is wrong on purpose, and the others are only extended.

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from docs.lectures.pictures.draw_runs import RUNS, picture
+from docs.lectures.pictures.draw_runs import RUNS, draw_run
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.stand_ins.loader import PROJECT_ROOT
 
@@ -48,4 +48,4 @@ def test_the_text_of_a_long_file_says_at_which_of_its_classes_to_begin(lecture):
 def test_a_picture_shows_its_run_as_it_is_today(number):
     drawn = (FOLDER / "pictures" / f"run-{number}.svg").read_text(encoding="utf-8")
     words = re.compile(r">([^<\n]+)<")
-    assert words.findall(drawn) == words.findall(picture(number)), "run draw_runs.py again"
+    assert words.findall(drawn) == words.findall(draw_run(number)), "run draw_runs.py again"

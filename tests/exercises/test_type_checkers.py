@@ -8,7 +8,7 @@ import pytest
 from tests.framework.command_line import ROOT, command
 from tests.framework.handout.courses import hand_out
 from tests.framework.type_checkers import CHECKERS, errors
-from tests.untouched import changed, published
+from tests.untouched import find_changed_exercises, read_published_digests
 
 pytestmark = pytest.mark.content
 MESSAGES = """
@@ -59,7 +59,11 @@ def handout(tmp_path_factory):
 
 @pytest.mark.parametrize("checker", CHECKERS)
 def test_the_only_error_is_a_message_that_lacks_a_field(handout, checker):
-    [error] = errors(checker, handout, changed() if checker == "pyright" else published())
+    [error] = errors(
+        checker,
+        handout,
+        find_changed_exercises() if checker == "pyright" else read_published_digests(),
+    )
     assert "wrong.py" in error
     assert "candidate" in error
 
@@ -69,7 +73,9 @@ def test_what_a_type_checker_accepts_of_messages_runs():
 
 
 def test_ruff_finds_nothing_in_the_templates_of_a_handout(handout):
-    names = {file.name for file in (ROOT / "exercises").glob("*.py")} - set(changed())
+    names = {file.name for file in (ROOT / "exercises").glob("*.py")} - set(
+        find_changed_exercises()
+    )
     files = [f"exercises/{name}" for name in sorted({*names, "exercise42.py"})]
     ruff = [sys.executable, "-m", "ruff", "check", "--no-cache", "--output-format", "concise"]
     checked = subprocess.run([*ruff, *files], cwd=handout, capture_output=True, text=True)

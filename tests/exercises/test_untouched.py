@@ -42,7 +42,7 @@ def test_what_uses_a_changed_exercise_is_left_out(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_the_digests_are_those_of_the_published_exercises() -> None:
-    assert untouched.digests() == untouched.published(), (
+    assert untouched.compute_digests() == untouched.read_published_digests(), (
         "if these are your solutions, all is well; "
         "if you have changed what is published: python3 -m tests.untouched"
     )

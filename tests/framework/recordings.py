@@ -12,7 +12,7 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.run import RunConfig, prepared
 from tests.framework.command_line import ROOT
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 
 FOLDERS = {"template": ROOT / "exercises", "solution": ROOT / "tests" / "solutions"}
 DEVICES = 6
@@ -61,7 +61,9 @@ def books_in(scratch: Path) -> Path:
 def cases() -> Iterator[Case]:
     """Return everything that can be run, but for exercises that a student has changed."""
     lectures = [
-        lecture for lecture in BUILTIN_COURSE.values() if f"{lecture.file}.py" not in changed()
+        lecture
+        for lecture in BUILTIN_COURSE.values()
+        if f"{lecture.file}.py" not in find_changed_exercises()
     ]
     for folder, path in FOLDERS.items():
         for lecture in lectures:

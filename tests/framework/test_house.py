@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 from tests.windows_lacks import need_rust
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -29,7 +29,10 @@ IMPORT_BY_TABLE = {"former_names.py", "import_hook.py"}
 """It stands for the modules of earlier releases, whatever their layer."""
 LOADS_NOTHING = "api"
 """Importing an entry module imports no layer; test_api.py shows that."""
-SOLVED = ["--config", f"extend-exclude = {[f'exercises/{name}' for name in changed()]}"]
+SOLVED = [
+    "--config",
+    f"extend-exclude = {[f'exercises/{name}' for name in find_changed_exercises()]}",
+]
 """A student writes as a student likes."""
 
 

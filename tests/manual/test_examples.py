@@ -11,7 +11,7 @@ from dataclasses import dataclass
 import pytest
 import yaml
 
-from docs.tools.command_page import parser_of
+from docs.tools.command_page import capture_parser
 from emulators.api import scripts, students
 from emulators.course.manual import files_for_students
 from tests.framework.command_line import ROOT
@@ -103,7 +103,7 @@ def test_the_commands_for_a_cluster_and_a_website_are_valid(page):
     commands = [words[2:] for words in needing(page) if words[1] == "exercise_runner.py"]
     assert commands
     for name, *arguments in commands:
-        assert parser_of(name).read(arguments).typed
+        assert capture_parser(name).read(arguments).typed
 
 
 @slow

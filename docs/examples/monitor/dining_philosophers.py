@@ -28,7 +28,8 @@ class Table(Record):
 
 def part(index: int, addresses: list[str]) -> None:
     """Be a philosopher."""
-    left, right = index, (index + 1) % PHILOSOPHERS
+    left = index
+    right = (index + 1) % PHILOSOPHERS
     with DistributedMonitor(Table, index, addresses) as monitor:
         for _ in range(MEALS):
             with monitor.when(lambda table: table.forks[left] and table.forks[right]) as table:

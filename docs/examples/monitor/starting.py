@@ -1,4 +1,4 @@
-"""What the examples share: each process of an example is a real one, started from here."""
+"""What the examples share: each process of an example is a real child, started from here."""
 
 import random
 import socket
@@ -15,16 +15,16 @@ PORTS = range(10_000, 32_000)  # a system gives larger ones to whoever connects
 
 def free_addresses(count: int) -> list[str]:
     """Return addresses on this computer that nobody uses."""
-    found: list[str] = []
+    addresses: list[str] = []
     for port in random.sample(PORTS, len(PORTS)):
         try:
             socket.create_server(("127.0.0.1", port)).close()
         except OSError:
             continue
-        found.append(f"127.0.0.1:{port}")
-        if len(found) == count:
+        addresses.append(f"127.0.0.1:{port}")
+        if len(addresses) == count:
             break
-    return found
+    return addresses
 
 
 def run(processes: int, part: Callable[[int, list[str]], None]) -> int:
@@ -46,11 +46,13 @@ def run(processes: int, part: Callable[[int, list[str]], None]) -> int:
         part(int(sys.argv[1]), sys.argv[2:])
         return 0
     addresses = free_addresses(processes)
-    started = [
-        subprocess.Popen([sys.executable, sys.argv[0], str(index), *addresses], stdout=-1)
+    children = [
+        subprocess.Popen(
+            [sys.executable, sys.argv[0], str(index), *addresses], stdout=subprocess.PIPE
+        )
         for index in range(processes)
     ]
-    for one in started:
-        output, _ = one.communicate()
+    for child in children:
+        output, _ = child.communicate()
         print(output.decode(), end="")
-    return max(one.returncode for one in started)
+    return max(child.returncode for child in children)

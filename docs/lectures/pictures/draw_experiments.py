@@ -1,7 +1,8 @@
 """Draws the figures of the lectures: python3 docs/lectures/pictures/draw_experiments.py [N …].
 
-The first ``sweep … --plot NAME.svg`` in the text of lecture N gives ``experiment-NN.svg``, any
-other ``experiment-NN-NAME.svg``. They run the reference solution, unless the classes are given.
+The first ``sweep … --plot NAME.svg`` in the text of lecture N becomes ``experiment-NN.svg``, and
+each later one ``experiment-NN-NAME.svg``. A sweep runs the reference solution, unless the lecture's
+template already provides the algorithms.
 """
 
 import re
@@ -22,72 +23,94 @@ if __name__ == "__main__":
 
 from emulators.cli.main import main  # noqa: E402
 
-GIVEN, SOLVED = PROJECT / "exercises", PROJECT / "tests" / "solutions"
-MEASURE_GIVEN_CLASSES = (0, 4, 5)
-_SWEEP = re.compile(r"^python3 exercise_runner\.py (sweep .*)$", re.MULTILINE)
+TEMPLATES = PROJECT / "exercises"
+SOLUTIONS = PROJECT / "tests" / "solutions"
+LECTURES_WITH_PROVIDED_ALGORITHMS = (0, 4, 5)
+_SWEEP_COMMAND = re.compile(r"^python3 exercise_runner\.py (sweep .*)$", re.MULTILINE)
+
+_INVISIBLE_MARKUP = re.compile(r'(?s)<metadata>.*?</metadata>|<!DOCTYPE.*?>|(?<=<g) id="[^"]*"')
+_TAG = re.compile(r"<[^?>][^>]*>")
+_ZERO_ROTATION = re.compile(r' transform="rotate\(-0 [^"]*"')
+_FALLBACK_FONTS = re.compile(r"(?<='DejaVu Sans', )[^;]*?(?=sans-serif)")
+_DIGITS_AFTER_HUNDREDTHS = re.compile(r"(?<=\.\d\d)\d+")
 
 
 class Sweep(NamedTuple):
-    """A command `sweep` in the text of a lecture: its `words` without ``--plot``, and that file."""
+    """A `sweep` command in the text of a lecture.
+
+    `plot` is the file name after ``--plot``, or empty. `arguments` are all other arguments.
+    """
 
     lecture: int
-    words: tuple[str, ...]
+    arguments: tuple[str, ...]
     plot: str
     is_first_figure: bool
 
     @property
     def figure(self) -> Path:
         """The file that the text shows."""
-        ending = ".svg" if self.is_first_figure else f"-{self.plot}"
-        return HERE / f"experiment-{self.lecture:02}{ending}"
+        suffix = ".svg" if self.is_first_figure else f"-{self.plot}"
+        return HERE / f"experiment-{self.lecture:02}{suffix}"
 
     @property
     def exercises(self) -> Path:
         """The folder of the program that is measured."""
-        return GIVEN if self.lecture in MEASURE_GIVEN_CLASSES else SOLVED
+        return TEMPLATES if self.lecture in LECTURES_WITH_PROVIDED_ALGORITHMS else SOLUTIONS
 
 
-def sweeps() -> list[Sweep]:
-    """Return the commands `sweep` of all lecture texts."""
-    found: list[Sweep] = []
-    for text in sorted(HERE.parent.glob("[0-9][0-9].md")):
-        for line in _SWEEP.findall(text.read_text(encoding="utf-8")):
-            words, plot = shlex.split(line, comments=True), ""
-            if "--plot" in words:
-                place = words.index("--plot")
-                plot = words[place + 1]
-                del words[place : place + 2]
-            is_first = not any(other.plot and other.lecture == int(text.stem) for other in found)
-            found.append(Sweep(int(text.stem), tuple(words), plot, is_first))
-    return found
+def find_sweeps() -> list[Sweep]:
+    """Return the `sweep` commands in the texts of all lectures."""
+    sweeps = []
+    for page in sorted(HERE.parent.glob("[0-9][0-9].md")):
+        is_first_figure = True
+        for command in _SWEEP_COMMAND.findall(page.read_text(encoding="utf-8")):
+            arguments, plot = _split_off_plot(command)
+            sweeps.append(Sweep(int(page.stem), arguments, plot, is_first_figure))
+            if plot:
+                is_first_figure = False
+    return sweeps
 
 
-def draw(sweep: Sweep) -> None:
-    """Do a sweep, which prints its table, and write its figure if all runs went well."""
+def _split_off_plot(command: str) -> tuple[tuple[str, ...], str]:
+    """Return a command's arguments without ``--plot FILE``, and that file or an empty string."""
+    arguments = shlex.split(command, comments=True)
+    plot = ""
+    if "--plot" in arguments:
+        position = arguments.index("--plot")
+        plot = arguments[position + 1]
+        del arguments[position : position + 2]
+    return tuple(arguments), plot
+
+
+def draw_figure(sweep: Sweep) -> None:
+    """Run a sweep, which prints its table, and write its figure. Exit if the sweep fails."""
     with TemporaryDirectory() as folder:
         file = Path(folder, sweep.plot)
-        if main([*sweep.words, "--exercises", str(sweep.exercises), "--plot", str(file)]):
+        status = main([*sweep.arguments, "--exercises", str(sweep.exercises), "--plot", str(file)])
+        if status != 0:
             sys.exit(f"{sweep.figure.name} is not drawn")
         svg = file.read_text(encoding="utf-8")
-    sweep.figure.write_text(compact(svg), encoding="utf-8", newline="\n")
+    sweep.figure.write_text(minify_svg(svg), encoding="utf-8", newline="\n")
 
 
-def compact(svg: str) -> str:
-    """Return a figure without what does not show: metadata, indents, spare fonts and digits."""
-    svg = re.sub(r'(?s)<metadata>.*?</metadata>|<!DOCTYPE.*?>|(?<=<g) id="[^"]*"', "", svg)
-    svg = re.sub(r"<[^?>][^>]*>", _compact_tag, svg)
+def minify_svg(svg: str) -> str:
+    """Remove metadata, indentation, fallback fonts and excess digits from a figure."""
+    svg = _INVISIBLE_MARKUP.sub("", svg)
+    svg = _TAG.sub(_minify_tag, svg)
     return re.sub(r">\s+<", ">\n<", svg)
 
 
-def _compact_tag(tag: re.Match[str]) -> str:
-    text = re.sub(r' transform="rotate\(-0 [^"]*"', "", " ".join(tag[0].split()))
-    text = re.sub(r"(?<='DejaVu Sans', )[^;]*?(?=sans-serif)", "", text)
-    return re.sub(r"(\.\d\d)\d+", r"\1", text)
+def _minify_tag(match: re.Match[str]) -> str:
+    tag = " ".join(match.group().split())
+    tag = _ZERO_ROTATION.sub("", tag)
+    tag = _FALLBACK_FONTS.sub("", tag)
+    return _DIGITS_AFTER_HUNDREDTHS.sub("", tag)
 
 
 if __name__ == "__main__":
-    lectures = [int(word) for word in sys.argv[1:]]
-    for sweep in sweeps():
-        if sweep.plot and (sweep.lecture in lectures or not lectures):
-            draw(sweep)
+    lectures = [int(argument) for argument in sys.argv[1:]]
+    for sweep in find_sweeps():
+        is_selected = not lectures or sweep.lecture in lectures
+        if sweep.plot and is_selected:
+            draw_figure(sweep)
             print(sweep.figure.relative_to(PROJECT), end="\n\n")

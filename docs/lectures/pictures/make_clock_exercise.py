@@ -2,8 +2,8 @@
 
     python3 docs/lectures/pictures/make_clock_exercise.py [--seed S] [--folder FOLDER]
 
-Three devices send, receive and do something of their own now and then. The run is recorded, each
-of its events becomes a point, and the clocks are computed from the points alone.
+Three devices send messages, receive them, and have internal events at random. Each event of the run
+becomes a point, and the clocks are computed from the points alone.
 """
 
 import argparse
@@ -28,15 +28,22 @@ from emulators.Device import Device  # noqa: E402
 from emulators.events.model import Trace  # noqa: E402
 from emulators.MessageStub import MessageStub  # noqa: E402
 
-DEVICES, STEPS, SEED = 3, 4, 6
-LEFT, TOP, RIGHT, COLUMN, ROW = 100, 60, 40, 62, 100
+DEVICES = 3
+STEPS = 4
+DEFAULT_SEED = 6
+
+LEFT_MARGIN = 100
+RIGHT_MARGIN = 40
+VERTICAL_MARGIN = 60
+COLUMN_WIDTH = 62
+ROW_HEIGHT = 100
 
 
 # --- the run ------------------------------------------------------------------------------------
 
 
 class Note(MessageStub):
-    """A message that can be told from all others."""
+    """A message with a unique `number`, which connects its receipt to its sending."""
 
     def __init__(self, sender, destination, number):
         super().__init__(sender, destination)
@@ -44,7 +51,7 @@ class Note(MessageStub):
 
 
 class Talker(Device):
-    """A device that takes what has arrived, then sends, does something of its own, or rests."""
+    """A device that empties its inbox, and then sends, has an internal event, or rests."""
 
     def run(self):
         """Act a few times, then only receive."""
@@ -56,18 +63,19 @@ class Talker(Device):
             self.medium.receive_all()
             self.medium.wait_for_next_round()
 
-    def act(self, what, step):
-        """Do what was drawn."""
-        if what == "send":
-            other = random.choice([device for device in self.medium.ids if device != self.index])
-            self.medium.send(Note(self.index, other, (self.index, step)))
-        elif what == "internal":
+    def act(self, action, step):
+        """Send a note to a random other device, log an internal event, or do nothing."""
+        if action == "send":
+            peers = [device for device in self.medium.ids if device != self.index]
+            destination = random.choice(peers)
+            self.medium.send(Note(self.index, destination, (self.index, step)))
+        elif action == "internal":
             self.medium.log("internal")
 
 
 @dataclass
 class Point:
-    """One event. `cause` is the send of the message that a receive takes."""
+    """An event in the picture. For a receive event, `cause` is the matching send event."""
 
     device: int
     kind: str
@@ -78,17 +86,19 @@ class Point:
     vector: tuple = ()
 
 
-def points_of_run(seed):
-    """The events of a run, in the order in which they happened."""
+def record_points(seed):
+    """Run the devices, and return a point for each event, in chronological order."""
     trace = Trace()
     emulator = AsyncEmulator(
         DEVICES, Talker, seed=seed, quiet=True, limits=Limits(time=2), observers=[trace]
     )
     with redirect_stdout(StringIO()):
         emulator.run()
-    points, sends = [], {}
+    points = []
+    sends = {}
     for event in trace.of("send", "receive", "log"):
-        point = Point(event.device, event.kind, event.message.number if event.message else None)
+        number = event.message.number if event.message else None
+        point = Point(event.device, event.kind, number)
         if event.kind == "send":
             sends[point.number] = point
         elif event.kind == "receive":
@@ -98,17 +108,19 @@ def points_of_run(seed):
 
 
 def set_clocks(points):
-    """Name the points and compute their clocks. A cause always stands before its effect."""
-    before = {device: Point(device, "start", vector=(0,) * DEVICES) for device in range(DEVICES)}
+    """Name the points and compute their clocks. Causes must come before their effects."""
+    latest = {device: Point(device, "start", vector=(0,) * DEVICES) for device in range(DEVICES)}
     for number, point in enumerate(points):
-        causes = [before[point.device]] + ([point.cause] if point.cause else [])
+        causes = [latest[point.device]]
+        if point.cause:
+            causes.append(point.cause)
         point.name = chr(ord("a") + number)
         point.lamport = max(cause.lamport for cause in causes) + 1
         vectors = [cause.vector for cause in causes]
         vector = [max(entries) for entries in zip(*vectors, strict=True)]
         vector[point.device] += 1
         point.vector = tuple(vector)
-        before[point.device] = point
+        latest[point.device] = point
 
 
 # --- the picture --------------------------------------------------------------------------------
@@ -129,35 +141,53 @@ HEAD = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}"
 """
 
 
-def draw(points, solution):
-    """The picture as text: time goes to the right, a line for each device."""
-    width = LEFT + COLUMN * len(points) + RIGHT
-    height = TOP + ROW * (DEVICES - 1) + 60
-    places = {
-        id(point): (LEFT + COLUMN * (column + 0.5), TOP + ROW * point.device)
-        for column, point in enumerate(points)
-    }
-    title = "Events of three devices" + (" with Lamport and vector clocks" if solution else "")
-    lines = [HEAD.format(width=width, height=height, title=title)]
+def draw_diagram(points, *, with_clocks):
+    """Return the picture as SVG. Each device has a line, on which time runs to the right."""
+    width = LEFT_MARGIN + COLUMN_WIDTH * len(points) + RIGHT_MARGIN
+    height = ROW_HEIGHT * (DEVICES - 1) + 2 * VERTICAL_MARGIN
+    title = "Events of three devices"
+    if with_clocks:
+        title += " with Lamport and vector clocks"
+
+    positions = {}
+    for column, point in enumerate(points):
+        x = LEFT_MARGIN + COLUMN_WIDTH * (column + 0.5)
+        y = VERTICAL_MARGIN + ROW_HEIGHT * point.device
+        positions[point.name] = (x, y)
+
+    elements = [HEAD.format(width=width, height=height, title=title)]
+    elements.extend(draw_device_lines(right=width - RIGHT_MARGIN))
+    elements.extend(draw_messages(points, positions))
+    for point in points:
+        x, y = positions[point.name]
+        elements.append(f'<circle cx="{x}" cy="{y}" r="5"/>')
+        if with_clocks:
+            elements.extend(draw_clocks(point, x, y))
+    elements.append("</svg>\n")
+    return "\n".join(elements)
+
+
+def draw_device_lines(right):
+    """Yield the label of each device, and its line, which ends at the x coordinate `right`."""
     for device in range(DEVICES):
-        y = TOP + ROW * device
-        lines.append(f'<text x="15" y="{y + 5}">device {device}</text>')
-        lines.append(f'<line x1="{LEFT}" y1="{y}" x2="{width - RIGHT}" y2="{y}"/>')
+        y = VERTICAL_MARGIN + ROW_HEIGHT * device
+        yield f'<text x="15" y="{y + 5}">device {device}</text>'
+        yield f'<line x1="{LEFT_MARGIN}" y1="{y}" x2="{right}" y2="{y}"/>'
+
+
+def draw_messages(points, positions):
+    """Yield an arrow for each received message. `positions` maps point names to coordinates."""
     for point in points:
         if point.cause:
-            (x1, y1), (x2, y2) = places[id(point.cause)], places[id(point)]
-            lines.append(f'<line class="message" x1="{x1}" y1="{y1}" x2="{x2}" y2="{y2}"/>')
-    for point in points:
-        x, y = places[id(point)]
-        lines.append(f'<circle cx="{x}" cy="{y}" r="5"/>')
-        if solution:
-            lines.extend(labels(point, x, y))
-    return "\n".join([*lines, "</svg>", ""])
+            x1, y1 = positions[point.cause.name]
+            x2, y2 = positions[point.name]
+            yield f'<line class="message" x1="{x1}" y1="{y1}" x2="{x2}" y2="{y2}"/>'
 
 
-def labels(point, x, y):
-    """Name and Lamport clock above the point, vector clock below it."""
-    vector = ",".join(map(str, point.vector))
+def draw_clocks(point, x, y):
+    """Yield a point's name and Lamport clock above it, and its vector clock below it."""
+    vector = ",".join(str(entry) for entry in point.vector)
+    # A white halo goes first, to keep the text readable where an arrow crosses it.
     for style in ("halo", "clock"):
         yield f'<text class="{style}" x="{x}" y="{y - 12}">{point.name}: {point.lamport}</text>'
         yield f'<text class="{style}" x="{x}" y="{y + 22}">({vector})</text>'
@@ -166,14 +196,18 @@ def labels(point, x, y):
 def main():
     """Write both pictures."""
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
-    parser.add_argument("--seed", type=int, default=SEED)
+    parser.add_argument("--seed", type=int, default=DEFAULT_SEED)
     parser.add_argument("--folder", type=Path, default=HERE)
     arguments = parser.parse_args()
-    points = points_of_run(arguments.seed)
+    points = record_points(arguments.seed)
     set_clocks(points)
-    for file, solution in (("clock_exercise", False), ("clock_exercise_solution", True)):
-        path = arguments.folder / f"{file}.svg"
-        path.write_text(draw(points, solution), encoding="utf-8")
+    pictures = {
+        "clock_exercise.svg": draw_diagram(points, with_clocks=False),
+        "clock_exercise_solution.svg": draw_diagram(points, with_clocks=True),
+    }
+    for file_name, svg in pictures.items():
+        path = arguments.folder / file_name
+        path.write_text(svg, encoding="utf-8")
         print(path)
 
 

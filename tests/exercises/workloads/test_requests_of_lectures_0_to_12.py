@@ -10,7 +10,7 @@ from emulators.visualization.narration.controls import ControlTracker
 from tests.exercises.workloads.cases import Case, played
 from tests.exercises.workloads.lectures_0_to_12 import CASES
 from tests.framework.command_line import ROOT
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 
 pytestmark = pytest.mark.content
 FIRST = {case.lecture: case for case in reversed(CASES)}
@@ -26,7 +26,7 @@ def ended(case, scratch, script=None, **changes):
 
 @pytest.mark.parametrize("lecture", [3, 5, 6, 7, 8, 9, 10, 11, 12])
 def test_a_template_says_what_is_not_implemented(lecture, tmp_path):
-    if f"exercise{lecture}.py" in changed():
+    if f"exercise{lecture}.py" in find_changed_exercises():
         pytest.skip("the template has been worked on")
     scripts = {7: "request 0 elect", 8: "request 5 append", 12: "request 1 send"}
     script = f"live; {scripts.get(lecture, FIRST[lecture].script)}"

@@ -19,7 +19,7 @@ from emulators.grading.mutants import load_mutants
 from tests.framework.handout.courses import files_in, hand_out, own_course
 from tests.framework.type_checkers import CHECKERS, errors
 from tests.running import SOLUTIONS
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 
 ROOT = Path(__file__).resolve().parents[3]
 pytestmark = pytest.mark.slow
@@ -111,7 +111,7 @@ def test_a_type_checker_finds_the_given_code_from_a_folder_from_new(student, che
     python = shutil.which("python", path=student.bin)
     files = (student.folder / "exercises").glob("*.py")
     alone = [file.name for file in files if b"from lectures." not in file.read_bytes()]
-    found = errors(checker, student.folder, [*alone, *changed()], python)
+    found = errors(checker, student.folder, [*alone, *find_changed_exercises()], python)
     assert [error for error in found if checker == "pyright" or "import" in error] == []
 
 

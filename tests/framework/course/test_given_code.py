@@ -56,7 +56,7 @@ def test_a_function_that_the_student_has_changed_is_the_students(tmp_path):
 def test_a_template_that_is_edited_in_place_is_known_from_the_list(tmp_path):
     assert "given code" not in run(tmp_path, WRONG, in_place=True).err
     run(tmp_path, TEMPLATE, in_place=True)
-    untouched.list_templates(tmp_path)
+    untouched.update_template_manifest(tmp_path)
     assert OWN in run(tmp_path, WRONG, in_place=True).err
 
 
@@ -69,12 +69,12 @@ def test_an_event_stands_at_the_students_line_or_else_at_the_innermost(tmp_path,
 
 @pytest.mark.slow
 def test_the_list_is_that_of_the_published_templates(tmp_path):
-    if untouched.changed():
+    if untouched.find_changed_exercises():
         pytest.skip("a template has changed")
     shutil.copytree(ROOT / "exercises", tmp_path / "exercises")
     (tmp_path / "lectures").mkdir()
     shutil.copy(ROOT / "lectures" / "given_templates.json", tmp_path / "lectures")
-    assert not untouched.list_templates(tmp_path), "run python3 -m tests.untouched"
+    assert not untouched.update_template_manifest(tmp_path), "run python3 -m tests.untouched"
 
 
 @pytest.mark.slow

@@ -5,11 +5,15 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.inspection.device_classes import find_algorithms
 from tests.framework.command_line import ROOT, refusal
-from tests.untouched import published
+from tests.untouched import read_published_digests
 
 
 def test_lectures_are_listed_in_the_order_of_their_numbers_and_have_all_files():
-    files = {name.removesuffix(".py") for name in published()} - {"__init__", "server", "emulators"}
+    files = {name.removesuffix(".py") for name in read_published_digests()} - {
+        "__init__",
+        "server",
+        "emulators",
+    }
     assert list(BUILTIN_COURSE) == sorted(BUILTIN_COURSE)
     assert files == {lecture.file for lecture in BUILTIN_COURSE.values()} - {""}
 

@@ -27,11 +27,11 @@ from tests.framework.handout.courses import (
     lectures_of_site,
     without_python,
 )
-from tests.untouched import changed
+from tests.untouched import find_changed_exercises
 
 pytestmark = [
     pytest.mark.content,
-    pytest.mark.skipif(bool(changed()), reason="exercises are solved"),
+    pytest.mark.skipif(bool(find_changed_exercises()), reason="exercises are solved"),
 ]
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | re.DOTALL)
 
