@@ -153,8 +153,8 @@ class Checklist:
     def _is_blocked(self, case: Case) -> bool:
         """Return whether the verdicts so far already keep a case from being tested.
 
-        `case.needs` names the cases that are tested before it. One of them blocks it either through
-        its verdict, or because it is required to pass but is untested and blocked itself.
+        That is so if the verdict on a prerequisite blocks the case. It is also so if a prerequisite
+        that must pass has no verdict yet, and is itself blocked.
         """
         for name in case.needs:
             verdict = self._grader.known_verdicts.get(name)

@@ -163,7 +163,12 @@ class Grader:
             return True  # The verdict will say why the file cannot be read.
 
     def _decide(self, case: Case) -> Verdict:
-        """Return the verdict on a case, in the light of the verdicts on its predecessors."""
+        """Return the verdict on a case whose predecessors have been graded.
+
+        A case that a predecessor blocks is not tested. Any other case is tested, and its failure
+        may then be marked as a consequence of an earlier failure. `only_rule` means that a program
+        works, but breaks a rule of the task. Such a failure can only explain another broken rule.
+        """
         for name in case.needs:
             if self.known_verdicts[name].blocks(case):
                 return _build_blocked_verdict(case, self.known_verdicts[name])
@@ -195,12 +200,14 @@ class Grader:
         return self._grade_case(case, self.submission)
 
     def _test_after_failures(self, case: Case, failures: Sequence[Verdict]) -> Verdict:
-        """Test a case that builds on failed ones.
+        """Test a case whose predecessors include the given `failures`.
 
-        If it fails too, it usually counts as their consequence and is not explained. It does get
-        evidence if the report shows none of them, or if it is nearer to the bug than they are.
+        If the case fails too, it usually counts as a consequence of the most basic of these
+        failures, and gets no evidence. It is reported in its own right if the report shows none of
+        the earlier failures, or if its own failure points more directly at the bug.
         """
         reported_failures = [failure for failure in failures if self.is_asked_for(failure.case)]
+        # A lower `failure_kind` is nearer to the bug, as an exception is nearer than a timeout.
         cause = min(reported_failures or failures, key=lambda failure: failure.failure_kind)
         verdict = self._test_without_evidence(case)
         if verdict.outcome is not Outcome.FAILED:
@@ -244,7 +251,8 @@ class Grader:
             nonlocal unchanged
             unchanged = find_unchanged_classes(submission, algorithms)
 
-        # The comparison loads the student's file, so it needs the same protection as a real case.
+        # The comparison loads the student's file, so it is run as a case, in the same sandbox. A
+        # case cannot return a value, so the function above stores the result in `unchanged`.
         comparison = replace(given_cases[0], name="", function=compare_with_template)
         self._grade_case(comparison, self.submission)
         return unchanged
@@ -254,7 +262,7 @@ class Grader:
         cases = list(self.cases.values())
         has_fit_function = any(case.fits is not None for case in cases)
         if has_fit_function or self.submission.names:
-            # The suite or the user decides, so no class is tried on the cases.
+            # The suite or the user decides, so every class gets a share of 0 without being tried.
             self.submission = assign_stand_ins(self.submission, cases, lambda _, __: 0.0)
         else:
             self.submission = assign_stand_ins(self.submission, cases, self._try_as_stand_in)
@@ -313,7 +321,8 @@ class Grader:
             evidence=False,
             rests_on=self.submission.rests_on,
         )
-        # The function runs the student's code, so it needs the same protection as a real case.
+        # `fits` runs the student's code, so it is run as a case, in the same sandbox. A case cannot
+        # return a value, so `rate` stores the result in `ratings`.
         self._grade_case(replace(case, algorithm=class_name, function=rate), candidate)
         return ratings
 

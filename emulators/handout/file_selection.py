@@ -272,7 +272,7 @@ class FileSelection:
                 self.warnings.append(f"{name} shows {path}, but there is no such file")
 
     def _add_forwarding_pages(self, name: str) -> None:
-        """Add a page for each link of a text that was written for an earlier release's manual."""
+        """Add a forwarding page for each link in the text `name` to a moved page of the manual."""
         for path, _ in links.find_link_targets(name, self.contents[name]):
             page = manual.forwarding_page(path)
             if page and not os.path.exists(self.locate(path)):

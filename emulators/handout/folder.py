@@ -50,6 +50,8 @@ def plan_changes(folder: Path, files: Mapping[str, bytes]) -> HandoutChanges:
     if not old_digests:
         _check_no_foreign_files(folder, files)
 
+    # A file that differs from the new handout is outdated if it is missing or is still as we wrote
+    # it. Otherwise somebody has edited it.
     outdated_files = []
     edited_files = []
     for name in sorted(old_digests.keys() | new_digests.keys()):
@@ -62,6 +64,7 @@ def plan_changes(folder: Path, files: Mapping[str, bytes]) -> HandoutChanges:
         else:
             edited_files.append(name)
 
+    # An edited file is a problem only if the new handout changes or removes that file.
     conflicts = [name for name in edited_files if old_digests.get(name) != new_digests.get(name)]
     if conflicts:
         raise UsageError(

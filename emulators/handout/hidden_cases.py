@@ -105,9 +105,11 @@ class _SuiteParts:
         self._find_writers = build_writer_lookup(self._written_names)
 
     def select_public_parts(self, hidden_names: set[str], file: Path) -> set[ast.stmt]:
-        """Return the parts that students get, given the names of the hidden cases' functions.
+        """Return the statements that students get. `hidden_names` are the hidden test functions.
 
-        Raises `UsageError` if a visible case needs a hidden one. `file` is named in that error.
+        A slice is a set of statements with all that they depend on. Whatever is only in the slice
+        of the hidden cases is private. Raises `UsageError`, naming `file`, if a visible case needs
+        a hidden case.
         """
         hidden_cases = {part for part in self._parts if self._written_names[part] & hidden_names}
         visible_cases = {part for part in self._parts if self._is_test(part)} - hidden_cases
@@ -195,6 +197,7 @@ def _format_public_source(
         if statement in public_versions:
             output_lines += _select_leading_comments(lines[previous_end:start])
             version = public_versions[statement]
+            # Copy the original lines if possible, because `unparse` loses comments and layout.
             if version is statement and not statement.col_offset and end not in shared_lines:
                 output_lines += lines[start:end]
             else:

@@ -42,10 +42,12 @@ def find_leaks(
                 "use @pytest.mark.skip instead"
             )
         full_source = file.read_bytes()
+        # If nothing was cut out, the suite has no hidden cases.
         if full_source == contents[name]:
             continue
 
         _check_case_functions(file, sources.values())
+        # Warn of modules that only the hidden cases import, but that students get all the same.
         public_imports = set(imports_of(name, contents[name], file, roots))
         for module in imports_of(name, full_source, file, roots):
             is_for_hidden_cases = module not in public_imports and not module.is_parent_package

@@ -123,7 +123,11 @@ def make_heading_anchors(tokens: Sequence[Token]) -> Iterator[str]:
 def _find_markdown_links(
     source: str, tokens: Sequence[Token], line_starts: list[int]
 ) -> Iterator[MarkdownLink]:
-    """Yield the links and pictures in all paragraphs, headings and table cells of a text."""
+    """Yield the links and pictures in all paragraphs, headings and table cells of a text.
+
+    The parser reports only the lines of each piece of content. So we find all ``[`` in these lines,
+    and skip those that come before the content. `line_starts` are the offsets of the lines.
+    """
     brackets_in_earlier_cells = 0
     for previous_token, token in pairwise(tokens):
         if token.type == "tr_open":
@@ -148,7 +152,11 @@ def _find_paragraph_links(
     content = paragraph.content
 
     def find_in_source(offset: int, link_start: int) -> int:
-        """Convert an offset in a link from the paragraph's content to the source."""
+        """Convert an offset in the paragraph's content to an offset in the source.
+
+        `link_start` is the offset of the link's opening bracket, whose source position is known.
+        From there, the nth occurrence of a character in the content is also its nth in the source.
+        """
         source_start = brackets[content.count("[", 0, link_start)]
         character = content[offset]
         earlier_count = content.count(character, link_start, offset)

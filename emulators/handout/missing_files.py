@@ -77,7 +77,10 @@ def _has_undeclared_data(handout_files: set[Path]) -> bool:
 
 
 def _is_left_behind(path: Path, known_paths: set[Path]) -> bool:
-    """Return whether a path is a file, or a non-empty folder that has none of the `known_paths`."""
+    """Return whether students would lack a path that is not itself among the `known_paths`.
+
+    That is so for an existing file, and for a non-empty folder with no known path inside it.
+    """
     if not path.is_dir():
         return path.is_file()
     has_files = any(path.iterdir())

@@ -193,7 +193,10 @@ def _get_task_label(case: Case) -> str:
 
 
 def _find_task(case: Case, tasks: Sequence[_TaskWithCases]) -> _TaskWithCases | None:
-    """Return the task that a case names. If it names none, return the first about its algorithm."""
+    """Return the task that a case names, or else the first task about the same algorithm.
+
+    The algorithm counts only if the case names no task. Return None if no task matches.
+    """
     label = _get_task_label(case)
     for task in tasks:
         is_match = task.wording.label == label if label else _is_about_same_algorithm(task, case)
@@ -212,7 +215,7 @@ def _is_about_same_algorithm(task: _TaskWithCases, case: Case) -> bool:
 
 
 def _make_task_text(case: Case, fallback_text: str) -> TaskText:
-    """Word a task for a case that the lecture's text has no task for."""
+    """Make up a task's title and text for a case that has no task in the lecture's text."""
     label = _get_task_label(case)
     if case.given and not label:
         return _GIVEN_CODE_TASK

@@ -88,7 +88,8 @@ def _is_optional_page(path: str) -> bool:
 def _is_false_link(selection: FileSelection, text_path: str, target_path: str) -> bool:
     """Return whether a text only seems to contain a link, as with the formula ``V[i](e)``.
 
-    We assume so if its target is not in the course either.
+    The link is in the text at `text_path`, and leads to `target_path`, which is not in the handout.
+    We assume that it is no real link if the instructor's course lacks that path too.
     """
     source = selection.sources.get(text_path, Path(PROVIDED_COURSE_DIR))
     if IS_INSTALLED and source.is_relative_to(PROVIDED_COURSE_DIR):

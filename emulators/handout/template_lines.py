@@ -26,7 +26,8 @@ class TemplateLines:
 
         `cases` are the task's test cases, and `names` are the identifiers that its text mentions.
         We prefer a ``todo()`` that the cases test and that no earlier task has claimed, then a
-        mentioned function or variable, and finally a class.
+        mentioned function or variable, and finally a class. This task claims all the ``todo()``
+        calls that its cases test, so the result depends on the order of the calls.
         """
         if algorithm not in self._classes:
             return 0

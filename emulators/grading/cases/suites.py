@@ -84,7 +84,7 @@ def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
 def collect_cases(suite: ModuleType) -> list[Case]:
     """Return the cases of a suite in the order of its file, except for those that a mark skips.
 
-    A case that builds on a skipped one builds on the predecessors of that one instead.
+    If a case builds on a skipped case, it inherits the skipped case's predecessors instead.
     """
     cases = []
     skipped_cases: dict[str, Case] = {}
@@ -100,9 +100,10 @@ def collect_cases(suite: ModuleType) -> list[Case]:
 
 
 def _bypass_skipped_cases(case: Case, skipped_cases: Mapping[str, Case]) -> Case:
-    """Return the case with each skipped predecessor replaced by the predecessors of that one.
+    """Return a copy of a case whose predecessors do not include any of the `skipped_cases`.
 
-    Such an indirect predecessor has to pass only if both links require it.
+    If C builds on a skipped B, and B builds on A, then C now builds directly on A. A has to pass
+    only if C required B to pass and B required A to pass. Otherwise A is listed in `after`.
     """
     if skipped_cases.keys().isdisjoint(case.needs):
         return case

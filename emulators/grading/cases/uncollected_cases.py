@@ -91,6 +91,7 @@ def find_uncollected_cases(
     for case in collected:
         first_case_by_name.setdefault(case.name, case)
 
+    # First, find the cases that were created, but are not among the collected cases.
     executed_lines: set[int] = set()
     for definition in get_definitions(suite):
         executed_lines.update(definition.lines)
@@ -99,6 +100,7 @@ def find_uncollected_cases(
             reason = _explain_lost_function(suite, definition.function)
             yield UncollectedCase(top_level_line, f"{definition.function} is not graded: {reason}")
 
+    # Then find the calls of `case` in the source that have never decorated a function.
     for function_name, call in _find_decorator_candidates(source):
         if _resolve_name(call.func, suite) is not decorator:
             continue
@@ -125,9 +127,10 @@ def _is_module_frame(frame: FrameType) -> bool:
 
 @lru_cache(maxsize=64)  # The cache also avoids parsing in two threads, which Python 3.11 cannot do.
 def _find_decorator_candidates(source: str | bytes) -> list[tuple[str, ast.Call]]:
-    """Return the calls that may be meant as decorators, each after the name of its function.
+    """Return `(name of the decorated function, call)` for each call that may be a decorator.
 
-    A call that is a top-level statement may just lack its ``@``. Its name is an empty string.
+    A call that stands alone at the top level is included too, because its author may have forgotten
+    the ``@``. Such a call has an empty string as the name.
     """
     tree = parse_source(source)
     expressions: list[tuple[str, ast.expr]] = []

@@ -57,9 +57,10 @@ class _NamespaceSnapshot(NamedTuple):
 
 
 def find_unchanged_classes(submission: Submission, names: Iterable[str]) -> list[str]:
-    """Return those of the named classes that equal the template's, in all that they can reach.
+    """Return the classes among `names` that the student has left as they are in the template.
 
-    This loads both files, and compares the resulting objects.
+    This loads the template and the student's file, and compares each class along with everything
+    that it refers to. The result is empty if loading fails or has side effects.
     """
     config = RunConfig(submission.lecture, "", exercises=submission.folder)
     template_file = current_course().template_path(submission.lecture)
@@ -131,7 +132,11 @@ class _ProvidedCodeTable(dict[Path, CodeType]):
         self._student_folder = student_folder
 
     def __contains__(self, path: Any) -> bool:
-        """Add the code of an exercise file when it is first needed. Raises `NeedsFullTest`."""
+        """Return whether the table has code for a path, after compiling it if it is an exercise.
+
+        The loader asks this before it reads a file, so the table can be filled on demand. Raises
+        `NeedsFullTest` if the text that the student was given is not available.
+        """
         for root in current_course().roots:
             exercises_folder = Path(root, "exercises").resolve()
             if path.is_relative_to(exercises_folder):

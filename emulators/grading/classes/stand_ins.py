@@ -54,11 +54,12 @@ class _Assignment(NamedTuple):
 def assign_stand_ins(
     submission: _Submission, cases: Sequence[CurrentCase], trial: ClassTrial
 ) -> _Submission:
-    """Return the submission with stand-ins for its missing algorithms. Raises `CouldNotRun`.
+    """Return the submission with classes of the student in place of its missing algorithms.
 
-    Each class stands in for at most one algorithm, so that together they earn as much as possible.
-    If a single class is left over, it is graded for the first required task even if it earns
-    nothing, so that the student gets feedback on it.
+    `trial(algorithm, class_name)` returns the share of an algorithm's points that a class earns.
+    Each class stands in for at most one algorithm, chosen so that the total is as high as possible.
+    If a single class is left over, that class is graded for the first required task even if it
+    earns nothing, so that the student gets feedback. Raises `CouldNotRun`.
     """
     task_cases = [case for case in cases if not case.given]
     algorithms = list(dict.fromkeys(case.algorithm for case in task_cases))

@@ -94,9 +94,11 @@ def _map_locations_to_paths(
 def _name_nearby_files(
     program: SubmittedProgram, folder: PurePosixPath, locations: Collection[PurePosixPath]
 ) -> dict[PurePosixPath, str]:
-    """Return the relative name of each file that a program in `folder` may use, by its location.
+    """Map the location of each file that a program may use to its name in the graded folder.
 
-    A package from a folder further up is named as if it were beside the program.
+    `folder` contains the program, and files below it keep their relative paths. The program may
+    also import a package from a folder further up. That package's files are named as if the package
+    were beside the program.
     """
     names = {
         location: location.relative_to(folder).as_posix()

@@ -155,7 +155,7 @@ def _select_student_items(items: list[DownloadItem]) -> list[DownloadItem]:
     names = {item.name for item in items}
     # A student may have created a virtual environment in the very folder that holds the work.
     is_environment = not names.isdisjoint(_ENVIRONMENT_MARKERS)
-    is_project = RUNNER_SCRIPT in names or {"emulators", "exercises"} <= names
+    is_project = RUNNER_SCRIPT in names or names.issuperset({"emulators", "exercises"})
     skipped_folders = set(_TOOL_FOLDERS)
     if is_project:
         skipped_folders.update(_PROJECT_FOLDERS)

@@ -129,7 +129,11 @@ def _open_download(path: Path, exit_stack: contextlib.ExitStack) -> list[Downloa
 
 
 def _find_system_uploads(items: list[DownloadItem]) -> list[Upload]:
-    """Return the uploads of the first system whose naming scheme covers at least half the work."""
+    """Recognize the course system that has named some items, and return their uploads.
+
+    The systems are tried in order. A system is accepted if it recognizes at least as many items as
+    it leaves possible programs unrecognized. The result is empty if no system is accepted.
+    """
     work_names = {item.name for item in items if _may_hold_program(item)}
     for reader in _SYSTEM_READERS:
         uploads = list(reader.find_uploads(items))
@@ -142,14 +146,16 @@ def _find_system_uploads(items: list[DownloadItem]) -> list[Upload]:
 def _unwrap_system_download(
     items: list[DownloadItem], exit_stack: contextlib.ExitStack, max_depth: int
 ) -> list[DownloadItem]:
-    """Return the items that a course system has named, from up to `max_depth` folders further down.
+    """Find a course system's download among `items`, or up to `max_depth` folders further down.
 
-    There may be several folders around them, such as one for each section of the class. Return an
-    empty list if no system is recognized.
+    A wrapper is a folder or archive around the download, and there may be one for each section of
+    the class. Return `items` with such wrappers replaced by their contents, or an empty list if no
+    system is recognized.
     """
     uploads = _find_system_uploads(items)
     wrappers = [item for item in items if folders.is_handed_in(item)]
     has_team = any(upload.student.group for upload in uploads)
+    # If several students or a team are recognized at this level, there is no need to go deeper.
     if max_depth > 0 and _count_students(uploads) <= 1 and not has_team:
         items_by_wrapper = _search_wrappers(wrappers, exit_stack, max_depth)
         class_sizes = [
@@ -219,9 +225,9 @@ def _count_students(uploads: list[Upload]) -> int:
 def _unwrap_class_folder(
     items: list[DownloadItem], is_on_disk: bool, max_depth: int = _MAX_WRAPPER_DEPTH
 ) -> list[DownloadItem]:
-    """If a single folder among `items` holds a whole class, return them with that folder unwrapped.
+    """Return `items` with the folder that holds the whole class replaced by its contents.
 
-    Return an empty list if there is no such folder, or if it may be that of one student.
+    Return an empty list if there is no such folder, or if the folder may belong to one student.
     `is_on_disk` is true if the download is a folder, and false if it is an archive.
     """
     candidates = [item for item in items if _may_hold_program(item)]

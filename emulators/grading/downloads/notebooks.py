@@ -125,7 +125,11 @@ def find_written_files(
 
 
 def _append_once(content: bytes, addition: bytes) -> bytes:
-    """Append a cell's text to a file. If the student has run the cell, first undo what it did."""
+    """Return a file's content with the text of an appending cell at its end, exactly once.
+
+    If the student has already run the cell, the file contains `addition`. The file is then cut off
+    at the first occurrence before the text is appended.
+    """
     content = content.replace(b"\r\n", b"\n")
     if not addition:
         return content
@@ -153,10 +157,11 @@ def _parse_file_argument(argument: str) -> PurePosixPath:
 
 
 def convert_to_program(cells: Sequence[str], template: ExerciseTemplate) -> tuple[bytes, list[str]]:
-    """Return the program in a notebook, and the first line of each statement that it leaves out.
+    """Return the program in a notebook, and the first line of each statement that is left out.
 
-    A cell with a syntax error is left out too, unless it has a device class that no valid cell has.
-    Then the program keeps the error, so that the student hears of it. Raises `Unreadable`.
+    Only the statements that the device classes need are kept. A cell with a syntax error is
+    skipped, unless it defines a device class that no valid cell defines. In that case the source is
+    returned with the error, so that the student is told about it. Raises `Unreadable`.
     """
     python_cells = [
         _remove_line_magics(cell.body) for cell in map(_parse_cell, cells) if not cell.magic
@@ -166,7 +171,7 @@ def convert_to_program(cells: Sequence[str], template: ExerciseTemplate) -> tupl
     skipped_cells = [
         cell
         for cell in python_cells
-        if cell not in valid_cells and template.find_device_classes(cell) <= device_classes
+        if cell not in valid_cells and device_classes.issuperset(template.find_device_classes(cell))
     ]
     source = "\n".join(cell for cell in python_cells if cell not in skipped_cells)
     tree = try_parse(source)
@@ -219,7 +224,11 @@ def _unwrap_main_guards(statements: list[ast.stmt]) -> Iterator[ast.stmt]:
 def _slice_notebook(
     statements: Sequence[ast.stmt], device_classes: Collection[str], template_names: Collection[str]
 ) -> _NotebookSlice:
-    """Return the statements needed by the device classes and by the names in the template."""
+    """Return the statements needed by the device classes and by the names in the template.
+
+    Statements that assign a needed variable are essential. Statements that might only change the
+    value of such a variable, for example by calling a method, are optional.
+    """
     effects = StatementEffects(statements, device_classes)
     assignments = Slice(build_writer_lookup(effects.assigned_names))
     assignments.add_names([ANY_NAME, *device_classes, *template_names])

@@ -65,7 +65,10 @@ class SubmittedProgram:
 
     @cached_property
     def imports(self) -> frozenset[str]:
-        """The names of the imported modules, as files or folders beside the program would have."""
+        """The top-level names of the imported modules, such as ``a`` for ``import a.b``.
+
+        A leading ``exercises.`` is dropped, since that package is the program's own folder.
+        """
         dotted_names: list[str] = []
         for package, imported_names in _IMPORT.findall(self.text):
             if package in ("", ".", "exercises"):  # The names after `import` are modules.

@@ -103,10 +103,10 @@ class StatementEffects:
             self.assigned_names[statement] = bound_names | _find_store_targets(nodes)
 
     def _add_trials(self, trials: list[ast.stmt]) -> None:
-        """Record the effects of the statements that seem only to try the devices out.
+        """Record the effects of the `trials`, the statements that seem only to try devices out.
 
-        Such a statement counts as writing only the variables that no other one assigns. So it
-        stays out of the program, unless the program needs a variable that only it can provide.
+        A trial counts as writing only those variables that no ordinary statement assigns. So a
+        trial is left out of the program, unless it is the only source of a needed variable.
         """
         provided_names = set[str]().union(*self.assigned_names.values())
         for trial in trials:
@@ -178,13 +178,15 @@ class StatementEffects:
         return any(self._may_run_devices(call, imports) for call in calls)
 
     def _may_run_devices(self, call: ast.Call, imports: Mapping[str, str]) -> bool:
-        """Return whether a call starts a runner, creates a device, or passes a device class on.
+        """Return whether a call may run devices. `imports` maps variables to dotted names.
 
-        Passing it on counts only if the receiver is neither the notebook's code nor Python's.
+        That is so if the call starts a runner or creates a device. It is also so if the call passes
+        a device class to a function that comes neither from the notebook nor from Python's library.
         """
         receiver = _find_leading_name(call.func)
         package, *inner_names = imports.get(receiver, "").split(".")
         if package in _RUNNER_PACKAGES or self._is_device_class(call.func):
+            # Calling a base class, as in `Device.__init__(...)`, does not start a run.
             return _PROGRAM_BASES.isdisjoint(inner_names)
         is_from_python = package in sys.stdlib_module_names or hasattr(builtins, receiver)
         if is_from_python or receiver in self._dependencies:
@@ -263,14 +265,17 @@ class StatementEffects:
 
 
 def _follow_links(
-    names: set[str], links: Mapping[str, set[str]], dead_ends: Collection[str] = ()
+    names: set[str], links: Mapping[str, set[str]], stop_at: Collection[str] = ()
 ) -> set[str]:
-    """Return some names and all that `links` leads to, without going on from the `dead_ends`."""
+    """Return `names` and all names that can be reached from them in the graph `links`.
+
+    A name in `stop_at` is included if it is reached, but its own links are not followed.
+    """
     reached_names = set(names)
     pending = list(names)
     while pending:
         name = pending.pop()
-        if name in links and name not in dead_ends:
+        if name in links and name not in stop_at:
             pending += links[name] - reached_names
             reached_names |= links[name]
     return reached_names

@@ -112,7 +112,7 @@ class _WorkSearch:
         return self._fits[path], len(path.parts), is_outside_exercises
 
     def find_chosen_program(self, chosen_path: str) -> Entry:
-        """Return the program that the instructor has named by its path, or by the end of that."""
+        """Return the entry for the program whose path is `chosen_path`, or else ends with it."""
         matches = [program for program in self._programs if str(program.path) == chosen_path]
         if not matches:
             suffix = f"/{chosen_path}"
@@ -175,9 +175,10 @@ class _WorkSearch:
         ]
 
     def _select_versions(self, programs: list[SubmittedProgram]) -> list[SubmittedProgram]:
-        """Narrow programs down to the distinct versions of the work, keeping their order.
+        """Return the distinct versions of the work among `programs`, keeping their order.
 
-        Each filter applies only if it leaves at least one program.
+        This drops earlier uploads, poor fits if there are too many programs, helper modules, and
+        duplicates. A step that would drop every program is skipped.
         """
         if latest_uploads := [program for program in programs if not program.is_old]:
             programs = latest_uploads
@@ -233,7 +234,11 @@ class _WorkSearch:
         return replace(entry, rivals=tuple(rivals), passed_over=passed_over)
 
     def _build_entry(self, program: SubmittedProgram, remark: str = "") -> Entry:
-        """Return the entry that grades a program. A `remark` says why it is known to be the one."""
+        """Return the entry that grades a program, packaged with its helpers and data.
+
+        `remark` is a note for the instructor on why this program was chosen. With a remark, the
+        choice is never marked as a guess.
+        """
         package = ProgramPackage(program, self._programs, self._contents, self._template)
         notes = [remark] if remark else []
         notes += self._contents.obstacles[:_MAX_LISTED_OBSTACLES]
@@ -255,6 +260,7 @@ class _WorkSearch:
             taken_for="" if program.path.name == exercise_file else exercise_file,
             claim=self._rank(program),
             is_extract=not (is_obvious_choice and package.is_as_handed_in()),
+            # A higher value is a worse fit.
             is_guess=fit >= LectureFit.SIMILAR_NAME_OR_DEVICES and not remark,
         )
 

@@ -70,7 +70,11 @@ class WorkBeside(Observer):
             self.listens = True
 
     def _note_step(self, task: Any) -> None:
-        """Note if the task that has just run is the `run` of a device that has entered earlier."""
+        """Set `goes_on` if a device's main task has taken a step during the critical section.
+
+        The scheduler calls this after each step of any `task`. A step does not count if it is at
+        the time of entering, or if the task is still inside `do_work`.
+        """
         entry_time = self._entry_times.get(task)
         if entry_time is None or self._simulation.time <= entry_time:
             return

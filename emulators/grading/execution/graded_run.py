@@ -269,6 +269,7 @@ def result_in(text: str, device: int) -> int | None:
     for version in versions:
         numbers = [int(digits) for digits in re.findall(r"\d+", version)]
         has_index = device in numbers
+        # The device's own index is usually just a label, as in "device 2: 7".
         if has_index:
             numbers.remove(device)
         if numbers:

@@ -210,7 +210,8 @@ def _capture_printed_results(result: Result) -> list[str]:
     streams = [BoundedText() for _ in result.devices]
 
     def redirect_each_device() -> Iterator[Device]:
-        # The emulator calls a device before it takes the next one, so while the redirection lasts.
+        # This generator is paused inside the `with` block while the emulator calls the device's
+        # `print_result`, so the output goes to that device's stream.
         for device, stream in zip(result.devices, streams, strict=True):
             with contextlib.redirect_stdout(stream):
                 yield device
@@ -220,7 +221,11 @@ def _capture_printed_results(result: Result) -> list[str]:
 
 
 def _list_property_violations(result: Result, is_cut_off: bool) -> list[Violation]:
-    """Return what a run's properties have found. In a run that is cut off, only what is final."""
+    """Return the violations that the properties of a run have found.
+
+    If the run `is_cut_off` before its end, this leaves out the violations that the rest of the run
+    could still have undone.
+    """
     violations = []
     for checker in result.properties:
         may_be_premature = is_cut_off and not checker.final
@@ -313,10 +318,11 @@ def _call_check(function: _CheckFunction, run: GradedRun) -> Violation | None:
 
 
 def _select_doubt(errors: Sequence[Exception], run: GradedRun) -> Exception | None:
-    """Raise the first exception of a check that has to end the case, or return one for later.
+    """Raise the first of the `errors` of checks that must end the case, or else return an error.
 
-    `CannotTell` can wait, and so can a bug in a check if the run has failed anyway, since a broken
-    run may well confuse a check. A bug is returned in preference to `CannotTell`.
+    `NotPassed` always ends the case. A bug in a check does too, unless the run has failed anyway,
+    since a broken run may well confuse a check. The result becomes the run's `doubt`: the first
+    such bug, or else the first `CannotTell`, or None if there are no errors.
     """
     has_failed = bool(run.failures or run.violations)
     bugs = []

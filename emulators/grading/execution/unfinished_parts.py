@@ -43,7 +43,9 @@ def raise_if_unfinished(
 ) -> None:
     """Raise `NotYetImplemented` if a run has needed a part of the exercise that is not written yet.
 
-    `failures` are those failures of its devices that count, and `repair` is the one that it had.
+    Such a part is a call of `todo`, a `NotImplementedError` among the `failures` of the devices, or
+    an empty method that a failed run has called. Finding empty methods repeats the run, which needs
+    the same `repair` function as the original run.
     """
     parts = _list_todos(run, case)
     if not parts:

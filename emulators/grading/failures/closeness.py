@@ -61,9 +61,10 @@ class FurtherRuns:
     def try_variants(
         self, configs: Sequence[RunConfig], tried: Sequence[TriedRun], has_adversary: bool
     ) -> list[TriedRun]:
-        """Try the failed run without its case's scenario, and with more devices.
+        """Try the failed run without its case's scenario, and with more devices. Return these runs.
 
-        `configs` are all runs of the series, and `tried` are those that were performed so far.
+        `configs` are all runs of the series, and `tried` are the runs that were performed so far. A
+        scenario is a special network or an adversary, and only a network can be taken away.
         """
         failed_size = self._failed_run.config.devices
         same_type = [config for config in configs if config.type == self._failed_run.config.type]
@@ -78,7 +79,7 @@ class FurtherRuns:
             results += self.try_without_scenario(replace(model, network=None))
         if _is_reliable_failure(tried):
             larger_runs = [config for config in same_type if config.devices > failed_size]
-            # Checks that a case applies to several sizes are not written for a particular one.
+            # If the case uses several sizes, its checks should also work for sizes that it omits.
             has_several_sizes = len({config.devices for config in configs}) > 1
             if has_several_sizes and not has_scenario and not model.decisions:
                 larger_runs += _fill_in_sizes(model, larger_runs)
@@ -103,7 +104,10 @@ class FurtherRuns:
     def _try_until_failure(
         self, configs: Iterable[RunConfig], has_scenario: bool
     ) -> list[TriedRun]:
-        """Perform runs up to the first that fails. Return none of them if one is inconclusive."""
+        """Perform runs until one fails, and return the summaries of all that were performed.
+
+        If any run neither clearly passes nor clearly fails, return an empty list instead.
+        """
         results = []
         for config in configs:
             run = self._try_run(config)
@@ -115,7 +119,11 @@ class FurtherRuns:
         return results
 
     def _try_run(self, config: RunConfig) -> GradedRun | None:
-        """Perform a run if the budget allows it. Return None unless it clearly passes or fails."""
+        """Perform a run if the budget allows it. Return None unless it clearly passes or fails.
+
+        A run without violations passes clearly only if it has sent messages, and if every check
+        that had something to examine in the failed run had something to examine here too.
+        """
         if self._remaining_work <= 0:
             return None
         message_limit = self._remaining_work
@@ -136,7 +144,7 @@ class FurtherRuns:
             return None
         if run.violations:
             return run
-        has_checked_as_much = run.unjudged.keys() <= self._failed_run.unjudged.keys()
+        has_checked_as_much = set(run.unjudged).issubset(self._failed_run.unjudged)
         return run if has_checked_as_much and run.statistics.sent else None
 
 
@@ -183,6 +191,7 @@ def describe_closeness(tried: Sequence[TriedRun]) -> str:
     """Return a phrase such as ``fails with 2 and 3 devices, passes with 4 to 8``."""
     fails_when: list[str] = []
     passes_when: list[str] = []
+    # Name each circumstance that explains the failure, and narrow the runs down to those with it.
     relevant_runs = list(tried)
     for circumstance in _list_circumstances(tried):
         if _is_explained_by(circumstance, relevant_runs):
@@ -190,12 +199,14 @@ def describe_closeness(tried: Sequence[TriedRun]) -> str:
             passes_when.append(circumstance.opposite_text)
             relevant_runs = [run for run in relevant_runs if circumstance.applies_to(run)]
 
+    # Name the numbers of devices if they make a difference, or if nothing else does.
     failing_sizes, passing_sizes = _split_sizes(relevant_runs)
     if passing_sizes or not fails_when:
         fails_when.insert(0, f"with {_format_sizes(failing_sizes)} devices")
     if passing_sizes:
         passes_when.insert(0, f"with {_format_sizes(passing_sizes)}")
 
+    # Say how often the program fails under all these conditions.
     similar_runs = [run for run in relevant_runs if run.devices in failing_sizes]
     failure_count = count_failures(similar_runs)
     if failure_count < len(similar_runs):
@@ -249,7 +260,11 @@ def _build_corner_case_circumstance(name: str) -> _Circumstance:
 
 
 def _is_explained_by(circumstance: _Circumstance, runs: Sequence[TriedRun]) -> bool:
-    """Return whether all failing runs have a circumstance, and runs of their sizes pass without."""
+    """Return whether a circumstance explains why some of the `runs` fail.
+
+    Only runs with a number of devices that has failed are compared. Among these, there must be runs
+    without the circumstance, and all such runs must pass.
+    """
     failing_sizes, _ = _split_sizes(runs)
     similar_runs = [run for run in runs if run.devices in failing_sizes]
     runs_with = [run for run in similar_runs if circumstance.applies_to(run)]

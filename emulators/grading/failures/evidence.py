@@ -103,6 +103,7 @@ def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifact
         try:
             recording = _record_run(run, file, recorder)
         except (OSError, UsageError):  # The disk is full, or the folder is read-only.
+            # Do without the file. The recorder may have seen a part of the run, so start afresh.
             return _repeat_run(run, file=None, with_page=with_page)
     if recorder is None:
         return _Artifacts(recording)

@@ -23,8 +23,9 @@ _PROGRESS_PROPERTIES = ("termination", "deadlock", "can_finish", "livelock", EFF
 def rank_violation(violation: Violation) -> tuple[bool, bool, float]:
     """Return a key that sorts the violations of one run, the likeliest cause first.
 
-    What has happened is sorted by time. What is missing in the end comes after that, because it may
-    be a consequence. That a device does not end says the least.
+    Violations at a certain step come first, in the order of time. Omissions follow, because
+    something may be missing only as a consequence. A violation of termination says the least about
+    the cause, so it comes last in its group.
     """
     last_time = max((time for _, time, _, _ in violation.events), default=inf)
     return is_omission(violation), violation.property == "termination", last_time
@@ -58,9 +59,10 @@ def classify_failed_run(run: GradedRun) -> FailureKind:
 
 
 def add_wrong_address(run: GradedRun) -> Violation:
-    """Return the first violation of a run, led by an undeliverable message that may explain it.
+    """Return the first violation of a run, extended by a wrong address that may explain it.
 
-    A wrong address alone does not fail a case, so the violation keeps its property.
+    If an undeliverable message may be the cause, that message is put at the front of the reason and
+    the events. A wrong address alone does not fail a case, so the violation keeps its property.
     """
     violation = run.violations[0]
     event = _find_wrong_address(run)

@@ -46,7 +46,11 @@ def _diagnose_reading_too_early(run: GradedRun, violation: Violation) -> str:
 
 
 def _diagnose_omission(run: GradedRun, violation: Violation) -> str:
-    """Return a hint if the first device that a violation names has returned or waits in vain."""
+    """Return a hint on why something is missing at the end of a run, or an empty string.
+
+    The hint is about the first device that the violation names. That device may have returned with
+    unread messages, or may wait although all devices that sent to it have returned.
+    """
     # In a story, and after a crash, messages are left unread on purpose.
     if run.story or not is_omission(violation) or any(run.trace.of("crash", "undeliverable")):
         return ""
@@ -65,7 +69,7 @@ def _diagnose_omission(run: GradedRun, violation: Violation) -> str:
         return _describe_early_return(device, has_waited)
 
     senders = {send.device for send in _list_sends_to(device, run)} - {device}
-    is_waiting_in_vain = not has_unread_messages and senders <= return_times.keys()
+    is_waiting_in_vain = not has_unread_messages and senders.issubset(return_times)
     if violation.property in _WAITING_PROPERTIES and is_waiting_in_vain:
         return _describe_futile_wait(device, senders)
     return ""

@@ -106,8 +106,9 @@ def shorten_run(
 ) -> tuple[GradedRun, str]:
     """Return the shortest run found that fails as `run` does, and a clause on how it was found.
 
-    If there is no better one, that is `run` itself and an empty string. `shrink` replaces the
-    default way of shrinking.
+    This cuts off the end of the run, then tries the case's smaller runs, and then shrinks the run.
+    If nothing helps, the result is `run` itself and an empty string. `shrink` replaces the default
+    way of shrinking.
     """
     messages = run.statistics.received
     if is_costly_to_repeat(run) or messages <= _get_short_enough_length(run):
@@ -153,7 +154,11 @@ def _choose_shorter(preferred: _Candidate, other: _Candidate) -> _Candidate:
 def _reduce_run(
     run: GradedRun, beginning: _Candidate, repeater: RunRepeater, shrink: ShrinkFunction | None
 ) -> _Candidate:
-    """Try to improve on the failing `beginning` of a run, by shrinking and by its causal past."""
+    """Return the shortest candidate that can be derived from the failing `beginning` of a run.
+
+    This first tries a shrunk variant. If the result is still too long to read, it keeps only the
+    steps that lead to the violation.
+    """
     if beginning.note == REPETITION_NOTE:
         # The variants of a run that repeats itself are long too, so little is to be gained.
         short_enough = 2 * MAX_READABLE_MESSAGES
@@ -215,9 +220,10 @@ def _find_failing_beginning(run: GradedRun, repeater: RunRepeater) -> _Candidate
 
 
 def _cut_after_violation(run: GradedRun, repeater: RunRepeater) -> GradedRun | None:
-    """Return a run up to the last event of its violation, or a little further if it needs that.
+    """Return the beginning of a run that ends as soon as possible after its violation.
 
-    Return None if no such beginning fails with the same message.
+    The run is first cut at the last event of the violation. A check may need to see more, so later
+    cuts are tried too. Return None if no beginning fails with the same message.
     """
     violation_time = max((time for _, time, _, _ in run.violations[0].events), default=0)
     later_receipts = [
@@ -235,7 +241,10 @@ def _cut_after_violation(run: GradedRun, repeater: RunRepeater) -> GradedRun | N
 
 
 def _cut_at_repetition(run: GradedRun, repeater: RunRepeater) -> GradedRun | None:
-    """Return a run in which something never happens, up to where nothing new happens any more."""
+    """Cut a run that has failed by an omission at the point where it starts to repeat itself.
+
+    Return None if there is no such point at which the shorter run still fails in the same way.
+    """
     violation = run.violations[0]
     for repetition in find_repetitions(list(run.trace), run.statistics.time, run.expects_since):
         is_endless = repetition.lasts_to_end and bool(run.stopped_by)
@@ -348,9 +357,10 @@ def _build_shrink_function(
 ) -> ShrinkFunction | None:
     """Return a function that shrinks a failed run, or None if no variant could prove anything.
 
-    A variant is no longer a run of the case, so it has to do what no correct program ever does:
-    raise an exception or break a promise. If the case has found something else, then a promise that
-    `beginning` breaks too will do, and `confirm` tests each variant with the case's own checks.
+    A shrunk variant is no longer a run of the case, so it proves a mistake only if it raises an
+    exception or breaks a property that the algorithm promises. If `run` has failed in one of these
+    ways, it is shrunk directly. Otherwise we shrink its failing `beginning`, provided that this
+    breaks a promise too, and `confirm` tests each variant with the case's own checks.
     """
     if run.config.limits.messages:
         message_limit = min(message_limit, run.config.limits.messages)
@@ -406,7 +416,8 @@ def _is_safety_violation(run: GradedRun) -> bool:
     function_names = {getattr(judgement, "__name__", "") for judgement in run.judgements}
     if violation.property != STORY and violation.property not in function_names:
         return True  # A property always says with `at_end` if something is missing.
-    # A function or a story need not say so, but it cannot name the events of an omission.
+    # Functions and stories need not set `at_end`. Their omissions have no events as proof, or are
+    # marked as being about something missing.
     is_about_omission = any(subject.kind == subjects.MISSING for subject in violation.about)
     return bool(violation.events) and not is_about_omission
 

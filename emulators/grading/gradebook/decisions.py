@@ -196,8 +196,8 @@ def _escape_for_toml(character: str, encoding: str) -> str:
 def find_students(name: str, students: Sequence[Student]) -> list[Student]:
     """Return the students whom the instructor may mean by a name.
 
-    The name of a submission takes precedence. Failing that, the result has everybody with this
-    name, number, login or group, in any case.
+    The name of a submission takes precedence, first exactly and then after Unicode normalization.
+    Failing that, the result has everybody with this name, number, login or group, ignoring case.
     """
     if matches := [student for student in students if student.submission == name]:
         return matches

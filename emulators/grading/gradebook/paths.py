@@ -57,8 +57,9 @@ def choose_paths(
         default_path=gradebook_path.with_suffix(".results"),
         find_other_lecture=partial(_find_other_lecture_in_results, lecture),
     )
-    # A default folder lies beside the gradebook, and may have the lecture's number in its name.
-    # A folder that the user gave lends its name only if the gradebook's has no suffix to replace.
+    # The overview and the decisions are named after the default folder of results, which lies
+    # beside the gradebook and may have the lecture's number in its name. If the user has chosen
+    # the folder, they are named after the gradebook instead, unless that has no suffix to replace.
     if results is not None and (gradebook_path.suffix or not results_path.stem):
         base_path = gradebook_path
     else:

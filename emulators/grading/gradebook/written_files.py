@@ -71,7 +71,12 @@ class WrittenFiles:
     def _record_changes(
         self, old_hashes: dict[Path, str], new_hashes: dict[Path, str], copies: dict[Path, Path]
     ) -> None:
-        """Delete the copies of files that have not changed, and remember the files that have."""
+        """Keep the copies of files whose hash has changed, and delete the other copies.
+
+        `copies` maps each file to the copy that was made before writing. The hashes of the new
+        contents and of the file names are stored, so that a later run recognizes them as the
+        grader's own.
+        """
         for file, copy in copies.items():
             if new_hashes.get(file) == old_hashes[file]:
                 copy.unlink(missing_ok=True)

@@ -138,9 +138,11 @@ class EditChecker:
     def _check_case(
         self, case: Case, candidate: EditCandidate, trials: _TrialCache, success: EditSuccess
     ) -> EditRejection | None:
-        """Test a case with an edit, and return why it rejects the edit, if it does.
+        """Test a case with an edit, and return why the edit is rejected, or None if it is not.
 
-        If the case passes or is excused, note that in `success` and return None.
+        A case that does not pass may be excused, unless it is the case to repair or passes without
+        the edit. If a prerequisite blocks the case, that prerequisite decides instead. Repaired and
+        excused cases are noted in `success`.
         """
         if trials.run(case).has_passed:
             if not self._is_known_to_pass(case):
@@ -158,8 +160,8 @@ class EditChecker:
     def _learn_from_rejection(self, case: Case, trial: CaseTrial) -> EditRejection:
         """Return the rejection for a case that has not passed with an edit.
 
-        The case and its failing run may well refute later edits too, so these are tested on them
-        early.
+        The same case is likely to refute later edits too. So it moves to the front of the cases,
+        and its failing run joins the runs that each edit is tested on first.
         """
         if case in self._cases:
             _move_to_front(self._cases, case)

@@ -155,7 +155,9 @@ class _LineSearch:
             self._lines_by_algorithm[case.algorithm] = located_line
             if not success.misses_bonus:
                 return
-            checker.requires_bonus = True  # Only an edit that achieves more can replace this one.
+            # The edit repairs only the required cases. Keep its line, but search on for an edit
+            # that repairs the bonus cases too.
+            checker.requires_bonus = True
 
     def _find_repairs(
         self, candidates: list[EditCandidate], checker: EditChecker

@@ -93,6 +93,8 @@ def grade_in_worker(case_name: str, earlier_verdicts: bytes) -> bytes:
     """Grade a case in this worker process, and return the pickled verdict.
 
     `earlier_verdicts` is a pickled dictionary of the verdicts on which the case depends, by name.
+    After a suite error, or if the case has changed a global variable of its suite, the worker exits
+    instead, and the main process grades the case again.
     """
     assert _grader is not None
     case = _grader.cases[case_name]
@@ -201,9 +203,10 @@ def _intercept_audit_event(event: str, arguments: tuple[Any, ...]) -> None:
 
 
 def _is_internal_call(frame: FrameType | None) -> bool:
-    """Return whether a frame works for the engine, or for Python's import system.
+    """Return whether the code in a frame was called by the engine or by Python's import system.
 
-    These may write files: the engine its recordings, and Python its cached bytecode.
+    Frames of libraries are skipped to find the real caller. These two may write files: the engine
+    writes recordings, and Python writes cached bytecode.
     """
     if frame is not None and frame.f_code.co_filename.startswith("<frozen importlib"):
         return True

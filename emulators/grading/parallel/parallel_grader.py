@@ -146,10 +146,10 @@ def choose_next_case(
     `at_work` names the cases that are already running.
 
     The earliest case of the suite goes first, so that its line in the report is not held up. While
-    it runs, we prefer the start of the longest chain of dependent cases. Among equals the last one
-    wins, because suites go from quick cases to slow ones.
+    that case runs, we prefer the case that begins the longest chain of dependent cases. In a tie,
+    the later case wins, because suites go from quick cases to slow ones.
     """
-    # For each open case, this is either the case itself or the one that it needs next.
+    # For each ungraded case, this is its next ungraded prerequisite, or else the case itself.
     next_cases = [
         judging.find_next_case(case) for case in asked if case.name not in judging.known_verdicts
     ]
@@ -163,9 +163,9 @@ def choose_next_case(
 
 
 def _measure_chains(cases: dict[str, Case]) -> dict[str, int]:
-    """Return, by name, the length of the longest chain of cases that each case begins.
+    """Map each case's name to the length of the longest chain of cases that starts with it.
 
-    In a chain, each case needs the one before it.
+    In a chain, each case needs the previous case.
     """
     lengths = dict.fromkeys(cases, 1)
     # A case comes after those that it needs, so one backward pass is enough.

@@ -108,8 +108,8 @@ def _collect_external_suites(session: pytest.Session) -> Iterator[pytest.Module]
 def _is_lecture_in_use(config: pytest.Config, lecture: Lecture) -> bool:
     """Return whether a lecture should be graded as a part of the current course.
 
-    A course with lectures of its own uses one of the framework's only if it has the exercise file,
-    or if ``--lecture`` asks for it.
+    If a course defines its own lectures, a built-in lecture counts only if its exercise file
+    exists, or if ``--lecture`` asks for it.
     """
     course = current_course()
     if course.is_user_defined(lecture.number) or not defines_lectures(course.folder):

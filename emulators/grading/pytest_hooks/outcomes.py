@@ -104,10 +104,11 @@ def _grade_or_skip(item: pytest.Item, collected_case: Case, grader: Grader) -> V
 
 
 def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> Verdict:
-    """For a test whose case has not passed, return the verdict that its failure should show.
+    """Return the verdict to show for a test whose case has not passed, or skip the test.
 
-    That is the verdict of the case that has blocked it, or else its own. The test is skipped if its
-    verdict does not count as a failure, or if another test already fails with that cause.
+    The result is the verdict of the case that has blocked this case, or else `verdict` itself. The
+    test is skipped if `verdict` does not count as a failure, or if the blocking case fails in its
+    own test. The cause is also stored in the test's `CaseGrade`, for the summary.
     """
     if not verdict.is_failure(get_option(item.config, "--require-all")):
         _skip_with_verdict(verdict)

@@ -101,9 +101,9 @@ def explain_lack_of_checks(
 ) -> str | None:
     """Return why a series of runs has checked too little to pass, or None if it has checked enough.
 
-    `judged` names the checks that had something to check in some run. `unjudged` has a reason for
-    those that had nothing in some run. One name in `judged` is enough, unless `each` is true: then
-    every check has to be in it.
+    `judged` names the checks that had something to examine in some run. `unjudged` maps each check
+    that had nothing to examine in some run to the reason. With `each`, every check must be in
+    `judged`. Otherwise a single check is enough.
     """
     if judged and not each:
         return None

@@ -40,9 +40,11 @@ class LongRuns:
         """The pairs of network type and number of devices for which lower limits were of no use."""
 
     def add_run(self, config: RunConfig, stopped_by: str, messages: int, time: int) -> None:
-        """Count a run that has lasted `time` ticks, and that the limit `stopped_by` has ended.
+        """Count the work of a finished run, either as wasted or as ordinary.
 
-        Reaching a limit on time is a waste only if the algorithm promises to terminate.
+        The run has sent `messages` and lasted `time` ticks. `stopped_by` names the limit that ended
+        it, if any. Its work is wasted if it flooded the network, or if it reached a time limit
+        although the algorithm promises to terminate.
         """
         work = estimate_work(messages, config.devices, time)
         message_limit = config.limits.messages or inf
@@ -54,7 +56,11 @@ class LongRuns:
             self._max_ordinary_work[config.type] = max(self._max_ordinary_work[config.type], work)
 
     def require_full_limits(self, config: RunConfig) -> None:
-        """Record that a run had to be repeated in full. Others like it would have to be, too."""
+        """Stop lowering the limits of runs with this configuration's network type and size.
+
+        Call this when such a run had to be repeated in full, since similar runs would be repeated
+        too.
+        """
         self._needs_full_limits.add((config.type, config.devices))
 
     @property

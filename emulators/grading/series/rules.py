@@ -41,7 +41,8 @@ class RuleTracker:
 
         `satisfy` performs a series with the checks that it is given, and raises `Failed` if one
         fails. Once a rule is broken, the checks in `fallback` take the place of the rules. `config`
-        is any run of the series, and is used to look up the names of properties.
+        is any run of the series, and is used to look up the names of properties. A broken rule
+        is stored in `broken` instead of being raised.
         """
         if not rules:
             satisfy(guarantees)
@@ -55,13 +56,14 @@ class RuleTracker:
         if not was_broken:
             try:
                 satisfy([*rules, *pure_guarantees])
-                return
+                return  # Both the rules and the guarantees hold.
             except Failed as failure:
                 if failure.check not in rule_names:
-                    raise
+                    raise  # A guarantee has failed, which ends the case.
                 self.broken = failure
             except CouldNotRun:
-                # A rule that cannot be checked must not cost more than a broken one.
+                # A rule that cannot be checked must not cost more than a broken rule, so the
+                # guarantees decide, if there are any.
                 if not pure_guarantees:
                     raise
 

@@ -63,7 +63,10 @@ class BatchRunner:
                 return
 
     def _run_economically(self, config: RunConfig) -> GradedRun:
-        """Perform a run with lower limits if these are due and are enough, and else in full."""
+        """Perform a run, with lower limits if earlier runs have wasted too much work.
+
+        If the shortened run is inconclusive, the run is repeated with its full limits.
+        """
         long_runs = self._long_runs
         if long_runs is None:
             return self._perform_run(config)
@@ -79,7 +82,12 @@ class BatchRunner:
         return run
 
     def _try_lower_limits(self, config: RunConfig, long_runs: LongRuns) -> GradedRun | None:
-        """Perform a run with lower limits. Return None if only the whole run can decide."""
+        """Perform a run with lower limits, and return it if its result can be trusted.
+
+        That is so if the run hangs, or if it passes and has checked as much as earlier runs.
+        Otherwise, or if the limits cannot be lowered, return None: the caller must perform the full
+        run.
+        """
         short_config = long_runs.lower_limits(config)
         if short_config.limits == config.limits:
             return None
@@ -94,7 +102,8 @@ class BatchRunner:
             long_runs.require_full_limits(config)
             return None
 
-        # `stopped_by` is the name of a field of `Limits`, if a limit has ended the run.
+        # Tell the student if it was a lowered limit that ended the run. `stopped_by` is the name of
+        # a field of `Limits`, or is empty.
         reached_limit = getattr(short_config.limits, run.stopped_by, None)
         if reached_limit != getattr(config.limits, run.stopped_by, None):
             self._coverage.note(LOWER_LIMITS_NOTE)

@@ -263,7 +263,7 @@ class Runs:
 
     def retell_story(self, run: GradedRun, deadline: int) -> GradedRun:
         """Repeat the story of a run, but give up on its last expectation at the tick `deadline`."""
-        # The story and the judgements bring about this attack and these checks again.
+        # Drop the recorded attack and checks, since the story and the judgements recreate them.
         config = replace(run.config, attack=None, checks=())
         runner = self._create_adversary(config)
         assert isinstance(runner, StoryRunner)
@@ -322,10 +322,10 @@ class Runs:
         self._get_passed_runs(judgements).extend(tally.runs)
 
     def _find_credited_checks(self, judgements: Sequence[Judgement]) -> set[str]:
-        """Return the names of those `judgements` that count as applied before this series begins.
+        """Return the names of the `judgements` that need not find anything to check in this series.
 
-        Provided code may be stuck by design in some series. For it, it is therefore enough that an
-        earlier series of the case has given a check something to examine.
+        This applies only to provided code, which may be stuck by design in some series. It is then
+        enough that an earlier series of the case has given the check something to examine.
         """
         if self.case is None or not self.case.given:
             return set()
@@ -384,8 +384,12 @@ class Runs:
     def _blame_in_comparison(
         self, run: GradedRun, tally: _SeriesTally, judgements: Sequence[Judgement]
     ) -> Failed:
-        """Return the failure of a run, which also says in which runs the program passes."""
-        # That nothing is sent at all says more than whatever a check is missing as a result.
+        """Return the `Failed` for a run, with a note on the runs in which the program passes.
+
+        The run is shortened for the report. If the series has sent no message at all, that silence
+        is reported in place of the violation.
+        """
+        # Silence is the likely cause of a failed check, but does not explain an exception.
         is_error = run.violations[0].property in (NO_FAILURE_CHECK, EFFORT_CHECK)
         is_silent = self._must_send and not tally.has_sent and not is_error
         silence = explain_silence(run) if is_silent else None
@@ -405,7 +409,7 @@ class Runs:
             share=(count_failures(tried), len(tried)),
         )
 
-        # A case's hint is about what is special in that case, so it helps if that is the reason.
+        # A case's hint is about its special network, so it helps only if that network is to blame.
         is_network_to_blame = self.adversary is None and is_due_to_scenario(tried)
         needs_hint = not failure.hint and failure.failure_kind is not FailureKind.ERROR
         if self.case is not None and is_network_to_blame and needs_hint:
@@ -441,13 +445,19 @@ class Runs:
 
     @property
     def _needs_evidence(self) -> bool:
-        """Whether a failure is reported with its run. After a broken rule, that run is shown."""
+        """Whether a failure needs full evidence.
+
+        If a rule is already broken, the report shows the run of that rule instead.
+        """
         return self.shown and self.coverage.rules.broken is None
 
     def _shorten(
         self, run: GradedRun, shrink: ShrinkFunction | None = None
     ) -> tuple[GradedRun, str]:
-        """Return the result of `shorten_run` if the run will be replayable, or else the run."""
+        """Return a shorter version of a failed run and a note on it, as `shorten_run` does.
+
+        If the student will not be able to replay the run, return `run` itself and an empty note.
+        """
         if self._needs_evidence and not self.repair:
             return shorten_run(run, self, shrink)
         return run, ""

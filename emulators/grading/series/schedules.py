@@ -125,7 +125,7 @@ class Schedules:
         if answer.counterexample is not None:
             raise _build_failure(answer.counterexample, options, ending)
         self.coverage.note(_describe_extent(answer, options))
-        if not answer.todos:  # An unfinished program may lack anything.
+        if not answer.todos:  # An unfinished program may lack what a condition names.
             for unevaluated in answer.unevaluated.values():
                 self._report_unevaluated(unevaluated, answer.is_complete)
         if ending is not None:
@@ -155,9 +155,11 @@ class Schedules:
             self.coverage.add_caveat(_describe_open_goal(answer))
 
     def _report_unevaluated(self, condition: UnevaluatedCondition, is_complete: bool) -> None:
-        """Raise the error of a condition that names something which cannot exist, or else note it.
+        """Handle a goal or an invariant that could not be evaluated in any state of a search.
 
-        As for any code of a suite, the grader then works out whether the program is to blame.
+        If the search `is_complete` and the condition names something that cannot appear later, its
+        error is raised, and the grader works out whether the program or the suite is to blame.
+        Otherwise the error only becomes a caveat of the case.
         """
         if is_complete and not condition.may_appear_later:
             raise condition.error
@@ -231,7 +233,7 @@ def _describe_timer_limit(timers: int | None) -> str:
 def _has_covered_all_schedules(answer: ExploreAnswer, options: SearchOptions) -> bool:
     if options.situation is None:
         return answer.verdict == HOLDS
-    # The verdict does not tell, because a situation always counts as one of its bounds.
+    # A search after a story always counts as bounded, so its verdict is of no use here.
     return answer.is_complete and not options.prunes and not options.skipped_properties
 
 

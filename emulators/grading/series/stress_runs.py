@@ -107,16 +107,19 @@ class Stress:
         self.plain.coverage.note(f"{len(configs)} of the runs {self._describe_adversary()}")
 
     def _try_full_adversary(self, properties: tuple[str, ...], each: bool) -> bool:
-        """Check properties as the `stress` command does. Raises `NotPassed` unless they hold.
+        """Check properties as the `stress` command does, and return whether that has decided them.
 
-        That command stops at any `todo`, although a case about certain methods may not need the
-        missing part. In this situation the result is False, which means that nothing is decided.
+        Return True if the properties hold, and raise `NotPassed` if they do not. Return False if a
+        `todo` has stopped the runs of a case that is about certain methods only. Such a case may
+        not need the missing part, so the caller has to check ordinary runs instead.
         """
         models = self._build_models(properties)
         runner = SeriesRunner(models, full_length=True)
         tally = StressTally()
         long_runs = LongRuns(self.runs)
         self._perform_remaining_runs(runner, tally, long_runs)
+        # If the runs are too costly, the call above stops early, and we go on with lower limits. If
+        # a run then fails, repeat it and perform the rest with the full limits.
         if long_runs.should_lower_limits:
             self._perform_with_lower_limits(runner, tally, long_runs)
             self._perform_remaining_runs(runner, tally)
@@ -153,7 +156,7 @@ class Stress:
                 continue
             # Under faults that the algorithm does not claim to survive, an endless run is normal.
             survivable_faults = model.config.declared_algorithm.survives or ()
-            has_to_end = model.faults <= set(survivable_faults)
+            has_to_end = set(model.faults).issubset(survivable_faults)
             stopped_by = simulation.stopped_by if has_to_end else ""
             long_runs.add_run(model.config, stopped_by, simulation.sent, simulation.scheduler.now)
             if long_runs.should_lower_limits:
@@ -221,7 +224,7 @@ class Stress:
         )
 
     def _describe_closeness(self, failure: FoundFailure, failed_run: GradedRun) -> str:
-        """Say in which run the adversary has succeeded, and whether the failure needs one."""
+        """Say in which run the program has failed, and whether it also fails with no adversary."""
         text = f"fails in run {failure.run_number} against an adversary"
         if not self.plain.shown:
             return text

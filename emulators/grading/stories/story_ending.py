@@ -39,12 +39,15 @@ def tell_story(runs: Runs, checks: Sequence[str]) -> list[StoryEnding]:
         return current_runner
 
     def keep_ending(run: GradedRun) -> None:
-        # This poses as a check, because those are called only if the story has come to its end.
+        # This is passed to `satisfy` as a check that never fails. Checks are called right after
+        # each run, and only if its story has come to its end, which is when there is an ending.
         assert isinstance(current_runner, StoryRunner)
         if all(run.reached.values()):
             situation = Situation.after_story(run.config, current_runner.drop_filter)
             endings.append(StoryEnding(situation, run.story))
 
+    # A finished run does not refer to its story's runner, but `keep_ending` needs to know which
+    # messages that runner was still dropping. So the runner is remembered when it is created.
     observed_runs = replace(runs, adversary=create_and_remember_runner, may_be_silent=True)
     try:
         observed_runs.satisfy(*checks, keep_ending)

@@ -229,7 +229,11 @@ class StoryRunner(Adversary):
             self._steps.append(_Step(self.run.scheduler.now, words))
 
     def stop(self, violation: Violation | None = None, idle: str = "") -> NoReturn:
-        """End the story and its run, with a violation or with `idle`, why it can check nothing."""
+        """End the story and its run at once, by raising `Killed`.
+
+        Pass a `violation` if the story has failed. If it had nothing to check, pass the reason as
+        `idle`.
+        """
         self.violation = violation
         self.idle_reason = idle
         self._end_run()
@@ -238,7 +242,12 @@ class StoryRunner(Adversary):
     # -- called after the run
 
     def conclude(self) -> None:
-        """Raise any exception of the story, or set `violation` if the program has cut it short."""
+        """Settle the result of the story, once its run is over.
+
+        An exception in the story is raised here. If a failed device or a flood has cut the story
+        short, `violation` is set. Reaching the time limit is the suite's mistake, and raises an
+        error.
+        """
         if isinstance(self._error, Exception):
             raise self._error
         if self._error is not None:  # such as `SystemExit`, which must not end the grader

@@ -78,14 +78,18 @@ def build_error_verdict(
         return _build_slow_suite_verdict(case, error, is_sound)
 
     cause = _unwrap_error(error)
+    # An exception in the student's own code fails the case.
     location = location_of_error(cause)
     if location is not None and _has_passed_through_submission(cause, submission):
         gist = format_error(cause)
         problem = f"{gist}, at {location}"
         return Verdict(case, Outcome.FAILED, problem, case.sentence, gist=gist, place=location)
+    # The program lacks a name that the lecture reads, so the check cannot tell.
     if missing := _find_missing_attribute(cause, submission.lecture):
         return build_undecided_verdict(case, missing)
 
+    # Anything else is a bug in the suite or the framework, unless a value of the program has broken
+    # a check that works on the reference solution.
     verdict = _blame_suite_or_framework(case, error)
     is_in_check = verdict.outcome is Outcome.SUITE_ERROR or _has_passed_through_properties(cause)
     if is_in_check and _may_be_due_to_program(cause) and is_sound():
@@ -144,7 +148,11 @@ def _find_defining_file(case: Case) -> str:
 def _build_slow_suite_verdict(
     case: Case, error: SuiteTooSlow, is_sound: Callable[[], bool]
 ) -> Verdict:
-    """Blame the suite, unless it is slow only because of what this program gives it to check."""
+    """Return the verdict on a case whose own code has taken too long.
+
+    This is a suite error, unless the case works on the reference solution (`is_sound`) and is
+    merely slow. The program has then given the case too much to check.
+    """
     if not error.is_stuck and is_sound():
         problem = (
             "checking your program takes far longer than checking the reference solution: does a "

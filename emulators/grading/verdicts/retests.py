@@ -34,9 +34,11 @@ _CHANGED_HARNESS_HINT = (
 def retest_with_separate_memory(
     verdict: Verdict, variables: Collection[str], submission: Submission, test: CaseTest
 ) -> Verdict:
-    """Return the verdict that a case gets if each device has its own copy of some variables.
+    """Test a case again, with a separate copy of the shared `variables` for each device.
 
-    `verdict` is the one that it got while the devices shared them. The result is never better.
+    `verdict` is from the first test, in which the devices shared the variables. It is returned
+    unless the second test loses points. In that case the result is a failure that names the
+    variables which the program relies on.
     """
     if not variables or not _has_held_guarantees(verdict):
         return verdict
@@ -55,6 +57,7 @@ def retest_with_separate_memory(
     if not _is_worse(retest, verdict):
         return verdict
 
+    # With only a few variables, separate each alone to find out which of them matter.
     culprits = []
     if 1 < len(suspects) <= _MAX_SUSPECTS:
         culprits = [name for name in suspects if fails_when_separated([name])]
@@ -65,9 +68,12 @@ def retest_with_separate_memory(
 def retest_with_provided_harness(
     verdict: Verdict, submission: Submission, test: CaseTest
 ) -> Verdict:
-    """Return the verdict that a case gets with the template's version of the lecture's harness.
+    """Test a case again with the template's harness, if the student has changed that code.
 
-    `verdict` is the one that it got with the harness as submitted. The result is never better.
+    The harness is the provided code that drives the student's algorithm. `verdict` is from the
+    first test, with the harness as submitted. It becomes a failure only if the second test proves a
+    mistake. If the template's harness does not fit the program, the verdict keeps its points and is
+    marked with `harness_misfits`.
     """
     if not _has_held_guarantees(verdict):
         return verdict

@@ -114,7 +114,7 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
         return build_pytest_call_verdict(case, submission, error)
     except Exception as error:
         verdict = build_error_verdict(case, submission, error, partial(_is_sound, case, submission))
-        # Only a verdict that blames the program has a location in it.
+        # A verdict has a `place` only if the exception was raised in the student's program.
         return replace(verdict, failure_kind=FailureKind.ERROR) if verdict.place else verdict
 
     if broken_rule := submission.coverage.rules.broken:
@@ -219,8 +219,8 @@ def _is_passed_by_reference(case: Case, submission: Submission) -> bool:
     lecture = submission.lecture
     if lecture not in course or not course.suite_path(lecture).is_file():
         return False
-    namesakes = [other for other in load_cases(lecture) if other.name == case.name]
-    if not namesakes:
+    same_name_cases = [other for other in load_cases(lecture) if other.name == case.name]
+    if not same_name_cases:
         return False
 
     solution = course.solution_path(lecture)
@@ -236,4 +236,4 @@ def _is_passed_by_reference(case: Case, submission: Submission) -> bool:
         evidence=False,
         sound_cases=(),  # An exception in this test must not lead to yet another one.
     )
-    return grade_case(namesakes[0], reference).outcome is Outcome.PASSED
+    return grade_case(same_name_cases[0], reference).outcome is Outcome.PASSED

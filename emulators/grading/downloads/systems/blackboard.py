@@ -63,7 +63,11 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
 def _identify_students(
     name_matches: Sequence[re.Match[str]], receipts: Mapping[str, str]
 ) -> dict[str, _Identity]:
-    """Return the student for each prefix of title and login, given the receipt of each attempt."""
+    """Map each ``Title_login`` prefix of the file names to the student's name and login.
+
+    `receipts` has the text of each attempt's receipt, whose first line names the student. If no
+    receipt gives a login, the login is what remains of the prefix without the assignment's title.
+    """
     identities = {}
     for match in name_matches:
         if line := _STUDENT_LINE.match(receipts.get(match["attempt"], "")):
@@ -79,9 +83,11 @@ def _identify_students(
 
 
 def _find_title(prefixes: list[str], identities: Mapping[str, _Identity]) -> str:
-    """Return the assignment's title and the underscore after it, given prefixes of title and login.
+    """Return the assignment's title, with a trailing underscore, from ``Title_login`` prefixes.
 
-    Both may contain underscores. If no receipt names a login, the title is what all prefixes share.
+    Titles and logins may both contain underscores, so a prefix cannot simply be split. If a login
+    is known from `identities`, the title is what precedes it. Otherwise the title consists of the
+    leading words that all prefixes share.
     """
     for prefix, identity in identities.items():
         if identity.login and prefix.endswith(identity.login):

@@ -52,7 +52,8 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
         student = Student(f"{name}_{number}", System.BRIGHTSPACE, name, number, login, time=time)
         files = [restore_name(item, match["file_name"])]
         if number in undated_students:
-            # We cannot tell which attempt is the newest, so each becomes a folder of a single one.
+            # We cannot tell which attempt is the newest, so we treat them all as one attempt
+            # that has a folder for each date.
             folder = DownloadFolder(match["date"], list_items=files.copy)
             yield Upload(item.name, student, [folder])
         else:
