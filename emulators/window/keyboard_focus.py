@@ -39,7 +39,7 @@ class FocusRing(QWidget):
         self.setVisible(target is not None)
 
     def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Follow the marked widget when the layout changes."""
+        """Move the ring along with its target when the layout changes."""
         if event is not None and event.type() in _GEOMETRY_EVENTS:
             self._move_to_target()
         return False

@@ -312,7 +312,10 @@ class MainWindow(QMainWindow):
         self.keyboard.show_ring()
 
     def _close_queue(self) -> bool:
-        """Restore the lists as they were before `show_queue`. Return whether that was needed."""
+        """Close the list of messages in transit if `show_queue` has opened it.
+
+        The lists go back to their earlier tab and visibility. Return whether anything was closed.
+        """
         previous_state = self._lists_before_queue
         self._lists_before_queue = None
         if previous_state is None or not self.panels.transit.isVisible():

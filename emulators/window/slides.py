@@ -167,6 +167,7 @@ def _choose_representative_steps(story: Story) -> list[int]:
     steps = _sample_evenly(key_steps, slide_budget // 2)
 
     annotation_steps = [step for step in later_steps if step.changes_mark]
+    # If no step changes an annotation, sample from all steps instead.
     steps += _sample_evenly(annotation_steps or later_steps, slide_budget - len(steps))
 
     steps += [first_step, story.steps[-1]]

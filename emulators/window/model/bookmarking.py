@@ -63,7 +63,8 @@ class BookmarkController:
     def _turn_forward(self, view: BookmarksView) -> None:
         """Reveal the answer of this step, or else go to the next bookmark.
 
-        The run stays at the last bookmark. If it is already beyond that, it takes one step.
+        At the last bookmark, the run stays where it is. Beyond the last bookmark, it takes one
+        step.
         """
         here = view.here
         later_steps = [bookmark.step for bookmark in view.on_branch if bookmark.step > here.step]
@@ -84,7 +85,7 @@ class BookmarkController:
             self._answered_bookmark = None
         elif earlier_bookmarks:
             previous_bookmark = earlier_bookmarks[-1]
-            self._answered_bookmark = previous_bookmark  # Its last page is that of the answer.
+            self._answered_bookmark = previous_bookmark  # Going back shows the answer first.
             self._controller.go_to(previous_bookmark.step)
         else:
             self._answered_bookmark = None

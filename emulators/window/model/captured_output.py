@@ -78,7 +78,10 @@ class CapturedOutput:
         self._cached_text = ""
 
     def on_output(self, text: str, writer: FrameType) -> None:
-        """Store what a stepped program prints to another capture. This is an `OutputListener`."""
+        """Store text that a stepped program has printed while other code captures its output.
+
+        This is an `OutputListener`. `writer` is the frame that printed the text.
+        """
         if isinstance(active_emulator(), SteppingEmulator) and is_printed_by_program(writer):
             self.write(text)
 
@@ -108,10 +111,10 @@ class CapturedOutput:
                 sys.stderr = stderr.original
 
     def _wrap_stream(self, stream: TextIO) -> _CapturingStream:
-        """Return the stream that captures what the calling thread writes to `stream`.
+        """Return a wrapper that captures what the calling thread writes to `stream`.
 
-        It is kept as long as this output exists. Another thread may be in the middle of printing to
-        it when the capture ends, and Python's own `print` does not keep it alive.
+        Wrappers are stored and reused. Another thread may still be printing to a wrapper when the
+        capture ends, and Python's own `print` does not keep the wrapper alive.
         """
         for wrapper in self._streams:
             if wrapper.original is stream and wrapper.is_capturing_this_thread():

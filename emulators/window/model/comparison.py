@@ -112,7 +112,11 @@ def avoid_violation(walk: RunController) -> None:
 
 
 def _find_avoiding_run(controller: RunController, failure_step: int) -> _AvoidingRun:
-    """Return a run without the violation of this step. The stepper is left somewhere else."""
+    """Search for a run that avoids the violation shown at `failure_step`.
+
+    This moves the stepper, and the caller has to move it back. Raises `UsageError` if no such run
+    is found.
+    """
     violations = _run_to_violation(controller, failure_step)
     config = config_with_branch(controller.config, controller.stepper)
     if config.becomes_untimed:
@@ -175,9 +179,10 @@ def _find_message_to_delay(
 
 
 def _list_delayable_receipts(stepper: Stepper, last_step: int) -> list[_Receipt]:
-    """Return the receipts up to `last_step` that come after the last takeover by a search.
+    """List the messages received up to `last_step` that the user could try to delay.
 
-    Acting before a search has taken over would drop its schedule, and so change much more.
+    In a counterexample, a search takes over the scheduling at some step. Messages received before
+    the last such takeover are left out: delaying one would discard the whole schedule.
     """
     actions = stepper.branch.actions
     takeover_steps = [action.step for action in actions if action.takeover is not None]

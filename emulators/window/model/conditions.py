@@ -16,10 +16,13 @@ _MAX_SEARCH_SECONDS = 0.6
 
 
 def offer_conditions(controller: RunController) -> None:
-    """Report some conditions, each with its meaning: marks, message types and general examples."""
+    """Send the window conditions that the user could type, each with an explanation.
+
+    They are annotations that change soon, the run's message types, and some general examples.
+    """
     controller.rebuild_if_closed()
-    marks, message_types = _find_annotations_and_message_types(controller)
-    offers = {word: meaning for word, meaning in marks.items() if parse_annotation_name(word)}
+    annotations, message_types = _find_annotations_and_message_types(controller)
+    offers = {word: meaning for word, meaning in annotations.items() if parse_annotation_name(word)}
     for name in sorted(message_types):
         # Only a capitalized name is a shorthand for a message type.
         condition = name if name[0].isupper() else f"message.type == {name!r}"
@@ -31,23 +34,24 @@ def offer_conditions(controller: RunController) -> None:
 def _find_annotations_and_message_types(
     controller: RunController,
 ) -> tuple[dict[str, str], set[str]]:
-    """Look a few steps ahead. Return the marks that change there, and all message types so far.
+    """Look a few steps ahead, and return the annotations and the message types to suggest.
 
-    The marks are given by their search words, each with an explanation.
+    The first result has the annotations that change in those steps. It maps the word that a user
+    would type to an explanation. The second has all message types seen up to there.
     """
     deadline = time.perf_counter() + _MAX_SEARCH_SECONDS
     last_step = controller.stepper.position + _MAX_STEPS_AHEAD
-    marks: dict[str, str] = {}
+    annotations: dict[str, str] = {}
     message_types = {row.type for row in controller.lookahead.rows}
     with controller.output.capture():
         for step, rows in iter_coming_steps(controller.config, controller.stepper):
-            marks.update(find_changed_annotations(step))
+            annotations.update(find_changed_annotations(step))
             if step.event != NO_ROW:
                 message_types.add(rows[step.event].type)
             if step.number >= last_step or time.perf_counter() > deadline:
                 break
     message_types.discard("")  # This is the type of an event without a message.
-    return marks, message_types
+    return annotations, message_types
 
 
 def _list_general_conditions(emulator: SteppingEmulator) -> dict[str, str]:

@@ -67,8 +67,9 @@ class RunGoal:
 class BreakpointList:
     """The breakpoints that the user has set for Play.
 
-    A breakpoint is a condition, or a word that names a mark of a device, such as ``leader``. A
-    condition about a lasting state stops the run when it becomes true, but not while it stays true.
+    A breakpoint is a condition, or a word that names a device's annotation, such as ``leader``.
+    A condition about a lasting state stops the run when it becomes true, but not while it stays
+    true.
     """
 
     def __init__(self) -> None:
@@ -84,13 +85,13 @@ class BreakpointList:
 
     def add(self, text: str, emulator: SteppingEmulator) -> None:
         """Add a typed breakpoint. Raises `UsageError` if it does not fit the run."""
-        mark_name = parse_annotation_name(text)
-        if not mark_name:
+        annotation_name = parse_annotation_name(text)
+        if not annotation_name:
             condition = parse_condition(text)
             condition.validate(emulator)
             self._conditions[text] = condition
-        elif mark_name not in self.mark_names:
-            self.mark_names.append(mark_name)
+        elif annotation_name not in self.mark_names:
+            self.mark_names.append(annotation_name)
 
     def remove(self, text: str) -> None:
         """Remove the breakpoint with this text, if there is one."""
@@ -99,7 +100,10 @@ class BreakpointList:
             self.mark_names.remove(text)
 
     def arm(self, emulator: SteppingEmulator, last_event: Event | None) -> None:
-        """Note which conditions hold as the run sets off, so that these do not stop it at once."""
+        """Record which conditions are already true when the run starts to move.
+
+        Otherwise, a breakpoint on a lasting state would stop the run again after its first step.
+        """
         self._is_still_true = {
             text: not condition.depends_on_event and condition(emulator, last_event)
             for text, condition in self._conditions.items()
@@ -110,6 +114,7 @@ class BreakpointList:
         for text, condition in self._conditions.items():
             was_true = self._is_still_true.get(text, False)
             is_true = condition(emulator, event)
+            # A lasting state stops the run only once. A condition on an event stops it each time.
             self._is_still_true[text] = is_true and not condition.depends_on_event
             if is_true and not was_true:
                 return text

@@ -37,16 +37,16 @@ _FLOOD_SIZE = 100
 """With more messages in transit than this, nobody can follow them."""
 _ACCELERATION = 1.05
 """Each step on the way to a timeout is faster by this factor, so that many do not take long."""
-_MAX_STEPS_CHECKED_FOR_MARKS = 20
-"""The limit for one slice if a breakpoint names a mark, since each step must then be described."""
+_MAX_STEPS_CHECKED_FOR_ANNOTATIONS = 20
+"""The limit for one slice if a breakpoint names an annotation. Each step is then described."""
 _WAITING_NOTE = "Nothing happens until you act: right-click a device, or press Enter to end the run"
 
 
 class _AnnotationHit(NamedTuple):
-    """A step that changes a mark on which the user has set a breakpoint."""
+    """A step that changes an annotation on which the user has set a breakpoint."""
 
     step: int
-    mark_name: str
+    annotation_name: str
 
 
 class RunNavigator(WindowRunState):
@@ -115,7 +115,7 @@ class RunNavigator(WindowRunState):
         self._go_to_nearest_stop(self.step_filter, forwards=False)
 
     def go_to_change(self, forwards: bool) -> None:
-        """Go to the next or the previous step that changes a mark of a device."""
+        """Go to the next or the previous step that changes a device's annotations."""
         self._go_to_nearest_stop(self.step_filter._replace(changes=True), forwards)
 
     def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
@@ -134,7 +134,10 @@ class RunNavigator(WindowRunState):
             self.go_to(position - 1)
 
     def _check_stop(self, step_filter: StepFilter, number: int) -> int | None:
-        """Return the number of a step if it passes a filter, or else None. This is a `StopTest`."""
+        """Return `number` if that step passes the filter, and otherwise None.
+
+        For a step beyond the end of the run, return the number of the last step.
+        """
         only_this_step = range(number, number + 1)
         return self.lookahead.find_next_stop(self.config, self.stepper, only_this_step, step_filter)
 
@@ -164,7 +167,7 @@ class RunNavigator(WindowRunState):
         self._forget_next_stop()
 
     def finish(self) -> None:
-        """Run to the end. A live run stops waiting for the user, so that it has one."""
+        """Run to the end. A live run first stops waiting for the user, or it would never end."""
         self.rebuild_if_closed()
         with self.output.capture(), self.edits.editing_run():
             self.stepper.end_live_run()
@@ -177,10 +180,10 @@ class RunNavigator(WindowRunState):
         self._run_to_condition(condition, f"device {index} did nothing more")
 
     def run_until(self, text: str) -> None:
-        """Run until a typed condition holds, or until the mark that the text names changes."""
-        if mark_name := parse_annotation_name(text):
+        """Run until a typed condition holds, or until the annotation named in the text changes."""
+        if annotation_name := parse_annotation_name(text):
             self.rebuild_if_closed()
-            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, mark_name))
+            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, annotation_name))
         else:
             note_if_never_met = f"the run is over; `{text.strip()}` never became true"
             self._run_to_condition(parse_condition(text), note_if_never_met)
@@ -194,7 +197,11 @@ class RunNavigator(WindowRunState):
             self.go_to(self.stepper.position + 1)
 
     def _run_to_condition(self, condition: BreakCondition, note_if_never_met: str = "") -> None:
-        """Set off for the step at which a condition holds, unless it is a state that holds now."""
+        """Start running to the first step at which a condition holds.
+
+        If the condition is about a state that holds already, tell the user instead. The user gets
+        `note_if_never_met` if the run ends before the condition becomes true.
+        """
         self.rebuild_if_closed()
         emulator = self.stepper.emulator
         condition.validate(emulator)
@@ -214,7 +221,10 @@ class RunNavigator(WindowRunState):
         self.report("breakpoints_changed", self._breakpoints.texts)
 
     def _set_goal(self, goal: RunGoal) -> None:
-        """Set off for a goal, if the run can move. Only Play can start while the run is waiting."""
+        """Make the run start moving toward a goal, unless the run has ended.
+
+        If a live run is waiting for the user, say so, and accept no goal other than Play.
+        """
         self.rebuild_if_closed()
         if self.stepper.ended:
             self.goal = None
@@ -240,6 +250,7 @@ class RunNavigator(WindowRunState):
             self._run_slice(goal, int(steps_per_slice))
             goal.speed *= _ACCELERATION
         elif goal.follows_clock:
+            # Play in simulated time: catch up with the window's clock.
             self._run_slice(goal, self._count_due_steps())
         elif goal.speed and self.step_filter.skips_steps:
             self._play_to_next_stop(goal, stop_count=int(steps_per_slice))
@@ -249,12 +260,17 @@ class RunNavigator(WindowRunState):
             remaining_steps = goal.target - self.stepper.position
             self._run_slice(goal, min(remaining_steps, steps_per_slice))
         else:
+            # Next or Back with a filter: find the step first, and then jump to it.
             is_stop_found = self._continue_search(goal, stop_count=1)
             if is_stop_found:
                 self._go_to_found_stop(goal)
 
     def _play_to_next_stop(self, goal: RunGoal, stop_count: int) -> None:
-        """Let Play go on by `stop_count` of the steps that pass the filter, once they are found."""
+        """Advance Play past `stop_count` stops, which are the steps that pass the filter.
+
+        If the search finds no stop in this slice of time, the run stays where it is, and the next
+        call continues the search.
+        """
         position = self.stepper.position
         if goal.next_stop <= position and goal.search is None:
             goal.search = search_forward(position, partial(self._check_stop, self.step_filter))
@@ -282,9 +298,10 @@ class RunNavigator(WindowRunState):
         return last_due_step - position
 
     def _continue_search(self, goal: RunGoal, stop_count: int) -> bool:
-        """Search for up to `stop_count` stops, for one slice of time. Return whether one is known.
+        """Continue the goal's search for one slice of time, or until it finds `stop_count` stops.
 
-        The last stop that is found becomes the `next_stop` of the goal.
+        Return True if `goal.next_stop` now holds the step to go to, which is the last stop found.
+        Return False if the search needs more time, or has failed. A failure also cancels the goal.
         """
         search = goal.search
         if search is None:
@@ -306,7 +323,11 @@ class RunNavigator(WindowRunState):
         return goal.search is None
 
     def _go_to_found_stop(self, goal: RunGoal) -> None:
-        """Move to the stop that a search has found. Say so if that is just the start or the end."""
+        """Move to the step at which the search of a goal has stopped.
+
+        If no step passed the filter, the search has stopped at the start or the end of the run. In
+        that case, a note tells the user why the run jumps there.
+        """
         self.goal = None
         position = self.stepper.position
         step = self.describe_step(goal.next_stop)
@@ -323,20 +344,26 @@ class RunNavigator(WindowRunState):
         self.advance()
 
     def _run_slice(self, goal: RunGoal, max_steps: float) -> None:
-        """Run toward a goal for one slice of time and at most `max_steps`. Drop it once reached."""
+        """Run toward a goal for one slice of time, taking at most `max_steps` steps.
+
+        Clear the goal if it is reached, or the run cannot go on. During a long jump, report the
+        progress to the window.
+        """
         stepper = self.stepper
         deadline = time.perf_counter() + SLICE_SECONDS
-        mark_hit = None
+        annotation_hit = None
         if goal.is_play and self._breakpoints.mark_names:
-            # Only the description of a step has its marks, so they are checked in advance.
-            steps_to_check = int(min(max_steps, _MAX_STEPS_CHECKED_FOR_MARKS))
-            mark_hit = self._find_annotation_breakpoint(steps_to_check)
-            max_steps = steps_to_check if mark_hit is None else mark_hit.step - stepper.position
+            # Only the description of a step has its annotations, so check them in advance.
+            steps_to_check = int(min(max_steps, _MAX_STEPS_CHECKED_FOR_ANNOTATIONS))
+            annotation_hit = self._find_annotation_breakpoint(steps_to_check)
+            max_steps = (
+                steps_to_check if annotation_hit is None else annotation_hit.step - stepper.position
+            )
 
         is_reached = self._take_steps(goal, max_steps, deadline)
-        if mark_hit is not None and stepper.position == mark_hit.step:
+        if annotation_hit is not None and stepper.position == annotation_hit.step:
             is_reached = True
-            self.report("noted", f"Breakpoint: {mark_hit.mark_name}")
+            self.report("noted", f"Breakpoint: {annotation_hit.annotation_name}")
         if stepper.ended:
             self._report_unmet_condition(goal)
             self._print_results_if_ended()
@@ -349,11 +376,16 @@ class RunNavigator(WindowRunState):
                 self.lookahead.keep_up(self.config, stepper)
 
     def _take_steps(self, goal: RunGoal, max_steps: float, deadline: float) -> bool:
-        """Take at most `max_steps` steps before a deadline. Return whether one has met the goal."""
+        """Take up to `max_steps` steps, and return whether the run stopped at its goal.
+
+        The run also stops at the `deadline`, when it gets ahead of the window's clock, and when the
+        window closes. Arriving at `goal.target` is for the caller to detect.
+        """
         is_reached = False
 
         def should_stop(event: Event) -> bool:
             nonlocal is_reached
+            # Keep the result, because a breakpoint fires only once and cannot be tested again.
             is_reached = self._is_goal_reached(goal, event)
             is_ahead_of_clock = goal.follows_clock and event.time > self.allowed_time
             is_out_of_time = time.perf_counter() >= deadline
@@ -379,15 +411,18 @@ class RunNavigator(WindowRunState):
         return ignores_idleness and not stepper.is_waiting
 
     def _find_annotation_breakpoint(self, step_count: int) -> _AnnotationHit | None:
-        """Return the first of the next `step_count` steps that changes a mark with a breakpoint."""
+        """Look `step_count` steps ahead for a change to an annotation that has a breakpoint.
+
+        Return the first such step with the annotation's name, or None if there is none.
+        """
         first_step = self.stepper.position + 1
         for number in range(first_step, first_step + step_count):
             step = self.describe_step(number)
             if step.number != number:  # The run ends before this step.
                 continue
-            mark_names = find_changed_annotations(step).keys() & self._breakpoints.mark_names
-            if mark_names:
-                return _AnnotationHit(number, min(mark_names))
+            annotation_names = find_changed_annotations(step).keys() & self._breakpoints.mark_names
+            if annotation_names:
+                return _AnnotationHit(number, min(annotation_names))
         return None
 
     def _is_goal_reached(self, goal: RunGoal, event: Event) -> bool:
@@ -414,7 +449,7 @@ class RunNavigator(WindowRunState):
         return True
 
     def has_timed_out(self, device: int) -> bool:
-        """Return whether the run is at a timeout of a device, or none is pending any more."""
+        """Return whether a device has just timed out, or no longer has a pending timeout."""
         event = self.stepper.last
         if event is not None and event.kind == "timeout" and event.device == device:
             return True

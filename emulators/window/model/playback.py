@@ -147,14 +147,20 @@ class Playback(QObject):
             self.switched.emit(f"The speed is now {self.speed.description}")
 
     def _update_default_speed(self, snapshot: Snapshot) -> None:
-        """Prefer simulated time for a live run, so slow that a message is seen for a second."""
+        """Choose the speed that Play uses unless the user has chosen a speed.
+
+        A live run plays in simulated time, at a speed at which a message travels for about one real
+        second. Any other run plays at a fixed number of steps per second.
+        """
         if not self._message_latency and snapshot.waiting:
             message = snapshot.waiting[0]
             if message.arrives != NEVER:
                 self._message_latency = message.arrives - message.sent
         if snapshot.has_been_live:
-            ideal = max(_MIN_DEFAULT_CLOCK_SPEED, seconds(self._message_latency))
-            self._default_speed = min(CLOCK_SPEEDS, key=lambda speed: abs(speed.value - ideal))
+            ideal_speed = max(_MIN_DEFAULT_CLOCK_SPEED, seconds(self._message_latency))
+            self._default_speed = min(
+                CLOCK_SPEEDS, key=lambda speed: abs(speed.value - ideal_speed)
+            )
         else:
             self._default_speed = _DEFAULT_STEP_SPEED
 
@@ -181,7 +187,11 @@ class Playback(QObject):
                 self.ticked.emit()
 
     def _clamp_time(self, time: float, snapshot: Snapshot) -> float:
-        """Return the closest time between the step of a snapshot and shortly after the next one."""
+        """Limit a simulated time to the interval from the current step to the next step.
+
+        During Play, the clock may go a little past the next step, so that the picture keeps moving
+        while the run computes that step.
+        """
         latest_time: float = snapshot.next_time or 0
         if self._running_speed is not None and not snapshot.is_waiting:
             latest_time += _MAX_CLOCK_LEAD * self._running_speed.value * TICKS_PER_SECOND

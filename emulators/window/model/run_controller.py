@@ -45,7 +45,11 @@ class RunController(RunNavigator):
     # -- acting
 
     def act(self, kind: str, subject: int = 0) -> None:
-        """Carry out an action on a message, a device or a link, as `Action.subject` names them."""
+        """Carry out an action such as "drop" or "crash", by building its typed command.
+
+        `subject` is a message's number or a device's index. For "cut", it encodes both ends of the
+        link as ``first * LINK_BASE + second``.
+        """
         if kind == "swap":
             line = kind
         elif kind == "cut":
@@ -143,15 +147,21 @@ class RunController(RunNavigator):
         with self._replaying(self.edits.next_redo):
             edit = self.edits.redo()
         undone_branches = self.snapshot_maker.undone_branches
+        # Undo creates a branch to return to. Unless the user has taken steps on that branch, it is
+        # left over now, and counts as undone.
         has_own_steps = old_branch.steps != old_branch.fork_step
-        if old_branch.parent is not None and not has_own_steps:  # Only Undo has been there.
+        if old_branch.parent is not None and not has_own_steps:
             undone_branches.add(old_branch.number)
         undone_branches.discard(self.stepper.branch.number)
         self.report("noted", f"Redone: {with_names(edit.description, self._read_device_names())}")
 
     @contextmanager
     def _replaying(self, edit: Edit | None) -> Iterator[None]:
-        """Context manager: undo or redo an edit. One that replays the run prints it all again."""
+        """Context manager: capture the output while the block undoes or redoes `edit`.
+
+        Undoing or redoing a change to the run replays it from the start, so the old output is
+        cleared first. A change to a bookmark leaves the output as it is.
+        """
         if isinstance(edit, RunEdit):
             self._prepare_replay()
             self.output.clear()
@@ -258,7 +268,11 @@ class RunController(RunNavigator):
         self.report("config", config)
 
     def _go_to_opening_step(self, step: int | None, is_recording: bool) -> None:
-        """Go to `step`. By default, go to the start if there are bookmarks, else to any failure."""
+        """Move a newly opened run to `step`, or to a default step if that is None.
+
+        The default is the start if the run has bookmarks, and otherwise a recording's first
+        failure. With neither, the run stays where it is.
+        """
         failure = self._find_failure() if is_recording else None
         if step is not None:
             self.go_to(step)
@@ -271,10 +285,11 @@ class RunController(RunNavigator):
 def _create_stepper(
     config: RunConfig, recording: str | Path | None, program: str
 ) -> tuple[RunConfig, Stepper]:
-    """Return a stepper at the end of a recording, or else after the set-up of a new run.
+    """Create the stepper for a run, and return the final configuration and the stepper.
 
-    It comes with the configuration of that run. `program` names the program of the recording, which
-    is searched for if that is empty.
+    With a `recording`, the stepper is at its end. `program` is then the path of the recorded
+    program, or empty to search for the program. Without a recording, a new run is started, and the
+    stepper is just past its set-up.
     """
     if recording is None:
         config, stepper = in_steps(config, source_lines=False, operations=True)

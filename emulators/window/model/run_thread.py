@@ -265,7 +265,11 @@ class RunThread(QObject):
             return has_request or self._controller.is_closing
 
     def _wait_for_request(self) -> ThreadRequest | None:
-        """Wait for a request, or until the run is due to advance. Return None to end the thread."""
+        """Block until there is something to do, and return it as a request.
+
+        That is a queued request of the window, or "advance" when the next slice toward the goal is
+        due. Return None when the window closes.
+        """
         goal = self._controller.goal
         with self._condition:
             while not self._controller.is_closing:
@@ -315,7 +319,10 @@ class RunThread(QObject):
                 self._report("idle", self._request_count)
 
     def _needs_snapshot(self, request: ThreadRequest) -> bool:
-        """Return whether the result of a request is shown even if the run does not rest there."""
+        """Return whether to send a snapshot after a request, although the run has more to do.
+
+        Steps that the user watches get a snapshot. Steps passed during a search or a jump do not.
+        """
         controller = self._controller
         if request.name == "open":  # Nothing is shown on the way to the step at which it opens.
             return controller.goal is None

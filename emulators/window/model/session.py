@@ -207,10 +207,10 @@ class Session(QObject):
         self.request("back")
 
     def turn_page(self, forwards: bool, listener: str = "window") -> None:
-        """Go to the next or the previous bookmark, as a clicker does. Without any, go one step.
+        """Go to the next or the previous bookmark, or one step if the run has no bookmarks.
 
-        `listener` is the source of the key press. One that both the window and the presenter remote
-        report counts only once.
+        `listener` says who saw the key press: "window" or "remote". If both report the same press,
+        the second report is ignored.
         """
         direction = STEP if forwards else BACK
         if self._remote.is_listening and not self._duplicate_keys.is_new(listener, direction):
@@ -223,7 +223,7 @@ class Session(QObject):
             self.back()
 
     def go_to_change(self, forwards: bool) -> None:
-        """Go to the next or the previous step that changes a mark of a device."""
+        """Go to the next or the previous step that changes a device's annotations."""
         self.request("go_to_change", forwards)
 
     def go_to_event(self, row: int) -> None:
@@ -306,7 +306,7 @@ class Session(QObject):
         self.set_filter(self.step_filter._replace(broadcasts=on))
 
     def follow_device(self) -> None:
-        """Stop only at the steps of the selected device, or switch that off if it is already on."""
+        """Toggle the filter that stops the run only at the steps of the selected device."""
         if self.selected_device != self.step_filter.device:
             self.set_filter(self.step_filter._replace(device=self.selected_device))
         elif self.selected_device == NO_SELECTION:
@@ -423,7 +423,7 @@ class Session(QObject):
             self.theme_changed.emit(theme)
 
     def show_code(self, on: bool) -> None:
-        """Show or hide the program's code. That of a reference solution is hidden at first."""
+        """Show or hide the program's code. A reference solution starts with its code hidden."""
         if on != self.shows_code:
             self.shows_code = on
             self.request("show_code", on)

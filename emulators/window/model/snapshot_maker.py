@@ -104,9 +104,10 @@ class SnapshotMaker:
     def _take_new_events(
         self, rows: Sequence[EventRow], row_count: int
     ) -> tuple[int, tuple[EventRow, ...]]:
-        """Return how many of its events the window can keep, and those that it needs after them.
+        """Work out how the window's list of events must change to match ``rows[:row_count]``.
 
-        Afterward, the window is taken to have the first `row_count` of the `rows`.
+        Return the number of leading events that the window can keep, and the events to append. The
+        rows are remembered, so that the next call again returns only the difference.
         """
         kept_count = min(self._previous_row_count, row_count)
         if rows is not self._previous_rows:  # They come from a new copy, perhaps of another branch.
@@ -187,9 +188,9 @@ def _format_subtitle(config: RunConfig, stepper: Stepper) -> str:
 
 
 def _count_common_events(first_rows: Sequence[EventRow], second_rows: Sequence[EventRow]) -> int:
-    """Return with how many equal events two runs begin.
+    """Return the length of the common prefix of two lists of events.
 
-    Lines of code are not compared, because only some copies of a run know them.
+    The events' lines of code are ignored, because only some copies of a run record them.
     """
     count = 0
     for first, second in zip(first_rows, second_rows, strict=False):

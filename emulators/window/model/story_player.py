@@ -176,7 +176,7 @@ class StoryPlayer(QObject):
         self._move_to(self._find_adjacent_position(forwards))
 
     def go_to_change(self, forwards: bool) -> None:
-        """Go to the next or the previous step that changes a mark of a device."""
+        """Go to the next or the previous step that changes a device's annotations."""
         self._go_to_nearest_stop(self._step_filter._replace(changes=True), forwards)
 
     def run_to_device_event(self, index: int) -> None:

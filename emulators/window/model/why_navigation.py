@@ -107,7 +107,11 @@ class WhyNavigator(QObject):
             self._send_question(subject, self.answer.position)
 
     def ask_again(self) -> None:
-        """Ask about the selected message, else follow the shown answer, else ask about the step."""
+        """Handle the "Why?" key, by choosing the question that fits the situation.
+
+        If a message is selected, ask why it was sent. If the run is at a step of the shown answer,
+        trace that answer's cause further back. Otherwise, ask about the current step.
+        """
         answer = self.answer
         selected_message = self._find_selected_message()
         if selected_message != NO_MESSAGE:
@@ -121,7 +125,7 @@ class WhyNavigator(QObject):
             self._session.noted.emit(note)
 
     def _find_selected_message(self) -> int:
-        """Return the number of the selected message, or of that of the selected event."""
+        """Return the number of the selected message, or else of the selected event's message."""
         session = self._session
         if session.selected_message == NO_MESSAGE and session.selected_row != NO_SELECTION:
             return session.events[session.selected_row].message
@@ -137,7 +141,12 @@ class WhyNavigator(QObject):
         self._session.request("why", self._start_question(), position, question)
 
     def back(self) -> None:
-        """Return to the step at which the question was asked. From there, show the prior answer."""
+        """Go one stage back through the questions that the user has asked.
+
+        If the run has left the step at which the shown question was asked, return to that step.
+        Otherwise, show the previous answer. If the answers have been closed, return to the step of
+        their first question.
+        """
         if self.answer is None:
             if self._closed_trail_start is not None:
                 self._session.request("go_to", self._closed_trail_start.position)
@@ -216,6 +225,8 @@ class WhyNavigator(QObject):
         is_at_failure = snapshot.step.is_focused
         if not is_at_failure:
             self._has_explained_failure = False
+            # The run opens at another step than its failure. Explain the failure anyway, and keep
+            # that explanation visible at all steps.
             if self._is_opening_at_chosen_step and snapshot.failure_step != NO_STEP:
                 self._is_failure_pinned = True
                 self._send_question(question=None, position=snapshot.failure_step)
@@ -227,7 +238,10 @@ class WhyNavigator(QObject):
         return any(answer is not None and answer.branch != branch_number for answer in answers)
 
     def _has_left_failure_explanation(self) -> bool:
-        """Return whether a failure is explained, but the run is at none of the steps involved."""
+        """Return whether the run has moved away from all steps of a failure's shown explanation.
+
+        The result is False for a pinned explanation, which stays until the user closes it.
+        """
         answer = self.answer
         if answer is None or not answer.explains_failure or self._is_failure_pinned:
             return False

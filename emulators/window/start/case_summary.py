@@ -93,7 +93,10 @@ class CaseSummary:
         return _LABELS_BY_STATE.get(result.state, result.state)
 
     def _find_explanation(self) -> Explanation | None:
-        """Return why the case fails. If a search has found the faulty line, that is marked."""
+        """Return the explanation of why the case fails, or None if there is none.
+
+        If a search has found the faulty line, the explanation highlights that line.
+        """
         explanation = self._work.explanations.get(self._name)
         if explanation is None or not explanation.why:
             return explanation

@@ -284,7 +284,11 @@ class StartWindow(WindowLayout):
             self.show_page(self.page)
 
     def _start_check(self, work: StudentWork, *, checks_all_tasks: bool = False) -> None:
-        """Check the current task. The others follow if it passes, or with `checks_all_tasks`."""
+        """Reload the program, and start checking the cases of the current task.
+
+        The cases of the other tasks follow if those all pass, or in any case with
+        `checks_all_tasks`.
+        """
         task_cases = list_case_names(work.task)
         work.refresh()
         first_cases = work.sort_failures_first(task_cases)
@@ -421,7 +425,7 @@ class StartWindow(WindowLayout):
         return None
 
     def _on_escape(self) -> None:
-        """Close the banner, stop the visible run, return to the task, or stop a search or check."""
+        """Close or stop the first of these that applies: banner, run, other page, search, check."""
         view = self._get_visible_run()
         if self.banner.text:
             self.banner.hide()

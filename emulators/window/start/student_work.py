@@ -210,6 +210,7 @@ class StudentWork:
 
         def sort_key(name: str) -> tuple[bool, bool]:
             is_latest_failure = name == self._stored.last_failed_case
+            # False sorts before True.
             return not is_latest_failure, not self.has_failed(name)
 
         return sorted(case_names, key=sort_key)

@@ -99,6 +99,8 @@ class TaskBar(QTabBar):
         words = [tab.prefix, *tab.title.split()]
         narrowest_text = " ".join(words)
         while True:
+            # Wrap to one pixel less than the best width so far, until that takes too many lines or
+            # a single word is too wide.
             max_width = self._measure_tab_width(narrowest_text) - 1
             lines = self._wrap(words, max_width)
             text = "\n".join(lines)

@@ -86,9 +86,10 @@ class CodeView(ParagraphView):
         return self.width() // self._column_width - 1
 
     def _choose_line_numbers(self, current_number: int) -> range:
-        """Return the numbers of the lines that fill the view around the current one.
+        """Return the numbers of the lines to show: the current line and enough to fill the view.
 
-        On either side, they end before a line with a name that is too wide for the view.
+        In each direction, the range stops early at a line that cannot be wrapped to the width of
+        the view.
         """
         row_count = self.height() // self.fontMetrics().lineSpacing()
         context = max(_MIN_CONTEXT_LINES, row_count // 2 + 1)

@@ -94,13 +94,13 @@ def _add_offer(menu: QMenu, session: Session, offer: Offer, form_parent: QWidget
 
 
 def _add_why_menu(menu: QMenu, session: Session, device: DeviceView) -> None:
-    """Add a submenu that asks where a device is waiting, or why it has one of its marks."""
+    """Add a submenu that asks where a device is waiting, or why it has an annotation."""
     why_menu = add_submenu(menu, "Why")
     device_subject = subjects.device(device.index)
     add_item(why_menu, "Where is it waiting?", partial(session.ask, device_subject))
-    for mark in device.marks:
-        mark_subject = make_annotation_subject(device.index, mark.name)
-        add_item(why_menu, f"Why “{mark.name}”?", partial(session.ask, mark_subject))
+    for annotation in device.marks:
+        annotation_subject = make_annotation_subject(device.index, annotation.name)
+        add_item(why_menu, f"Why “{annotation.name}”?", partial(session.ask, annotation_subject))
 
 
 def _open_partition_form(session: Session, parent: QWidget) -> None:

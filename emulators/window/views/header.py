@@ -86,7 +86,7 @@ class PropertyListing(QTextBrowser):
         describe_widget(self, "All properties", "Each property, and what it has found so far")
 
     def pop_up(self, html: str, anchor: QWidget) -> None:
-        """Show a text below the right end of the widget `anchor`, and within that one's window."""
+        """Show a text below the right end of the widget `anchor`, keeping it inside the window."""
         window = anchor.window()
         assert window is not None
         self.setFont(resize_font(anchor.font(), MIN_LEGIBLE_SIZE))

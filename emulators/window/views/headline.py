@@ -252,7 +252,10 @@ class Headline(QWidget):
         return fit_text_block(text, max_size, self.font(), self._text_width)
 
     def _fit_lead(self, text: ScalableText, height: float) -> TextBlock:
-        """Fit the lead on one line if it stays large there, or else wrap it within `height`."""
+        """Lay out the lead, which is the large text of the headline, within `height` pixels.
+
+        A single line is preferred. If that would need too small a font, the text wraps instead.
+        """
         preferred_size = self._font_sizes.lead
         line_height = estimate_line_height(self.font(), preferred_size)
         height_ratio = (height + _ROUNDING_SLACK) / line_height
@@ -281,7 +284,12 @@ class Headline(QWidget):
         return block
 
     def _fit_lead_and_note(self, height: float) -> tuple[TextBlock, TextBlock | None]:
-        """Fit the lead and the note into a height. A note is dropped if the lead needs its room."""
+        """Lay out the large text (the lead) and the small note below it, within `height` pixels.
+
+        The lead is the step's sentence, and the note is its caption or its reasons. In a
+        presentation, caption and sentence swap roles. The note is None if there is none, or if it
+        is not essential and would leave the lead too little height.
+        """
         caption = self._get_current_caption()
         note_size = self._font_sizes.note
         lead_text: ScalableText = self._style_sentence
@@ -317,7 +325,11 @@ class Headline(QWidget):
         return self._steady_height
 
     def _measure_steady_height(self, captions: Sequence[Caption]) -> float:
-        """Return the height of a lead, the highest caption and the highest known key moment."""
+        """Return a height that suffices at every step, so that the pictures below never jump.
+
+        It is the sum of one line of the lead, the tallest caption, and the tallest known key
+        moment.
+        """
         sizes = self._font_sizes
         note_height = estimate_line_height(self.font(), sizes.note)
         for caption in captions:

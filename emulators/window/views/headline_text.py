@@ -22,7 +22,7 @@ _OUTPUT_GAP = " " * 5
 def get_clock_text(step: Step) -> str:
     """Return a step's round or time for the label beside the slider, or "" if it has neither.
 
-    That is the step's detail, unless this is too long or belongs to a verdict.
+    The text is the step's `detail`, unless the detail is too long or is part of a verdict.
     """
     is_verdict = step.is_end or is_failure_step(step)
     if is_verdict or len(step.detail) > _MAX_CLOCK_LENGTH:

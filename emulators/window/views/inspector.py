@@ -115,7 +115,11 @@ class Inspector(QWidget):
 
     @property
     def index(self) -> int:
-        """The device to show: the selected one, else one that has raised, else the last to act."""
+        """The index of the device to show.
+
+        This is the selected device. Without a selection, it is the device that has raised an
+        exception at this step, or else the device that has acted last.
+        """
         session = self.session
         if session.selected_device != NO_SELECTION:
             return session.selected_device
@@ -213,7 +217,10 @@ class Inspector(QWidget):
         self._layout.activate()  # The title and the code that follow depend on their widths.
 
     def _raise_code_tab(self, reason: _CodeTabReason) -> None:
-        """Switch to the code, but only for a new reason, so the user can choose another tab."""
+        """Bring the tab of the code to the front, unless that was last done for the same reason.
+
+        The user can thus choose another tab without being switched back at every step.
+        """
         if reason != self._code_tab_reason:
             self._code_tab_reason = reason
             self.tabs.setCurrentWidget(self._code_page)

@@ -368,7 +368,11 @@ class MainArea(QSplitter):
     def _fit_heights(
         self, wanted_heights: dict[QWidget, float], total_height: int
     ) -> dict[QWidget, int]:
-        """Shrink the panes evenly until the pictures are readable, and give those the rest."""
+        """Return the height in pixels of each pane and of the pictures.
+
+        If the wanted heights leave the pictures too little to be readable, all panes shrink by the
+        same factor. The pictures get whatever remains.
+        """
         available_height = max(0.0, total_height - self._min_picture_lines * MIN_LEGIBLE_SIZE)
         wanted_total = sum(wanted_heights.values())
         scale = min(1.0, available_height / max(1.0, wanted_total))
@@ -380,7 +384,7 @@ class MainArea(QSplitter):
         return heights
 
     def _set_heights(self, heights: dict[QWidget, int]) -> None:
-        """Resize the children of the splitter. Those that are not in `heights` are hidden ones."""
+        """Resize the children of the splitter. A child that is not in `heights` gets no space."""
         sizes = [0] * self.count()
         for widget, height in heights.items():
             sizes[self.indexOf(widget)] = height

@@ -1,4 +1,4 @@
-"""Finds what is at a point of the network picture: a device, messages, a mark or a link."""
+"""Finds what is at a point of the network picture: a device, messages, an annotation or a link."""
 
 from __future__ import annotations
 
@@ -93,11 +93,11 @@ class NetworkHitTest:
         return [in_transit[serial] for serial in self._list_serials() if serial in in_transit]
 
     def find_annotation_owner(self) -> int:
-        """Return the index of the device whose mark is at the point, or `NO_SELECTION`."""
-        mark = self._picture.find_annotation_at(self._point)
-        if mark is None:
+        """Return the index of the device whose annotation is at the point, or `NO_SELECTION`."""
+        annotation = self._picture.find_annotation_at(self._point)
+        if annotation is None:
             return NO_SELECTION
-        device_index, _ = mark
+        device_index, _ = annotation
         return device_index
 
     def find_channel(self) -> tuple[int, int] | None:
@@ -105,21 +105,25 @@ class NetworkHitTest:
         return self._picture.find_channel_at(self._point)
 
     def find_question(self) -> Question:
-        """Return what "why" would ask about here: a message's number, a mark's subject, or None."""
+        """Return what a click at the point would ask "why" about, or None if there is nothing.
+
+        For a message, this is its number. For a device's annotation, it is the attribute that the
+        annotation shows, or else the annotation itself.
+        """
         if self._session.story is not None:  # A story has no program that could answer.
             return None
         if self._pieces:
             serials = self._list_serials()
             return serials[0] if serials else None
 
-        mark = self._picture.find_annotation_at(self._point)
-        if mark is None:
+        annotation = self._picture.find_annotation_at(self._point)
+        if annotation is None:
             return None
-        device_index, mark_name = mark
+        device_index, annotation_name = annotation
         device = self._session.get_device(device_index)
         if device is None:
             return None
-        state_line = find_attribute_line(device, mark_name)
+        state_line = find_attribute_line(device, annotation_name)
         if state_line is None:
-            return make_annotation_subject(device_index, mark_name)
+            return make_annotation_subject(device_index, annotation_name)
         return make_line_subject(device, state_line)

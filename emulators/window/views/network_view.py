@@ -205,7 +205,8 @@ class NetworkView(NetworkCanvas):
             )
 
         text = self._describe(hit.find_target())
-        if not text:  # The picture may cut a mark's value short, so show its device's whole card.
+        if not text:
+            # The picture may cut an annotation's value short, so show its device's whole card.
             text = self._describe(NetworkTarget(hit.find_annotation_owner()))
         if not text and question is not None:
             text = "Click to ask why"

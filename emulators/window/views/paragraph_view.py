@@ -144,7 +144,10 @@ class ParagraphView(QTextBrowser):
             self.scroll_bar.setValue(round(self.get_paragraph_rect(first).top()) - heading_height)
 
     def _measure_marked(self, max_height: int) -> tuple[float, float]:
-        """Return the top and the bottom of as many marked paragraphs as fit, but at least one."""
+        """Return the top and the bottom y of the marked paragraphs that fit into `max_height`.
+
+        The first marked paragraph is always included, even if it is too tall.
+        """
         rects = [self.get_paragraph_rect(index) for index in self.marked]
         top = rects[0].top()
         fitting_bottoms = [rect.bottom() for rect in rects if rect.bottom() - top <= max_height]

@@ -306,7 +306,11 @@ class SpaceTimeView(SpaceTimeCanvas):
                 return
 
     def _list_lanes_beyond(self, device: int | None, direction: int) -> Sequence[Sequence[int]]:
-        """Return the lanes below (1) or above (-1) a device's, nearest first; all for None."""
+        """Return the lanes below a device's lane if `direction` is 1, or above it if it is -1.
+
+        The nearest lane comes first, and each lane is a list of event rows. If `device` is None,
+        all lanes are returned, in the order of that direction.
+        """
         lanes = self._history.lanes
         if device is not None:
             lanes = lanes[device + 1 :] if direction > 0 else lanes[:device]

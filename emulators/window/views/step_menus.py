@@ -92,7 +92,11 @@ class FilterMenu(QMenu):
         return sorted(indices)
 
     def _list_message_types(self) -> list[str]:
-        """Return the message types seen so far, or all of a story that has no question pending."""
+        """Return the sorted message types that the filter menu offers.
+
+        These are the types seen so far. A story also offers its later types, unless they might give
+        away the answer to a pending question.
+        """
         session = self._session
         if session.story is not None and not has_pending_question(session.snapshot):
             message_types = {event.type for event in session.story.rows}

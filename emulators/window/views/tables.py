@@ -72,7 +72,8 @@ class TextTable(QAbstractTableModel):
     def replace(self, items: Sequence[Any], kept: int | None = None) -> None:
         """Replace the items, and tell the views which rows are removed and added.
 
-        The first `kept` rows stay, with any selection in them. By default, as many as possible do.
+        The first `kept` rows are not removed, so a selection in them survives. By default, as many
+        rows as possible are kept.
         """
         old_count = len(self.items)
         kept_count = min(old_count, len(items)) if kept is None else kept

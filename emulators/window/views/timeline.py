@@ -130,7 +130,7 @@ class Timeline(QSlider):
         self._labels = self._place_labels()
 
     def _place_labels(self) -> list[SliderLabel]:
-        """Return as many labels for the pins as fit side by side, the most important preferred."""
+        """Choose and position the labels of the pins. If not all fit, the important ones win."""
         # An audience reads each caption in the headline instead.
         candidates = rank_label_candidates(self._pins, shows_captions=not self._has_audience)
         requests = []

@@ -334,9 +334,10 @@ def _measure_buttons(buttons: Iterable[QWidget]) -> int:
 
 
 def _find_other_end(answer: WhyAnswer) -> Subject | None:
-    """For an answer about the sending of a message, return the question about its receipt.
+    """Return the question about the other end of the message that an answer is about.
 
-    The same goes the other way around. Return None for an answer that is not about a message.
+    "Why was it sent?" leads to "What became of it?", and the other way around. Return None if the
+    answer is not about a message, or another button already asks that question.
     """
     subject = answer.subject
     if subject is None or subject.kind not in _OTHER_END_LABELS:

@@ -38,10 +38,10 @@ def paint_focus_mark(painter: QPainter, widget: QWidget) -> None:
 
 
 def cycle_selection(numbers: list[int], here: int, step: int) -> int | None:
-    """Return the number after (`step` is 1) or before (-1) the selected number `here`.
+    """Return the neighbor of the selected number `here` in a list, wrapping around at the ends.
 
-    The list wraps around. If `here` is not in it, start at its first or last number. Returns None
-    for an empty list.
+    `step` is 1 for the next number, or -1 for the previous number. If `here` is not in the list,
+    return the first or the last number, respectively. Return None for an empty list.
     """
     if not numbers:
         return None
