@@ -128,10 +128,11 @@ def _has_gone_wrong(stepper: Stepper) -> bool:
 def _choose_violation_to_store(
     config: RunConfig, stepper: Stepper, example: Counterexample
 ) -> StoredViolation | None:
-    """Return the violation for the branch to report, or None if the run finds it by itself.
+    """Return the counterexample's violation if the new branch must be told of it, or else None.
 
-    A run sees neither conditions nor properties that it does not check. And it is cut off with the
-    schedule, so it cannot tell that something will never happen.
+    The branch finds a device's failure by itself, and also an event that breaks a property which
+    the run checks. It misses the conditions and properties that only the search has checked. It
+    also stops where the schedule ends, so it cannot tell that something will never happen.
     """
     violation = example.violation
     if violation.property == "no_failure":

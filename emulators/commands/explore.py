@@ -104,11 +104,13 @@ class ExploreResult(CommandResult):
             yield f'To run exactly this order again:\n  {command} --schedule "{example.schedule}"'
 
     def _format_ordinary_run_hint(self) -> Iterator[str]:
-        """Yield how to repeat the ordinary run that has supplemented the search, if there was one.
+        """Yield the command line of the ordinary run that has supplemented the search, if any.
 
-        A search that never reaches the end of a run checks the final state in one ordinary run.
+        A search that never reaches the end of a run cannot check the final state, so it also does
+        one ordinary run. That run either becomes the counterexample, or is reported as correct.
         """
         example = self.counterexample
+        # A counterexample from the ordinary run has no steps of a search and no recording.
         if example is not None and not example.lines and example.recording is None:
             yield f"See it:\n  {self._format_run_command(example.config)}"
         elif self.answer.unchecked_end_properties:
@@ -244,7 +246,11 @@ def _explain_counterexample(
 def _prepare_replay(
     example: Counterexample, options: SearchOptions, request: ExploreRequest
 ) -> RecordedRun | None:
-    """Store in a counterexample how users can replay it, and return its recording if it has one."""
+    """Return the recording of a counterexample with the checks for its replay, or None.
+
+    This also updates `example` for the report: `checks` gets the ``--check`` arguments that show
+    the violation, and `recording` is cleared unless the user has asked for that file.
+    """
     property_name = example.violation.property
     checks = _find_checks_for_property(property_name, options)
     example.checks = () if property_name == "deadlock" else tuple(checks)  # a run always reports it

@@ -75,7 +75,11 @@ class GradeResult(CommandResult):
         self._describe_main_cause(program)
 
     def _describe_main_cause(self, program: Path) -> None:
-        """Take the hint, location, recording and explanation from the most telling failed cases."""
+        """Set `hint`, `place` and `recorded` from the most useful failed case.
+
+        `why` comes from the most useful case that has an explanation, which may be a different
+        case.
+        """
         verdicts = [cause.verdict for cause in group_by_cause(self.grading_report.verdicts)]
         failures = [verdict for verdict in verdicts if verdict.outcome in _FAILING_OUTCOMES]
         if failures:

@@ -113,7 +113,9 @@ def _find_causes_of_aborted_run(
 ) -> list[FailureCause]:
     """Return the causes of a run that has a failure or ends in a deadlock.
 
-    Violations of the final state are only consequences of that, so they are left out.
+    The causes are the failure or deadlock itself, and the first few violations that happened before
+    it. A failure is listed first, and a deadlock last. Violations of the final state are left out,
+    because they merely follow from the early end.
     """
     failure = run.failures[0] if run.failures else None
     if failure is None or failure.problem == DEADLOCK_PROBLEM:

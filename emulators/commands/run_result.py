@@ -207,6 +207,7 @@ class RunResult(CommandResult):
         """
         reports = format_grouped_failures(self.failures)
         if any(cause.failure for cause in self.causes):
+            # The first report is about the failure that the cause explains.
             reports = reports[1:]
             if not show_all:
                 reports = [_abbreviate_failure_report(report) for report in reports]

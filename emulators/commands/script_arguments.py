@@ -168,7 +168,11 @@ def _build_request(
 
 
 def _find_unreloaded_script(caller_globals: dict[str, Any], program_file: str | Path | None) -> str:
-    """Return the calling script's path, or "" if it has none or is the program that runs reload."""
+    """Return the path of the calling script, whose classes stay the same in all runs.
+
+    Return "" if the caller has no file, as in a notebook. Also return "" if the script is itself
+    the `program_file`, because each run then reloads the script and gets new classes.
+    """
     script: str = caller_globals.get("__file__") or ""
     if script and program_file and Path(script).resolve() == Path(program_file).resolve():
         return ""
@@ -193,6 +197,7 @@ def _add_device_class(
     """
     reject_file_options(options)
     multiprocess_option = _find_multiprocess_option(options)
+    # The program may refer to the script's own objects only if it stays in this process.
     may_share = request_class.command in ("run", "explore") and multiprocess_option is None
     program = ScriptProgram([device_class], caller, may_share)
     algorithm = device_class.__name__
@@ -201,6 +206,7 @@ def _add_device_class(
             f"{algorithm} uses an object that exists only in this process: leave out "
             f"{multiprocess_option}"
         )
+    # A suite knows only the template's class names, so a renamed class is given as TEMPLATE=OWN.
     if request_class.command == "grade":
         template_name = find_template_class_name(device_class)
         if template_name != algorithm:

@@ -64,7 +64,13 @@ class ScriptProgram:
         return {"lecture": self.lecture, "file": self.file}
 
     def _choose_file(self, classes: Sequence[type], caller: str, may_share: bool) -> Path:
-        """Return the classes' own file if it can be reloaded, and otherwise a new one."""
+        """Return the file from which each run is going to load the classes.
+
+        Classes from an ordinary module are loaded from that module, and a lecture's provided
+        classes through its exercise file. Any other classes, such as those of the calling module
+        `caller`, are copied to a new file. With `may_share`, that copy may refer to objects of the
+        script.
+        """
         is_from_caller = classes[0].__module__ == caller
         file = None if is_from_caller else find_reloadable_file(classes)
         if file is None:
@@ -89,7 +95,11 @@ class ScriptProgram:
         return file
 
     def _write_copy(self, classes: Sequence[type], may_share: bool, *, in_full: bool) -> Path:
-        """Write a file with the definitions that a script's classes need, and note what it has."""
+        """Write a file with the definitions that a script's classes need, and return its path.
+
+        This also sets `copied_classes` and `is_confined`. With `may_share`, the file may refer to
+        objects of the script. `in_full` includes the statements that modify the definitions.
+        """
         module_names = {cls.__module__ for cls in classes}
         if len(module_names) > 1 or classes[0].__module__ not in sys.modules:
             class_names = ", ".join(cls.__name__ for cls in classes)

@@ -123,7 +123,12 @@ class _PointBuilder:
         """The first exercise module that was loaded for each lecture, by the lecture's number."""
 
     def build_point(self, choices: Sequence[SweepChoice]) -> SweepPoint:
-        """Return the point for one choice per axis. It always names its number of devices."""
+        """Return the point of the sweep that results from one choice on each axis.
+
+        The point has a column for the number of devices even if the sweep does not vary that
+        number. Its `published_values` are the figures that the lecture declares for such a run, if
+        any.
+        """
         request = PointRequest.from_choices(choices, self._checks)
         config = build_run_config(request)
         if config.type in ("stepping", "process", "zeromq"):

@@ -55,6 +55,7 @@ def build_event_table(rows: Iterable[EventRow], devices: int) -> dict[str, Any]:
     messages: list[list[int]] = []
     rounds: list[tuple[int, int]] = []
     for row in rows:
+        # The text of a round ends with its number.
         if row.kind == "round":
             _, _, round_number = row.text.rpartition(" ")
             rounds.append((len(events), int(round_number)))
@@ -73,6 +74,7 @@ def build_event_table(rows: Iterable[EventRow], devices: int) -> dict[str, Any]:
         kind_index = kind_indices.setdefault(kind, len(kind_indices))
         device = _encode_device(row.device)
         message_index = message_indices.get(row.message, ABSENT)
+        # An event about a message needs no text, because the entry of the message has it.
         own_text_index = ABSENT if row.message else text_index
         events.append([kind_index, row.time, device, message_index, row.line, own_text_index])
     return {

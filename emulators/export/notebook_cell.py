@@ -59,7 +59,11 @@ def record_for_notebook(emulator: Simulation) -> None:
 
 
 def render_notebook_html(emulator: Simulation) -> str:
-    """Return the HTML that shows an emulator's run in a cell. It cannot affect the notebook."""
+    """Return the HTML that shows an emulator's run in a notebook cell.
+
+    A recorded run is shown in a player, inside a sandboxed frame. If the run was not recorded, only
+    its statistics are shown.
+    """
     if emulator not in _runs:
         return _render_statistics(emulator)
     recorder, config, default_guards = _runs[emulator]

@@ -79,8 +79,8 @@ class RunRecorder(Observer, ProgramRewriter):
     # -- choosing what to collect
 
     def inspect_steps(self, steps: Collection[int]) -> None:
-        """Show marks and states at some steps, however late in the run they come."""
-        # A step is compared to the one before its batch, so all of those are needed as well.
+        """Record the devices' marks and states at these steps, even beyond the usual step limit."""
+        # To show what a step has changed, its whole batch and the step before that are needed too.
         extra_steps: set[int] = set()
         for step in steps:
             extra_steps.update(range(step - MAX_BATCH_STEPS - 1, step + 1))

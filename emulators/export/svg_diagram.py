@@ -118,9 +118,10 @@ def unpack_diagram_story(data: dict[str, Any]) -> Story:
 
 
 def render_story_svg(story: Story, rows: Sequence[int], shows_success: bool = False) -> str:
-    """Return SVG with the diagram of some rows of a story, below that of its failure, if any.
+    """Return an SVG image with the space-time diagram of the given rows of a story.
 
-    `shows_success` puts the verdict of a correct run below the title.
+    If the run has failed, a diagram of just the failure comes first. `shows_success` puts the
+    verdict of a correct run below the title.
     """
     end = story.steps[-1]
     history = EventIndex(len(end.devices))
@@ -138,7 +139,11 @@ def render_story_svg(story: Story, rows: Sequence[int], shows_success: bool = Fa
 
 
 def _choose_width(history: EventIndex, rows: Sequence[int]) -> float:
-    """Return the width for a diagram of some rows, from its columns, points and operations."""
+    """Return the width in ems for a diagram of the given rows.
+
+    The width grows with the number of columns, the further points within a column, and the invoked
+    operations. Columns are wide while the diagram is small, and then shrink to a minimum.
+    """
     positions = {history.columns.positions[row] for row in rows}
     columns = {position_to_column(position) for position in positions}
     further_point_count = len(positions) - len(columns)

@@ -121,6 +121,7 @@ def render_shiviz(data: dict[str, Any]) -> str:
             continue
         host = f"device{event.device}"
         clock = clocks[event.device]
+        # The receiver merges the sender's vector clock, as it was at the send, into its own.
         if event.kind == "receive":
             for other_host, count in clock_at_send.get(event.message, {}).items():
                 clock[other_host] = max(clock.get(other_host, 0), count)

@@ -100,9 +100,12 @@ class _SiteChecklist(Checklist):
         return attach_failed_run(result, traced_evidence, self.submission.file)
 
     def check_and_summarize(self, cases: Sequence[Case], tell: NewsCallback) -> Outcome:
-        """Test some cases, and return a verdict if all pass, and a sample run unless one fails.
+        """Test some cases, pass each case's result to `tell`, and return the overall outcome.
 
-        The result of each case goes to `tell`, and that of a failed one has its own run.
+        If the program does not load, the outcome is that error. If all cases pass, it has a verdict
+        and a sample run. If no case fails but some are unfinished, it has a run of the first
+        unfinished case. Otherwise it is empty, because the result of a failed case brings its own
+        run.
         """
         with TemporaryDirectory() as recordings_folder:
             results = self.check(cases, tell, Path(recordings_folder))

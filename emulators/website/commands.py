@@ -160,7 +160,11 @@ def _attach_run(result: CommandResult) -> tuple[CommandSummary, Run | None]:
 def _replay(
     recorded_run: RecordedRun, ending: CommandSummary, max_events: int, why: Why | None
 ) -> tuple[CommandSummary, Run]:
-    """Replay a recording for its page. Also return the ending, with any hint or line it lacked."""
+    """Replay a recording, and return the summary of the command and the page of the run.
+
+    The summary is `ending`. Unless the command has passed, a missing hint or source location in it
+    is filled in from the replay.
+    """
     recording, exercises, checks = recorded_run
     replay = replay_with_recorder(
         recording, exercises, tuple(checks), most=max_events, only_exercise=True

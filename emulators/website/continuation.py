@@ -85,7 +85,11 @@ class _StandstillDetector:
         timing.scheduler.after_step.append(self._unmoved_tasks.discard)
 
     def check(self, devices: object) -> None:
-        """Compare the state between two moves with the saved one, or save it from time to time."""
+        """Report a standstill if the run has returned to an earlier state without any progress.
+
+        This is called between two moves. While the run makes no progress, its state is saved at
+        regular intervals, and compared with the current state after each move.
+        """
         simulation = self._timing.simulation
         if self._is_making_progress():
             self._step_count = simulation.steps

@@ -41,9 +41,10 @@ class _RepeatableEvidence(Evidence):
     """For each step, and for the end of the run, the number of events before it."""
 
     def select_events(self, why: Why) -> range:
-        """Return the events to show: the last ones, extended to the steps of `why` that fit.
+        """Return the range of events to show on the page of the failed run.
 
-        Later steps of the explanation are preferred to earlier ones.
+        The range begins as the last events of the run. It is then extended to each step that the
+        explanation `why` mentions, latest step first, as long as it stays within the size limit.
         """
         events = range(max(0, self.event_count - MAX_PLAYED_EVENTS), self.event_count)
         explained_steps = {step.step for step in why.steps} | {line.step for line in why.lines}

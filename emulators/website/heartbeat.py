@@ -60,7 +60,11 @@ class Heartbeat:
         self._report_loop(_find_program_line(frame) if is_stuck else None)
 
     def _count_interrupt(self, frame: FrameType | None) -> None:
-        """Count an interrupt of a loop. If it has caught too many, have the page replace Python."""
+        """Count an attempt to interrupt an endless loop.
+
+        A program can catch the interrupt and loop on. After too many attempts, the page is told
+        that the job has ended, so that it restarts Python.
+        """
         self._interrupt_count += 1
         if self._interrupt_count <= watchdog.MAX_INTERRUPTS:
             return

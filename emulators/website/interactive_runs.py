@@ -117,7 +117,11 @@ def _show_step(handle: RunHandle, step: int, note: str, tell: NewsCallback) -> O
 
 
 def _apply_action(handle: RunHandle, step: int, line: str, tell: NewsCallback) -> Outcome:
-    """Carry out a typed action at a step, in place of all later ones, and add it to the handle."""
+    """Carry out a typed action at a step, and return the run that results.
+
+    The action replaces all actions that are shown at later steps. The change is added to the
+    handle's undo history. The page opens where the effect of the action can be seen.
+    """
     old_actions = handle.actions
     handle.actions = [entry for entry in old_actions if entry.first_shown_step <= step]
     config = handle.build_config()
@@ -147,7 +151,11 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: NewsCallback) -
 
 
 def _adopt_actions(handle: RunHandle, actions: Sequence[Action]) -> None:
-    """Replace the actions of a handle. Those that it already had are shown from the same steps."""
+    """Replace the actions of a handle with `actions`.
+
+    An action that the handle already had keeps its `first_shown_step`. A new action is shown from
+    the step at which it was taken.
+    """
     first_shown_steps = {entry.action: entry.first_shown_step for entry in handle.actions}
     handle.actions = [
         ShownAction(action, first_shown_steps.get(action, action.step)) for action in actions
@@ -181,7 +189,10 @@ def _is_pick(action: Action) -> bool:
 
 
 def _find_receipt(effects: Sequence[EventRow]) -> EventRow | None:
-    """Return the event in which the message of the first of these events is received, or None."""
+    """Return the event in which an action's message is received, or None if it never is.
+
+    `effects` are the events from the action on. The first of them identifies the message.
+    """
     serial = effects[0].message
     for event in effects:
         if event.kind == "receive" and event.message == serial:

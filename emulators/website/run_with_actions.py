@@ -203,7 +203,11 @@ def _count_events_before(trace: Trace, step: int) -> int:
 
 
 def _reword_for_live_run(verdict: RunVerdict, last_step: Step) -> RunVerdict:
-    """Turn the verdict on a run that was cut off into one on a live run, known up to a step."""
+    """Reword a verdict so that it says that the run is live, rather than that it was cut off.
+
+    A live run has only been computed up to `last_step`, so the verdict claims nothing beyond that
+    step. A verdict whose headline does not begin with how the run has ended is returned unchanged.
+    """
     if not verdict.outcome_text or not verdict.headline.startswith(verdict.outcome_text):
         return verdict
     if verdict.tone == BAD:

@@ -118,6 +118,7 @@ def _extend_manifest(
     files = {
         name: entry for name, entry in package_files.items() if folder.digest(name) == entry.digest
     }
+    # A listed file keeps its old entry, unless it has just been copied again.
     files.update(manifest.files)
     for name in copied_names:
         files[name] = package_files[name]

@@ -168,7 +168,8 @@ def _find_student_folder(options: argparse.Namespace) -> StudentFolder | None:
 def _find_handout(options: argparse.Namespace, folder: StudentFolder) -> Path | None:
     """Return the path of the handout from which to update a folder, or None if there is none.
 
-    It is that of ``--from``, or else that of ``--course``, or else the handout that is running.
+    The path given with ``--from`` is preferred. Next comes the folder given with ``--course``, and
+    last the handout from which this program is running.
     """
     if options.source is not None:
         return Path(options.source).expanduser()

@@ -176,6 +176,7 @@ def build_watch_config(
     solution = current_course().solution_path(lecture.number)
     if exercises is None and solution.is_file():
         exercises = solution.parent
+    # A watch.toml sets the reserved options with keys of their own, and not in its `options`.
     preset_options = {"lecture": lecture.number}
     for name in _RESERVED_OPTIONS:
         if hasattr(watched, name):

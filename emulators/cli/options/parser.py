@@ -123,7 +123,12 @@ class CommandParser(argparse.ArgumentParser):
         raise UsageError(message + self._help_hint)
 
     def _refuse_unknown_argument(self, word: str, arguments: list[str]) -> NoReturn:
-        """Raise a `UsageError` for the unknown `word` in `arguments`, with a likely correction."""
+        """Raise a `UsageError` for the unknown `word` in `arguments`, with a likely correction.
+
+        Two common mistakes get messages of their own: a list that is written with spaces, and
+        ``grade --seed``. For any other word, the error suggests a similar flag or points to the
+        help.
+        """
         single_line_word = " ".join(word.split())
         problem = f"unknown argument {single_line_word or repr(word)}"
         flag, _, _ = word.partition("=")

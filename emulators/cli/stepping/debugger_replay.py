@@ -26,9 +26,10 @@ from emulators.stand_ins.output_capture import suppress_output
 def replay_for_debugger(
     config: RunConfig, recording: Path | None, is_quiet: bool, afterward: str
 ) -> None:
-    """Do a run in the terminal if its program calls a debugger. Otherwise do nothing.
+    """If the program calls a debugger, run it once without stepping, so that the user can debug.
 
-    `config` must have a seed. `afterward` tells the user what follows, as in "the window opens".
+    Nothing happens for any other program. `config` must have a seed. `afterward` tells the user
+    what follows the debugging session, as in "the window opens".
     """
     is_pipe = recording is not None and not recording.is_file()  # A pipe can be read only once.
     if is_pipe or config.is_live:

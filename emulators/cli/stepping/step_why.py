@@ -36,7 +36,11 @@ class WhyCommand:
         self._previous_answer: _PreviousAnswer | None = None
 
     def answer(self, question: str) -> list[str]:
-        """Go to the step that answers a question, and return the lines to print."""
+        """Go to the step that answers a question, and return the lines to print.
+
+        If the question is about the failure of the run, the stepper stays where it is. The answer
+        is remembered, so that a bare "why" can follow it up.
+        """
         origin = self._stepper.position
         subject = self._find_subject(question)
         why = self._printer.inquiry.answer(subject)
@@ -65,6 +69,7 @@ class WhyCommand:
         is_empty = not question.strip(" ?")
         if not is_empty or previous is None or previous.checkpoint != self._stepper.checkpoint():
             return self._printer.inquiry.parse_question(question)
+        # A bare "why" right after an answer follows that answer one cause further back.
         subject = find_next_subject(previous.why)
         if subject is None:
             raise UsageError("no message led to this; ask about a value, as in: why 1 table[5]")

@@ -125,7 +125,10 @@ class FoldedOutput:
         self._round_headings = []
 
     def _emit_repeats(self) -> None:
-        """Emit the held-back repeats of the previous line, or their number if there are many."""
+        """Emit the repeats of the previous line that were held back.
+
+        If there are many repeats, a single line with their number is emitted instead.
+        """
         line = self._previous_line
         held_back_count = self._repeat_count - _ALWAYS_SHOWN_REPEATS
         self._previous_line = ""

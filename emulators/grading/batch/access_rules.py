@@ -196,10 +196,12 @@ class Confinement:
         sys.addaudithook(self._audit)
 
     def classify_refusals(self) -> None:
-        """Decide for each refusal that a library has met whether it is an offence or a hindrance.
+        """Sort the operations that were refused inside library code into offences and hindrances.
 
-        This releases objects of the student's, whose finalizers then run. So call it only in a
-        thread in which student code may run.
+        A refusal is an offence of the student if its exception has reached student code. It is a
+        hindrance if it has made the library call fail, so that the sandbox may be to blame for a
+        failed case. A refusal can be both. This releases objects of the student's, whose finalizers
+        then run, so call it only in a thread in which student code may run.
         """
         refusals = self._library_refusals
         self._library_refusals = []
@@ -247,6 +249,8 @@ class Confinement:
         if not offence:
             return
         error = Forbidden(offence)
+        # A library may try something forbidden on its own and recover from the error. Whether the
+        # student is to blame shows only later, in `classify_refusals`.
         if library_calls and not self._is_students_path(event, arguments, library_calls, stack):
             outermost_call = frames[len(library_calls) - 1]
             self._library_refusals.append(_LibraryRefusal(error, outermost_call, imported_module))
@@ -368,6 +372,7 @@ class _FileRules:
         return os.path.join(real_path, "").startswith(self._secret_prefixes)
 
     def _is_readable(self, real_path: str) -> bool:
+        # The prefixes of folders end with a separator, so the path of a folder needs one to match.
         with_separator = os.path.join(real_path, "")
         if self.is_secret(real_path):
             return with_separator.startswith(self._suite_data_prefixes)

@@ -142,8 +142,8 @@ def _grade_with_retry(job: GradingJob) -> GradingRecord:
 def _find_sound_cases(job: GradingJob, crashed_cases: list[str]) -> tuple[str, ...]:
     """Return the names of the cases that are known to work, as the reference solution passes them.
 
-    A worker cannot find that out itself, because it sees no solutions. If there is no solution,
-    the `crashed_cases` are trusted only if they come with the framework.
+    The solution is graded from here, because a worker cannot see it. If the lecture has no
+    solution, the `crashed_cases` count as working only if their suite comes with the framework.
     """
     course = _get_course(job)
     solution = course.solution_path(job.lecture)

@@ -252,7 +252,11 @@ def _probe_module(
 
 
 def _probe_contents(name: str, value: Any, *, with_data: bool) -> Iterator[Probe]:
-    """Yield the probes for the code directly inside a value, and if `with_data` for its data."""
+    """Yield the probes for the code directly inside a value, and if `with_data` for its data.
+
+    A probe `(name, read, key, value)` passes as long as `read(key) is value`. The caller goes on to
+    inspect the value of each probe.
+    """
     if isinstance(value, FunctionType):
         yield from _probe_function(name, value)
     elif isinstance(value, _CACHED_FUNCTION_TYPE):
@@ -270,7 +274,11 @@ def _probe_contents(name: str, value: Any, *, with_data: bool) -> Iterator[Probe
 
 
 def _probe_data(name: str, value: Any) -> Iterator[Probe]:
-    """Yield the probes for the items of a collection, or the attributes of a checker's object."""
+    """Yield the probes for the items of a collection, or the attributes of a checker's object.
+
+    A probe `(name, read, key, value)` passes as long as `read(key) is value`. The probe for a set
+    compares the whole set with a frozen copy, and expects True.
+    """
     if isinstance(value, (list, tuple)):
         for index, item in enumerate(value):
             yield name, value.__getitem__, index, item
@@ -309,9 +317,11 @@ def _probe_namespace(
 
 
 def _probe_added_names(name: str, namespace: Mapping[str, Any]) -> Probe:
-    """Return a probe that fails once a namespace has a new name, which may shadow another one.
+    """Return a probe that fails once a namespace has a new name, which may shadow another name.
 
-    A new module is no change, because importing a submodule adds it to its package.
+    A probe `(name, read, key, value)` passes as long as `read(key) is value`. Here `read` is a
+    predicate, so the expected value is True. A new module does not count as a change, because
+    importing a submodule adds it to its package.
     """
 
     def has_no_new_name(known_keys: frozenset[str]) -> bool:

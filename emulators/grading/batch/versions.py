@@ -27,9 +27,12 @@ class _GradedVersion(NamedTuple):
 
 
 def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) -> GradingRecord:
-    """Return the record that counts, with a remark on the choice, or else an undecided record.
+    """Choose which of a student's candidate files counts, and return the record of that file.
 
-    `versions` are sorted with the best claim first, and `records` are their results.
+    `versions` are the candidates, with the strongest claim first, and `records` are their results.
+    The first candidate that the student has worked on counts, and its record gets a remark on the
+    choice. If the choice is in doubt, the result is an undecided record. If the machine or the
+    grader has failed on any candidate, that candidate's record is returned as it is.
     """
     for record in records:
         if record.trouble:
@@ -76,12 +79,17 @@ def _find_doubt(best: _GradedVersion, started_versions: list[_GradedVersion]) ->
 
 
 def _is_safe_to_prefer(best: _GradedVersion, rival: _GradedVersion) -> bool:
-    """Return whether the choice makes no difference, or follows the claims and costs no case."""
+    """Return whether `best` may count instead of `rival` without asking a person.
+
+    That is so if both files score in the same cases. It is also so if `best` has the stronger claim
+    to be the submission, and scores in every case in which `rival` does.
+    """
     best_cases = _find_scoring_cases(best.record)
     rival_cases = _find_scoring_cases(rival.record)
     if rival_cases == best_cases:
         return True
-    return best.entry.claim < rival.entry.claim and rival_cases <= best_cases
+    has_stronger_claim = best.entry.claim < rival.entry.claim  # Stronger claims sort first.
+    return has_stronger_claim and rival_cases.issubset(best_cases)
 
 
 def _is_started(record: GradingRecord) -> bool:
@@ -97,7 +105,11 @@ def _is_started(record: GradingRecord) -> bool:
 
 
 def _find_load_failure(record: GradingRecord) -> str:
-    """Return why no case could run, or the error about something that a run lacked, or else ""."""
+    """Return the message that shows that a graded file does not load, or "" if there is none.
+
+    A file does not load if it has no verdicts, if none of its cases could run, or if a case reports
+    that a part of the program is missing.
+    """
     verdicts = [
         verdict for verdict in record.verdicts if verdict["outcome"] != str(Outcome.NOT_ASKED)
     ]
@@ -120,7 +132,7 @@ def _has_full_points(record: GradingRecord) -> bool:
         for verdict in record.verdicts
         if verdict["most"] and not verdict.get("bonus")  # "most" is the maximum number of points.
     }
-    return bool(scoring_cases) and scoring_cases >= required_cases
+    return bool(scoring_cases) and scoring_cases.issuperset(required_cases)
 
 
 def _find_scoring_cases(record: GradingRecord) -> set[str]:

@@ -143,6 +143,7 @@ def _grade_and_exit(
             hindrances += confinement.hindrances
         confinement.hindrances.clear()
     else:
+        # The loop has found no tampering, so it is safe to run student code once more.
         send("load_error", diagnosis.find_load_error(grader, grade_confined))
 
     send("note", add_misfit_note(note, grader.known_verdicts.values()))

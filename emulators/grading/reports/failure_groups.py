@@ -164,9 +164,10 @@ class FailureGroups:
         return self._groups[key]
 
     def _offer_example(self, group: FailureGroup, example: FailureExample) -> None:
-        """Give a group an example if it has none, or if only the new one can be played.
+        """Make `example` the group's example, if the group has none or the new example is better.
 
-        If too many groups then have an example, the smallest of them loses its own.
+        An example is better if its run can be played and that of the old example cannot. At most
+        `MAX_EXAMPLES` groups have an example. Beyond that, the smallest group loses its example.
         """
         if group.example is None:
             group.example = example

@@ -56,13 +56,19 @@ class _FileNames(NamedTuple):
 
 
 def fingerprint_program(tree: ast.Module, template_shapes: set[str]) -> str:
-    """Return a hash of the pieces that a program adds to the template, and how they share names."""
+    """Return a hash that is equal for programs which differ only in names, layout and order.
+
+    Each statement of the module or of a class is a piece, and its shape is a hash that ignores the
+    author's names. Only pieces whose shape is not among the `template_shapes` count. The result
+    also covers which pieces use the same names, so that differently connected pieces differ.
+    """
     pieces = split_into_pieces(tree)
     added_pieces = [piece for piece in pieces if piece.shape not in template_shapes]
     names_read_by_additions: set[str] = set()
     for piece in added_pieces:
         names_read_by_additions |= piece.shared_names.keys() - piece.defined_names
 
+    # For each name, collect the shapes that contain it, and its number within each shape.
     occurrences: dict[str, set[tuple[str, int]]] = defaultdict(set)
     for piece in pieces:
         if piece.shape in template_shapes:

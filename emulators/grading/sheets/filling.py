@@ -248,6 +248,7 @@ class _SheetFiller:
         """Return why a row cannot take these points, or an empty string if it can."""
         column = self._sheet.assignment.column
         old_text = column.cells[row.index]
+        # A cell that cannot be changed is no obstacle if it has the right points already.
         if parse_number(old_text) != points:
             if obstacle := self._sheet.table.find_obstacle(row.index, column.index):
                 return obstacle

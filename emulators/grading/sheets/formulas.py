@@ -33,7 +33,11 @@ class _ColumnRange(NamedTuple):
 def find_stale_formulas(
     formulas: Mapping[CellAddress, str], changed_cells: Iterable[CellAddress]
 ) -> set[CellAddress]:
-    """Return the formulas that may depend on a column with a changed cell, directly or not."""
+    """Return the formulas whose stored results may be outdated after some cells have changed.
+
+    Dependencies are tracked by whole columns. A formula is stale if it may read a column with a
+    changed cell. Its own column then counts as changed too, until no further formula is affected.
+    """
     changed_columns = _collect_columns(changed_cells)
     if not changed_columns:
         return set()

@@ -46,9 +46,10 @@ class RowMatch:
 
 
 def match_students(students: Sequence[Student], layout: SheetLayout) -> list[RowMatch]:
-    """Return the match of each student, in the same order.
+    """Find the rows of the sheet that belong to each student. Return the matches in order.
 
-    Pass the students without a grade too, because they may be namesakes of the others.
+    A match is in doubt if another student claims one of its rows too. Pass the students without a
+    grade as well, because they may be namesakes of the others.
     """
     finder = _RowFinder(students, layout)
     matches = [finder.match(student) for student in students]
@@ -57,7 +58,7 @@ def match_students(students: Sequence[Student], layout: SheetLayout) -> list[Row
 
     checked_matches = []
     for match in matches:
-        # Only evidence that is at least as strong can contest a match.
+        # A match by name cannot contest a match by an identifier, which is more reliable.
         claims = all_claims if match.is_by_name else identifier_claims
         if not match.doubt and any(claims[row.index] > 1 for row in match.rows):
             checked_matches.append(RowMatch(match.rows, doubt=_SEVERAL_SUBMISSIONS))
@@ -120,9 +121,12 @@ class _RowFinder:
         return self._match_in_any_table(student)
 
     def _match_in_moodle(self, student: Student) -> RowMatch:
-        """Match a group by its name, and a single student by the participant number.
+        """Match a Moodle submission to the rows of a group, or else to the row of one participant.
 
-        A download does not say whether its number is a group's or a participant's.
+        A download does not say whether its number is a group's or a participant's. So the
+        submission counts as a group's if a group has its name. That match is in doubt if several
+        groups have the name, or if the number and the name also fit a participant outside the
+        group.
         """
         name = _get_download_name(student)
         numbered_rows = self._by_system_id.find(_normalize_key(student.number))
@@ -143,7 +147,10 @@ class _RowFinder:
         return RowMatch(member_rows, doubt=_SEVERAL_ROWS)
 
     def _is_participant(self, download_name: str, row: StudentRow) -> bool:
-        """Return whether a name from a Moodle download can refer to the person in a row."""
+        """Return whether a name from a Moodle download can refer to the person in a row.
+
+        An anonymous name fits every row, and a row without names and groups fits every name.
+        """
         # Moodle may put the name of the group before that of the participant.
         prefixes = [""] + [f"{fold_as_file_name(group)}-" for group in row.groups]
         if any(download_name.removeprefix(prefix) in self._anonymous_names for prefix in prefixes):

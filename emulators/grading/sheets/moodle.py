@@ -93,9 +93,13 @@ class _Worksheet:
         self._limit = _find_limit_column(columns)
 
     def is_from_moodle(self, fits_download: Callable[[set[str]], bool]) -> bool:
-        """Return whether there is firm evidence of Moodle: its words, or its columns and numbers.
+        """Return whether there is firm evidence that the table is a Moodle worksheet.
 
-        An instructor's own table may well have logins with numbers, and columns of dashes or times.
+        Moodle's own headers suffice. Without them, most identifiers must begin with the same word,
+        as in "Participant 17". That word and the header of the maximum grade must then be known.
+        Failing that, the columns must be in Moodle's order, and `fits_download` must accept the
+        participant numbers. The test is strict, because an instructor's own table may well have
+        logins with numbers, and columns of dashes or times.
         """
         if find_columns(self._columns, *_GRADED_AT_HEADERS, *_CHANGEABLE_HEADERS):
             return True
@@ -110,7 +114,11 @@ class _Worksheet:
         return fits_download({match["number"] for match in self._identifiers.values()})
 
     def _has_moodle_column_order(self) -> bool:
-        """Return whether every row has a limit, and Moodle's kinds of columns follow it."""
+        """Return whether the columns are arranged as in a Moodle worksheet.
+
+        The limit column, which holds the maximum grade or the scale, must be filled in every row.
+        Each later column is classified by a letter, and these letters must match Moodle's pattern.
+        """
         limit = self._limit
         if limit is None or limit.index < self._identifier.index + _MIN_LIMIT_DISTANCE:
             return False
@@ -121,7 +129,12 @@ class _Worksheet:
         return bool(_COLUMNS_AFTER_LIMIT.fullmatch(letters))
 
     def build_layout(self) -> SheetLayout:
-        """Work out what each column is for."""
+        """Work out what each column is for.
+
+        A worksheet has, from left to right: the identifier, the user fields such as the name, the
+        grade, its limit (a maximum or a scale), whether the grade can be changed, dates, and
+        comments. The reserved columns are those that must never be filled.
+        """
         maximum, scale_steps = self._read_limit()
         grade_columns = self._find_grade_columns()
         last_known_column = self._limit or self._identifier
@@ -156,7 +169,10 @@ class _Worksheet:
         )
 
     def _read_limit(self) -> tuple[float | None, list[str]]:
-        """Return the maximum grade and the steps of the scale. A worksheet has at most one."""
+        """Return the maximum grade and the steps of the grading scale.
+
+        A worksheet has either a maximum or a scale. The missing part is None or an empty list.
+        """
         if self._limit is None:
             return None, []
         text = self._limit.most_common_value
@@ -194,7 +210,11 @@ class _Worksheet:
     def _find_comment_columns(
         self, date_columns: Sequence[SheetColumn]
     ) -> tuple[list[SheetColumn], bool]:
-        """Return the columns that may hold comments, and whether the user need not choose."""
+        """Return the columns that may hold comments, and whether that result is certain.
+
+        If it is not certain, the user has to choose. Without a known header, the candidates are the
+        columns after the last column of dates.
+        """
         known_columns = find_columns(self._columns, "feedback comments", "feedback als kommentar")
         if known_columns:
             return known_columns, len(known_columns) == 1
@@ -308,6 +328,7 @@ def _read_locks(column: SheetColumn | None) -> tuple[set[int], list[str]]:
         return set(), []
     answers = {fold_text(value) for value in column.values}
     has_known_yes = not answers.isdisjoint(_YES)
+    # If we know the word for yes, any other answer means no.
     negative_answers = answers - _YES if has_known_yes else answers & _NO
     if len(answers) > 1 and not negative_answers:
         return set(), [f'Moodle skips the rows that "{column.header}" marks as locked.']

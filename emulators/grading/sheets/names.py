@@ -60,7 +60,7 @@ def are_names_compatible(name: str, other: str) -> bool:
     """Return whether two names can belong to one person: one has all the words of the other."""
     words = _collect_ascii_words(name)
     other_words = _collect_ascii_words(other)
-    return words <= other_words or other_words <= words
+    return words.issubset(other_words) or other_words.issubset(words)
 
 
 def _collect_ascii_words(name: str) -> set[str]:

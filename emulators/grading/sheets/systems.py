@@ -135,7 +135,12 @@ def _has_remark(column: SheetColumn) -> bool:
 
 
 def _has_canvas_traits(preamble: Sequence[SheetColumn], has_titles: bool, has_maxima: bool) -> bool:
-    """Return whether a table's headers and the rows just below them are enough to tell Canvas."""
+    """Return whether a table has enough of the traits of Canvas's gradebook to count as one.
+
+    `preamble` has each column's header and its cells above the first student. `has_titles` says
+    whether any header names an assignment as Canvas does, and `has_maxima` whether the preamble
+    contains maximum points.
+    """
     preamble_cells: list[str] = []
     for column in preamble:
         preamble_cells.extend(fold_text(cell) for cell in column.values)
@@ -175,6 +180,7 @@ def detect_blackboard_layout(columns: Sequence[SheetColumn]) -> SheetLayout | No
     # Only the download of a single assignment has columns for comments.
     later_columns = columns[first_grade_index + 1 :] if len(grade_headers) == 1 else []
     comment_columns = find_columns(later_columns, *_BLACKBOARD_FEEDBACK_HEADERS)
+    # If no header is known, but there are enough columns for comments, the user has to choose.
     is_sure_of_comments = True
     if not comment_columns and len(later_columns) >= _BLACKBOARD_COMMENT_COLUMN_COUNT:
         comment_columns = [column for column in later_columns if column.header]
@@ -318,8 +324,9 @@ def _guess_rows(
 ) -> list[StudentRow]:
     """Return the students of a table in which no header says which column has the names.
 
-    The first text among the `candidates` may be a login, a whole name, or one half of a name, so
-    each row can be found in all of these ways.
+    The first text column among the `candidates` may hold a login, a whole name, or one half of a
+    name. So it serves as a key if there are no `key_columns`, and also as a part of the name. A
+    column whose cells mostly contain spaces provides a further, whole name for each row.
     """
     name_columns = _guess_name_columns(candidates)
     if not key_columns:
