@@ -29,26 +29,26 @@ def find_changed_annotations(step: Step) -> dict[str, str]:
     """Return the search words for the annotations that a step changes, each with an explanation."""
     explanations = {}
     for device in step.devices:
-        for mark in device.marks:
-            if mark.changed:
-                explanations[_get_search_word(mark)] = _explain_change(mark)
+        for annotation in device.marks:
+            if annotation.changed:
+                explanations[_get_search_word(annotation)] = _explain_change(annotation)
     if step.key_moment is not None and step.key_moment.step == step.number:
         explanations[_KEY_MOMENT] = "the next key moment of the lecture"
     return explanations
 
 
-def _get_search_word(mark: Mark) -> str:
+def _get_search_word(annotation: Mark) -> str:
     """Return what a user types to search for an annotation: a role's text, or else its name."""
-    word = mark.text if mark.kind == "role" else mark.name
+    word = annotation.text if annotation.kind == "role" else annotation.name
     return word.lower()
 
 
-def _explain_change(mark: Mark) -> str:
-    if mark.kind == "role":
-        return f"a device becomes {mark.text}"
-    if mark.kind == "holds":
-        return f"a device acquires “{mark.name}”"
-    return f"“{mark.name}” changes at a device"
+def _explain_change(annotation: Mark) -> str:
+    if annotation.kind == "role":
+        return f"a device becomes {annotation.text}"
+    if annotation.kind == "holds":
+        return f"a device acquires “{annotation.name}”"
+    return f"“{annotation.name}” changes at a device"
 
 
 def iter_coming_steps(
@@ -80,7 +80,7 @@ def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[
             yield step.number
             return
         for device in step.devices:
-            known_words.update(_get_search_word(mark) for mark in device.marks)
+            known_words.update(_get_search_word(annotation) for annotation in device.marks)
         if step.event >= 0:
             known_words.add(rows[step.event].type)
         step_count += 1

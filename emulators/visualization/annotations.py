@@ -76,19 +76,19 @@ def parse_annotations(appearance: object, devices: int | None = None) -> tuple[M
     """
     if not isinstance(appearance, Mapping):
         raise InvalidAnnotationError('it must return a dictionary, such as {"role": "leader"}')
-    marks: list[Mark] = []
+    annotations: list[Mark] = []
     for key, value in appearance.items():
         if key not in ANNOTATION_KINDS:
             _reject_misspelled_key(key)
         elif value is not None:
             try:
-                marks += _parse_entry(key, value, bold=bool(appearance.get("bold")))
+                annotations += _parse_entry(key, value, bold=bool(appearance.get("bold")))
             except (TypeError, ValueError, AttributeError):
                 example = _KINDS[key].example
                 raise InvalidAnnotationError(f'"{key}" must look like {example}') from None
     if devices is not None:
-        _reject_unknown_devices(marks, devices)
-    return tuple(marks[:MAX_ANNOTATIONS])
+        _reject_unknown_devices(annotations, devices)
+    return tuple(annotations[:MAX_ANNOTATIONS])
 
 
 def _reject_misspelled_key(key: object) -> None:
@@ -99,21 +99,21 @@ def _reject_misspelled_key(key: object) -> None:
         raise InvalidAnnotationError(f'there is no key "{key}"; did you mean "{suggestion}"?')
 
 
-def _reject_unknown_devices(marks: Iterable[Mark], device_count: int) -> None:
-    for mark in marks:
-        highest_index = max(mark.numbers, default=0)
-        if get_kind(mark).has_devices and highest_index >= device_count:
+def _reject_unknown_devices(annotations: Iterable[Mark], device_count: int) -> None:
+    for annotation in annotations:
+        highest_index = max(annotation.numbers, default=0)
+        if get_kind(annotation).has_devices and highest_index >= device_count:
             raise InvalidAnnotationError(
-                f'"{mark.name}" names device {highest_index}, which does not exist'
+                f'"{annotation.name}" names device {highest_index}, which does not exist'
             )
 
 
 def _parse_entry(kind: str, entry: Any, bold: bool) -> list[Mark]:
     """Return the annotations in one entry of an appearance, such as ``"values": {"term": 4}``."""
-    marks = _KINDS[kind].parse(entry)
+    annotations = _KINDS[kind].parse(entry)
     if kind == "role" and bold:
-        return [replace(mark, bold=True) for mark in marks]
-    return marks
+        return [replace(annotation, bold=True) for annotation in annotations]
+    return annotations
 
 
 def _parse_role(role: Any) -> list[Mark]:
@@ -161,7 +161,7 @@ def _parse_cells(name: str, value: Any) -> Mark:
     # Each character of a string is an entry of its own.
     entries = list(collection) if isinstance(collection, str) else _to_list(collection)
     cells = tuple(_parse_cell(entry) for entry in entries[-MAX_CELLS:])
-    mark = Mark(
+    annotation = Mark(
         "cells",
         name,
         cells=cells,
@@ -169,9 +169,9 @@ def _parse_cells(name: str, value: Any) -> Mark:
         is_set=isinstance(value, (set, frozenset)),
     )
     if final_count is None:
-        return mark
+        return annotation
     final_count = min(max(final_count, 0), len(entries))
-    return replace(mark, numbers=(final_count,))
+    return replace(annotation, numbers=(final_count,))
 
 
 def _has_final_count(value: object) -> bool:
@@ -232,51 +232,51 @@ def count_cells(mark: Mark) -> int:
     return mark.skipped + len(mark.cells)
 
 
-def is_log(mark: Mark) -> bool:
+def is_log(annotation: Mark) -> bool:
     """Return whether an annotation is a log, whose cells, unlike a queue's, can become final."""
-    return mark.kind == "cells" and bool(mark.numbers)
+    return annotation.kind == "cells" and bool(annotation.numbers)
 
 
-def count_final_cells(mark: Mark) -> int:
+def count_final_cells(annotation: Mark) -> int:
     """Return how many cells at the start of a log are final. In a queue or a set, none is."""
-    return mark.numbers[0] if is_log(mark) else 0
+    return annotation.numbers[0] if is_log(annotation) else 0
 
 
-def has_held_item(marks: Iterable[Mark]) -> bool:
+def has_held_item(annotations: Iterable[Mark]) -> bool:
     """Return whether a device or message with these annotations holds something, like a token."""
-    return any(mark.kind == "holds" for mark in marks)
+    return any(annotation.kind == "holds" for annotation in annotations)
 
 
-def describe_annotation_value(mark: Mark) -> str:
+def describe_annotation_value(annotation: Mark) -> str:
     """Return what an annotation shows, without its name, such as ``2 of 5`` or ``{0, 2}``."""
-    return get_kind(mark).describe(mark)
+    return get_kind(annotation).describe(annotation)
 
 
-def _get_text(mark: Mark) -> str:
-    return mark.text
+def _get_text(annotation: Mark) -> str:
+    return annotation.text
 
 
-def _describe_pips(mark: Mark) -> str:
-    count, total = mark.numbers
+def _describe_pips(annotation: Mark) -> str:
+    count, total = annotation.numbers
     return f"{count} of {total}"
 
 
-def _describe_dots(mark: Mark) -> str:
-    return "{" + _join_last_items(mark.numbers) + "}"
+def _describe_dots(annotation: Mark) -> str:
+    return "{" + _join_last_items(annotation.numbers) + "}"
 
 
-def _describe_pointers(mark: Mark) -> str:
-    return f"→ {_join_last_items(mark.numbers)}" if mark.numbers else NO_VALUE
+def _describe_pointers(annotation: Mark) -> str:
+    return f"→ {_join_last_items(annotation.numbers)}" if annotation.numbers else NO_VALUE
 
 
-def _describe_cells(mark: Mark) -> str:
+def _describe_cells(annotation: Mark) -> str:
     """Return a text such as ``[A (term 1), B (term 2)], 1 committed``."""
     entries = [
-        f"{cell.text} ({cell.caption})" if cell.caption else cell.text for cell in mark.cells
+        f"{cell.text} ({cell.caption})" if cell.caption else cell.text for cell in annotation.cells
     ]
-    text = f"[{_join_last_items(entries, mark.skipped)}]"
-    if is_log(mark):
-        text += f", {count_final_cells(mark)} {mark.final}"
+    text = f"[{_join_last_items(entries, annotation.skipped)}]"
+    if is_log(annotation):
+        text += f", {count_final_cells(annotation)} {annotation.final}"
     return text
 
 
@@ -289,35 +289,35 @@ def _join_last_items(items: Sequence[object], skipped_count: int = 0) -> str:
     return ", ".join(texts)
 
 
-def _describe_gained_pips(mark: Mark) -> str:
-    return _describe_pips(mark) if _count_filled_pips(mark) else ""
+def _describe_gained_pips(annotation: Mark) -> str:
+    return _describe_pips(annotation) if _count_filled_pips(annotation) else ""
 
 
-def _count_filled_pips(mark: Mark) -> int:
-    count, _total = mark.numbers
+def _count_filled_pips(annotation: Mark) -> int:
+    count, _total = annotation.numbers
     return count
 
 
-def _list_new_devices(mark: Mark) -> str:
-    return listed(mark.new)
+def _list_new_devices(annotation: Mark) -> str:
+    return listed(annotation.new)
 
 
-def _list_new_cells(mark: Mark) -> str:
-    return listed(mark.cells[index].text for index in mark.new)
+def _list_new_cells(annotation: Mark) -> str:
+    return listed(annotation.cells[index].text for index in annotation.new)
 
 
-def _summarize_cells(mark: Mark) -> str | None:
+def _summarize_cells(annotation: Mark) -> str | None:
     """Return a text such as ``log a b | c``, or None if empty. Cells before the bar are final."""
-    if not mark.cells:
+    if not annotation.cells:
         return None
-    texts = [cell.text for cell in mark.cells]
-    visible_final_count = count_final_cells(mark) - mark.skipped
+    texts = [cell.text for cell in annotation.cells]
+    visible_final_count = count_final_cells(annotation) - annotation.skipped
     if visible_final_count > 0:
         texts.insert(visible_final_count, "|")
-    return " ".join(text for text in [mark.name, *texts] if text)
+    return " ".join(text for text in [annotation.name, *texts] if text)
 
 
-def _leave_out(_mark: Mark) -> None:
+def _leave_out(_annotation: Mark) -> None:
     """Stand in `_KINDS` for an output in which a kind does not appear."""
 
 
@@ -326,30 +326,39 @@ def merge_annotations(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Ma
 
     If two annotations have the same kind and name, the device's wins.
     """
-    marks_by_key = {(mark.kind, mark.name): mark for mark in (*declared, *own)}
-    return tuple(marks_by_key.values())
+    annotations_by_key = {
+        (annotation.kind, annotation.name): annotation for annotation in (*declared, *own)
+    }
+    return tuple(annotations_by_key.values())
 
 
 def flag_changes(before: Iterable[Mark], now: Iterable[Mark]) -> tuple[Mark, ...]:
     """Return the annotations in `now`, each with a record of how it has changed since `before`."""
-    old_marks = {(mark.kind, mark.name): mark for mark in before}
-    return tuple(_flag_change(old_marks.get((mark.kind, mark.name)), mark) for mark in now)
+    old_annotations = {(annotation.kind, annotation.name): annotation for annotation in before}
+    return tuple(
+        _flag_change(old_annotations.get((annotation.kind, annotation.name)), annotation)
+        for annotation in now
+    )
 
 
-def _flag_change(old_mark: Mark | None, mark: Mark) -> Mark:
+def _flag_change(old_annotation: Mark | None, annotation: Mark) -> Mark:
     """Return an annotation with `changed` and `new` set, if it differs from the old one."""
-    if old_mark == mark:
-        return mark
-    if old_mark is None:
-        old_mark = Mark(mark.kind, mark.name)
-    if get_kind(mark).has_devices:
-        new_devices = tuple(index for index in mark.numbers if index not in old_mark.numbers)
-        return replace(mark, changed=True, new=new_devices)
-    if is_log(mark) and not mark.is_set:
-        return _flag_log_changes(old_mark, mark)
-    if mark.kind == "cells":
-        return replace(mark, changed=True, new=tuple(_find_new_cells(old_mark, mark)))
-    return replace(mark, changed=True, new=())
+    if old_annotation == annotation:
+        return annotation
+    if old_annotation is None:
+        old_annotation = Mark(annotation.kind, annotation.name)
+    if get_kind(annotation).has_devices:
+        new_devices = tuple(
+            index for index in annotation.numbers if index not in old_annotation.numbers
+        )
+        return replace(annotation, changed=True, new=new_devices)
+    if is_log(annotation) and not annotation.is_set:
+        return _flag_log_changes(old_annotation, annotation)
+    if annotation.kind == "cells":
+        return replace(
+            annotation, changed=True, new=tuple(_find_new_cells(old_annotation, annotation))
+        )
+    return replace(annotation, changed=True, new=())
 
 
 def _flag_log_changes(old_log: Mark, log: Mark) -> Mark:
@@ -381,14 +390,14 @@ def _flag_log_changes(old_log: Mark, log: Mark) -> Mark:
     )
 
 
-def _find_new_cells(old_mark: Mark, mark: Mark) -> list[int]:
+def _find_new_cells(old_annotation: Mark, annotation: Mark) -> list[int]:
     """Return the indices of the new cells in a queue or set. A cell that has moved is not new."""
-    newly_skipped_count = max(0, mark.skipped - old_mark.skipped)
-    old_cells = list(old_mark.cells[newly_skipped_count:])
-    if len(old_cells) == len(mark.cells):
-        return [index for index, cell in enumerate(mark.cells) if cell != old_cells[index]]
+    newly_skipped_count = max(0, annotation.skipped - old_annotation.skipped)
+    old_cells = list(old_annotation.cells[newly_skipped_count:])
+    if len(old_cells) == len(annotation.cells):
+        return [index for index, cell in enumerate(annotation.cells) if cell != old_cells[index]]
     new_indices = []
-    for index, cell in enumerate(mark.cells):
+    for index, cell in enumerate(annotation.cells):
         if cell in old_cells:
             old_cells.remove(cell)
         else:
@@ -410,8 +419,8 @@ _KINDS = {
         example='["token"]',
         parse=_parse_held_items,
         has_devices=False,
-        describe=lambda _mark: "held",
-        describe_gain=lambda mark: mark.name,
+        describe=lambda _annotation: "held",
+        describe_gain=lambda annotation: annotation.name,
         summarize=_leave_out,
         measure=_leave_out,
     ),
@@ -421,7 +430,7 @@ _KINDS = {
         has_devices=False,
         describe=_get_text,
         describe_gain=_get_text,
-        summarize=lambda mark: f"{mark.name} {mark.text}",
+        summarize=lambda annotation: f"{annotation.name} {annotation.text}",
         measure=_leave_out,  # Experiments read the value itself, not its text.
     ),
     "dots": AnnotationKind(
@@ -431,7 +440,7 @@ _KINDS = {
         describe=_describe_dots,
         describe_gain=_list_new_devices,
         summarize=_leave_out,
-        measure=lambda mark: len(mark.numbers),
+        measure=lambda annotation: len(annotation.numbers),
     ),
     "pips": AnnotationKind(
         example='{"votes": (2, 5)}',
@@ -465,9 +474,9 @@ ANNOTATION_KINDS = tuple(_KINDS)
 """The names of the kinds, which are also their keys in an appearance."""
 
 
-def get_kind(mark: Mark) -> AnnotationKind:
+def get_kind(annotation: Mark) -> AnnotationKind:
     """Return the row for an annotation's kind.
 
     A stored story may have a kind that this version does not know, which is treated as a value.
     """
-    return _KINDS.get(mark.kind, _KINDS["values"])
+    return _KINDS.get(annotation.kind, _KINDS["values"])

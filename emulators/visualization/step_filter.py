@@ -23,7 +23,7 @@ class StepFilter(NamedTuple):
     broadcasts: bool = False
     """Stop only once for a whole broadcast or batch."""
     changes: bool = False
-    """Stop only where a mark changes."""
+    """Stop only where an annotation changes."""
     device: int = NOBODY
     """Stop only at the steps that involve this device."""
     type: str = ""
@@ -50,7 +50,7 @@ class StepFilter(NamedTuple):
 
         is_within_broadcast = self.broadcasts and step.is_inner
         if self.device == NOBODY:
-            # A change of a mark is worth a stop even in the middle of a broadcast.
+            # A change of an annotation is worth a stop even in the middle of a broadcast.
             return self.changes or not is_within_broadcast
         if self.device not in (event.source, event.destination, event.device):
             return False

@@ -161,10 +161,10 @@ class EventLabeler:
         if self._labels.add(LabelRequest(text, style, places, container=box)) is None:
             return False
         if not is_finished and self._grid.is_fitted:
-            self._mark_unfinished(box, right, style._replace(bold=False))
+            self._label_as_unfinished(box, right, style._replace(bold=False))
         return True
 
-    def _mark_unfinished(self, box: Box, right: float, style: LabelStyle) -> None:
+    def _label_as_unfinished(self, box: Box, right: float, style: LabelStyle) -> None:
         """Write "not finished" into a bar so that it ends at `right`, or else next to the bar."""
         inside = place_between(box.x, right, box.center.y, _RIGHT_ALIGNED)
         if self._labels.add(LabelRequest(_NOT_FINISHED, style, inside, container=box)) is None:

@@ -23,15 +23,15 @@ def describe_changed_annotation(
     view: DeviceView, templates: Mapping[str, str], names: Names
 ) -> Sentence:
     """Fill in the first template whose key fits a changed annotation of a device, if any."""
-    changed_marks = [mark for mark in view.marks if mark.changed]
+    changed_annotations = [annotation for annotation in view.marks if annotation.changed]
     for key, template in templates.items():
-        for mark in changed_marks:
-            value = _describe_new_value(key, mark, names)
+        for annotation in changed_annotations:
+            value = _describe_new_value(key, annotation, names)
             if value is None:
                 continue
             parts = {
                 "device": name_device(view.index, names),
-                "name": Part(mark.name),
+                "name": Part(annotation.name),
                 "value": value,
                 "devices": _reword_as_devices(value, view.index, names),
             }
@@ -39,39 +39,45 @@ def describe_changed_annotation(
     return ()
 
 
-def _describe_new_value(key: str, mark: Mark, names: Names) -> Part | None:
+def _describe_new_value(key: str, annotation: Mark, names: Names) -> Part | None:
     """Return what is new in an annotation, or None if nothing is or the `key` does not fit.
 
     A template's key is a pattern for the name. For a log, it may end in ``:final`` or
     ``:replaced``.
     """
     pattern, _, aspect = key.rpartition(":")
-    if mark.kind == "cells" and aspect in ("final", "replaced"):
-        if not _matches_annotation(pattern, mark):
+    if annotation.kind == "cells" and aspect in ("final", "replaced"):
+        if not _matches_annotation(pattern, annotation):
             return None
-        entries = _list_newly_final_cells(mark) if aspect == "final" else mark.replaced
+        entries = _list_newly_final_cells(annotation) if aspect == "final" else annotation.replaced
         return Part(entries) if entries else None
 
-    if not _matches_annotation(key, mark):
+    if not _matches_annotation(key, annotation):
         return None
-    if mark.kind == "points":  # The annotation points at devices, and `new` has their indices.
-        return name_device(mark.new[0], names) if mark.new else None
-    gain = get_kind(mark).describe_gain(mark)
+    if (
+        annotation.kind == "points"
+    ):  # The annotation points at devices, and `new` has their indices.
+        return name_device(annotation.new[0], names) if annotation.new else None
+    gain = get_kind(annotation).describe_gain(annotation)
     return None if gain in ("", NO_VALUE) else Part(gain)
 
 
-def _matches_annotation(pattern: str, mark: Mark) -> bool:
+def _matches_annotation(pattern: str, annotation: Mark) -> bool:
     """Return whether a pattern fits the name of an annotation, or is the text of a role."""
-    return fnmatchcase(mark.name, pattern) or (mark.kind == "role" and mark.text == pattern)
+    return fnmatchcase(annotation.name, pattern) or (
+        annotation.kind == "role" and annotation.text == pattern
+    )
 
 
-def _list_newly_final_cells(mark: Mark) -> str:
+def _list_newly_final_cells(annotation: Mark) -> str:
     """List the entries of a log that have become final in this step."""
-    final_count = sum(mark.numbers)  # For a log, `numbers` is either `(final_count,)` or empty.
+    final_count = sum(
+        annotation.numbers
+    )  # For a log, `numbers` is either `(final_count,)` or empty.
     # The first `skipped` entries of the log are not among its cells.
-    end = max(0, final_count - mark.skipped)
-    start = max(0, end - mark.newly_final)
-    return listed(cell.text for cell in mark.cells[start:end] if cell.text)
+    end = max(0, final_count - annotation.skipped)
+    start = max(0, end - annotation.newly_final)
+    return listed(cell.text for cell in annotation.cells[start:end] if cell.text)
 
 
 def _reword_as_devices(value: Part, actor: int, names: Names) -> Part:

@@ -91,7 +91,7 @@ def _describe_later_work(draft: HeadlineDraft) -> Sentence:
     if work.events:
         last_event = describe_event(work.events[-1], work)
         clauses.append(as_clause(last_event, work.names))
-    # A lecture with templates has marks for what matters. The rest is mostly loop counters.
+    # A lecture with templates has annotations for what matters. The rest is mostly loop counters.
     include_attributes = draft.may_name_attributes and not draft.lecture_templates
     clauses.append(_describe_changes(work.actor, include_attributes))
 
@@ -102,7 +102,7 @@ def _describe_later_work(draft: HeadlineDraft) -> Sentence:
 
 
 def _describe_changes(view: DeviceView, include_attributes: bool) -> Sentence:
-    """Say which marks of a device have changed. If none has, attributes may be named instead."""
+    """Say which annotations of a device have changed. If none has, attributes may be named instead."""
     changes = _list_changed_annotations(view)
     if not changes and include_attributes:
         changes = _list_changed_attributes(view)
@@ -112,14 +112,14 @@ def _describe_changes(view: DeviceView, include_attributes: bool) -> Sentence:
 
 
 def _list_changed_annotations(view: DeviceView) -> list[str]:
-    """Return a phrase for each changed mark, such as "term to 3" or "votes"."""
+    """Return a phrase for each changed annotation, such as "term to 3" or "votes"."""
     phrases = []
-    for mark in view.marks:
-        if not mark.changed:
+    for annotation in view.marks:
+        if not annotation.changed:
             continue
-        name = mark.name or f"its {mark.kind}"
-        if mark.text:
-            phrases.append(f"{name} to {mark.text}")
+        name = annotation.name or f"its {annotation.kind}"
+        if annotation.text:
+            phrases.append(f"{name} to {annotation.text}")
         else:
             phrases.append(name)
     return phrases

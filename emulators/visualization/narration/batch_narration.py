@@ -289,18 +289,18 @@ class BatchNarrator:
     def _replace_actor_views(
         self, steps: Sequence[DraftedStep], views: Sequence[DeviceView]
     ) -> list[DraftedStep]:
-        """Give each step its new view of the device, and work out again whether a mark changes."""
+        """Give each step its new view of the device, and work out again whether an annotation changes."""
         previous_devices = self._batch.views_before
         # Only at the first step can any other device have changed as well.
         indices_to_compare: Sequence[int] = range(len(previous_devices))
         new_steps = []
         for (step, draft), view in zip(steps, views, strict=True):
             devices = _replace_view(step.devices, view)
-            changes_mark = has_visible_change(previous_devices, devices, indices_to_compare)
-            new_step = replace(step, devices=devices, changes_mark=changes_mark)
+            changes_annotation = has_visible_change(previous_devices, devices, indices_to_compare)
+            new_step = replace(step, devices=devices, changes_mark=changes_annotation)
             new_draft = draft._replace(
                 actor=view,
-                mark_templates=self._templates if changes_mark else None,
+                mark_templates=self._templates if changes_annotation else None,
                 names=collect_device_names(devices),
             )
             new_steps.append(DraftedStep(new_step, new_draft))
@@ -361,6 +361,10 @@ def _find_gap_start(
     return 0 if was_held_at_start else step_count
 
 
-def _list_held_items(marks: Sequence[Mark]) -> list[Mark]:
-    """Return the marks of things such as tokens, without highlights so that they compare equal."""
-    return [replace(mark, changed=False) for mark in marks if mark.kind == "holds"]
+def _list_held_items(annotations: Sequence[Mark]) -> list[Mark]:
+    """Return the annotations of things such as tokens, without highlights so that they compare equal."""
+    return [
+        replace(annotation, changed=False)
+        for annotation in annotations
+        if annotation.kind == "holds"
+    ]

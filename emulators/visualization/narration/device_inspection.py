@@ -1,4 +1,4 @@
-"""Takes a snapshot of a device: its style, its marks, its state and the line at which it stands.
+"""Takes a snapshot of a device: its style, its annotations, its state and the line at which it stands.
 
 This calls code of the student and of the lecture, which may fail or hang. A failure is shown in
 the picture and never ends the run.
@@ -49,7 +49,7 @@ EMPTY_SNAPSHOT = DeviceSnapshot(
 
 
 class _Appearance(NamedTuple):
-    """The result of an ``appearance()`` method, divided into the style and the marks."""
+    """The result of an ``appearance()`` method, divided into the style and the annotations."""
 
     style: Mapping[str, str]
     marks: tuple[Mark, ...]
@@ -82,10 +82,10 @@ class DeviceInspector:
         """
         if device is None:
             return EMPTY_SNAPSHOT
-        style, marks = self._read_appearance(device)
+        style, annotations = self._read_appearance(device)
         return DeviceSnapshot(
             style=style,
-            marks=marks,
+            marks=annotations,
             state=EMPTY_STATE if stacks is None else self._read_state(device, stacks),
             place=self.find_place(frames),
             partners=self._layout.partners(device) or (),
@@ -111,7 +111,7 @@ class DeviceInspector:
         return Place(name, line)
 
     def read_message_annotations(self, message: Any) -> tuple[Mark, ...]:
-        """Return the marks that the lecture declares for a message, and those of its own."""
+        """Return the annotations that the lecture declares for a message, and those of its own."""
         declared = self._read_declared_appearance("message_marks", message)
         custom = _NO_APPEARANCE
         if hasattr(message, "appearance"):
@@ -123,11 +123,11 @@ class DeviceInspector:
         custom = self._read_custom_appearance(device)
         declared = self._read_declared_appearance("marks", device)
         word_for_final = format_annotation_value(self._layout.picture.final)  # such as "committed"
-        marks = tuple(
-            replace(mark, final=word_for_final) if mark.kind == "cells" else mark
-            for mark in merge_annotations(declared.marks, custom.marks)
+        annotations = tuple(
+            replace(annotation, final=word_for_final) if annotation.kind == "cells" else annotation
+            for annotation in merge_annotations(declared.marks, custom.marks)
         )
-        return _Appearance({**declared.style, **custom.style}, marks)
+        return _Appearance({**declared.style, **custom.style}, annotations)
 
     def _read_declared_appearance(self, field_name: str, subject: Any) -> _Appearance:
         """Apply the function in a field of the lecture's `Picture` to a device or a message."""
@@ -181,10 +181,10 @@ class DeviceInspector:
 
 
 def _parse_appearance(result: Any, device_count: int | None = None) -> _Appearance:
-    """Divide the dictionary that an ``appearance()`` has returned into the style and the marks."""
-    marks = parse_annotations(result, device_count)
+    """Divide the dictionary that an ``appearance()`` has returned into the style and the annotations."""
+    annotations = parse_annotations(result, device_count)
     style = {key: format_annotation_value(result[key]) for key in STYLE_KEYS if result.get(key)}
-    return _Appearance(style, marks)
+    return _Appearance(style, annotations)
 
 
 def _read_legend(device_class: type) -> str:

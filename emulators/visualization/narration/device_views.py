@@ -46,16 +46,16 @@ def build_device_view(
     `role` is what the lecture calls the device, such as "server 2", or an empty string.
     """
     name = choose_name(index, look.style.get("name", ""), role)
-    marks = look.marks
-    if marks != before.marks:
-        marks = flag_changes(before.marks, marks)
+    annotations = look.marks
+    if annotations != before.marks:
+        annotations = flag_changes(before.marks, annotations)
 
     changed_lines: tuple[Change, ...] = ()
     change_phrases: tuple[str, ...] = ()
     was_state_read = before.state.form != VALUE
     if was_state_read and before.state is not look.state:
         changed_lines = find_changed_lines(before.state, look.state)
-        if not marks:
+        if not annotations:
             change_phrases = summarize_changes(before.state, look.state)
 
     return DeviceView(
@@ -64,7 +64,7 @@ def build_device_view(
         name=name,
         flags=tuple(flag for flag in _STATUS_BY_FLAG if flag in flags),
         condition=_describe_status(flags, look.place),
-        marks=marks,
+        marks=annotations,
         state=look.state.lines,
         place=look.place,
         changed=changed_lines,
@@ -107,26 +107,27 @@ def _describe_status(flags: Collection[str], place: Place | None) -> str:
 
 
 def is_text_redundant(view: DeviceView) -> bool:
-    """Return whether a device has marks, and its text repeats one of them or is just "None"."""
+    """Return whether a device has annotations, and its text repeats one of them or is just "None"."""
     if not view.text or not view.marks:
         return False
     if view.text == "None":
         return True
     text_without_ellipsis = view.text.rstrip("… ")
-    return any(mark.text in (view.text, text_without_ellipsis) for mark in view.marks)
+    return any(annotation.text in (view.text, text_without_ellipsis) for annotation in view.marks)
 
 
 def clear_highlights(view: DeviceView) -> DeviceView:
     """Return a view in which nothing is highlighted as changed: the same object, if nothing was."""
-    has_changed_mark = any(mark.changed for mark in view.marks)
-    if not has_changed_mark and not view.changed:
+    has_changed_annotation = any(annotation.changed for annotation in view.marks)
+    if not has_changed_annotation and not view.changed:
         return view
-    marks = view.marks
-    if has_changed_mark:
-        marks = tuple(
-            replace(mark, changed=False, new=(), newly_final=0, replaced="") for mark in marks
+    annotations = view.marks
+    if has_changed_annotation:
+        annotations = tuple(
+            replace(annotation, changed=False, new=(), newly_final=0, replaced="")
+            for annotation in annotations
         )
-    return replace(view, marks=marks, changed=(), changes=())
+    return replace(view, marks=annotations, changed=(), changes=())
 
 
 def has_visible_change(
@@ -134,15 +135,15 @@ def has_visible_change(
 ) -> bool:
     """Return whether the picture of the network shows one of the devices `indices` differently.
 
-    In a run without any marks, the picture shows attributes instead, so those count too.
+    In a run without any annotations, the picture shows attributes instead, so those count too.
     """
-    has_marks = any(view.marks for view in new_views)
+    has_annotations = any(view.marks for view in new_views)
     for index in indices:
         old = old_views[index]
         new = new_views[index]
         if _get_visible_features(old) != _get_visible_features(new):
             return True
-        if not has_marks and _get_attribute_lines(old) != _get_attribute_lines(new):
+        if not has_annotations and _get_attribute_lines(old) != _get_attribute_lines(new):
             return True
     return False
 

@@ -49,19 +49,21 @@ def _find_send_template(event: EventRow, draft: HeadlineDraft) -> str:
 
 
 def describe_outcome(draft: HeadlineDraft) -> Sentence:
-    """Return what a step has led to: the sentence for a changed mark, or why nothing is sent.
+    """Return what a step has led to: the sentence for a changed annotation, or why nothing is sent.
 
     The sentence is empty if there is neither.
     """
     if draft.actor is None:
         return ()
     silence = draft.silence
-    # That a device defers a message, or waits for more, says more than any mark.
+    # That a device defers a message, or waits for more, says more than any annotation.
     prefers_silence = silence is not None and silence.template != NO_ANSWER
     if draft.mark_templates and not prefers_silence:
-        mark_sentence = describe_changed_annotation(draft.actor, draft.mark_templates, draft.names)
-        if mark_sentence:
-            return mark_sentence
+        annotation_sentence = describe_changed_annotation(
+            draft.actor, draft.mark_templates, draft.names
+        )
+        if annotation_sentence:
+            return annotation_sentence
 
     receipt = find_receipt(draft.events)
     if silence is None or receipt is None:

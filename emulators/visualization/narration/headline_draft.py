@@ -22,7 +22,7 @@ class HeadlineDraft(NamedTuple):
     names: Names
     actor: DeviceView | None = None
     mark_templates: Mapping[str, str] | None = None
-    """The lecture's `Picture.sentences`, but only if the step has changed a mark."""
+    """The lecture's `Picture.sentences`, but only if the step has changed an annotation."""
     send_series: SendSeries = SendSeries()
     """What the device sends, and why."""
     device_count: int = 0

@@ -75,7 +75,7 @@ class Narrator(Observer, ProgramRewriter):
         self.shows_state: Callable[[int], bool] = lambda number: True
         """Says whether a step shows the devices in full. One with a violation always does."""
         self.shows_marks: Callable[[int], bool] = lambda number: False
-        """Says whether a step that shows no state still shows the devices' marks."""
+        """Says whether a step that shows no state still shows the devices' annotations."""
         self.names_attributes = True
         """Whether a sentence may name the attributes that have changed."""
         self.may_quote_code = True

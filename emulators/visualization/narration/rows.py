@@ -47,7 +47,7 @@ _NO_INVOCATION = Invocation("", "")
 
 
 class EventRowBuilder:
-    """Collects the rows of a run's events. `looks` reads the marks of the messages."""
+    """Collects the rows of a run's events. `looks` reads the annotations of the messages."""
 
     def __init__(
         self, layout: LectureLayout, looks: DeviceInspector, student_calls: StudentCallGuard
@@ -63,7 +63,7 @@ class EventRowBuilder:
         self._message_texts = MessageTexts(MAX_TEXT_LENGTH)
         self._describer = EventDescriber()
         self._row_by_serial: dict[int, EventRow] = {}
-        """A row of each message, whose text and marks its later events reuse."""
+        """A row of each message, whose text and annotations its later events reuse."""
         self._last_invocation_by_client: dict[int | None, Invocation] = {}
         self._first_merged_round = 0
 
@@ -149,10 +149,10 @@ class EventRowBuilder:
         # A message that is corrupted keeps its serial number, but gets new content.
         earlier_row = None if kind == "corrupt" else self._row_by_serial.get(serial)
         if earlier_row is None:
-            text, marks = self._describe_message(envelope)
+            text, annotations = self._describe_message(envelope)
         else:
             text = earlier_row.text
-            marks = earlier_row.marks
+            annotations = earlier_row.marks
 
         # Only an envelope that a fault has replaced by a subclass can need a wording of its own.
         wording = "" if type(envelope) is tuple else self._describer.special_template(event)
@@ -168,7 +168,7 @@ class EventRowBuilder:
             source=envelope[SENDER],
             destination=_to_device_index(envelope[DESTINATION]),
             type=envelope[CLASS].__name__,
-            marks=marks,
+            marks=annotations,
             wording=wording,
         )
         if earlier_row is None:
@@ -199,21 +199,21 @@ class EventRowBuilder:
         return EventRow(row=NO_ROW, kind="receive", time=0, device=None, text=text, source=source)
 
     def _describe_message(self, envelope: RawEnvelope) -> tuple[str, tuple[Mark, ...]]:
-        """Return a message as one line of text, and its marks."""
+        """Return a message as one line of text, and its annotations."""
         message_class = envelope[CLASS]
         class_name = message_class.__name__
-        marks: tuple[Mark, ...] = ()
+        annotations: tuple[Mark, ...] = ()
         try:
             text = self._message_texts.text_of(envelope)
             if self._layout.picture.message_marks or hasattr(message_class, "appearance"):
-                marks = self._inspector.read_message_annotations(open_envelope(envelope))
+                annotations = self._inspector.read_message_annotations(open_envelope(envelope))
         except (Exception, Unresponsive) as error:
             return f"<{class_name}: {error}>", ()
         if not any(character.isalpha() for character in text):
             # "sends 0 to device 1" would not say what is sent.
             short_name = class_name.removesuffix("Message") or class_name
             text = f"{short_name} {text}"
-        return text, marks
+        return text, annotations
 
     def _record_blocks(self, envelope: RawEnvelope) -> None:
         """Record the blocks of a sent chain. Whoever is the first to send a block has mined it."""

@@ -247,7 +247,7 @@ class Scene:
         """Return the view of a device in a snapshot, highlighting its changes since `baseline`."""
         role = "" if snapshot.style.get("name") else self._roles.get(index, "")
         view = build_device_view(index, snapshot, baseline, flags, role)
-        # Changes are put into words only in a run in which no device has marks.
+        # Changes are put into words only in a run in which no device has annotations.
         if view.changes and any(other.marks for other in self._snapshots.values()):
             view = replace(view, changes=())
         if is_text_redundant(view):

@@ -51,7 +51,7 @@ class DetailLevel(Enum):
     """Only their names and flags. The devices are not inspected."""
     MARKS = auto()
     STATE = auto()
-    """Their marks, attributes and local variables."""
+    """Their annotations, attributes and local variables."""
 
 
 class OpenStep(NamedTuple):

@@ -55,7 +55,7 @@ class SurroundingsReader:
         devices_with_logs = 0
         for device in devices:
             snapshot = inspector.take_snapshot(device, frames=(), stacks=None)
-            if any(mark.kind == "cells" for mark in snapshot.marks):
+            if any(annotation.kind == "cells" for annotation in snapshot.marks):
                 devices_with_logs += 1
         return devices_with_logs > 1
 

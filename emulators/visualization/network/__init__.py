@@ -1,4 +1,4 @@
-"""Lays out the network view: the devices, their marks, and the links and messages between them.
+"""Lays out the network view: the devices, their annotations, and the links and messages between them.
 
 The work has two phases. First, `board` draws everything that does not depend on the size of the
 view, often in several variants. A page stores these boards, so the names of their classes and
@@ -9,7 +9,7 @@ The player repeats this phase in TypeScript, because a page can be resized.
 Subject   Drawn for the board by               Placed in the frame by
 ========  ===================================  ===========================================
 devices   `stage`, `discs`                     `placement`
-marks     `cards`                              `card_layout`, `detail_panel`
+annotations     `cards`                              `card_layout`, `detail_panel`
 tables    `row_table`, `column_table`          `table_layout`
 links     `links`, `pills`                     `link_layout`, `curves`, `link_labels`
 ========  ===================================  ===========================================

@@ -52,16 +52,16 @@ class AnnotationKey(NamedTuple):
     name: str = ""
 
 
-def get_annotation_key(mark: Mark) -> AnnotationKey:
+def get_annotation_key(annotation: Mark) -> AnnotationKey:
     """Return the key under which a table groups an annotation with those of other devices."""
-    return AnnotationKey(mark.kind, mark.name)
+    return AnnotationKey(annotation.kind, annotation.name)
 
 
-def find_annotation(marks: Iterable[Mark], key: AnnotationKey) -> Mark | None:
+def find_annotation(annotations: Iterable[Mark], key: AnnotationKey) -> Mark | None:
     """Return the first annotation that has the kind and name in `key`, or None."""
-    for mark in marks:
-        if (mark.kind, mark.name) == key:
-            return mark
+    for annotation in annotations:
+        if (annotation.kind, annotation.name) == key:
+            return annotation
     return None
 
 

@@ -76,23 +76,23 @@ def draw_annotation(mark: Mark, width: float, company: AnnotationContext) -> Row
     return tuple(make_clickable(row, mark) for row in _draw_name_and_value(mark, width, company))
 
 
-def make_clickable(tile: Tile, mark: Mark) -> Tile:
+def make_clickable(tile: Tile, annotation: Mark) -> Tile:
     """Cover a tile with an invisible box, so that a click on it selects the annotation."""
-    area = Shape("box", (0, 0, tile.width, tile.height, 0), text=mark.name)
+    area = Shape("box", (0, 0, tile.width, tile.height, 0), text=annotation.name)
     return Tile(tile.width, tile.height, (*tile.shapes, area))
 
 
-def _draw_name_and_value(mark: Mark, width: float, context: AnnotationContext) -> Rows:
+def _draw_name_and_value(annotation: Mark, width: float, context: AnnotationContext) -> Rows:
     """Draw the name of an annotation followed by its value. A role needs no name."""
-    if mark.kind == "role":
-        return draw_annotation_value(mark, width, context)
-    name = "holds" if mark.kind == "holds" else mark.name
+    if annotation.kind == "role":
+        return draw_annotation_value(annotation, width, context)
+    name = "holds" if annotation.kind == "holds" else annotation.name
     name_lines = draw_wrapped_text(name, width, "muted", most=2)
-    if mark.kind == "cells":
-        value_parts = draw_annotation_value(mark, width, context, _MAX_CELL_LINES)
+    if annotation.kind == "cells":
+        value_parts = draw_annotation_value(annotation, width, context, _MAX_CELL_LINES)
     else:
-        value_parts = draw_annotation_value(mark, width, context)
-    if mark.kind == "pips":
+        value_parts = draw_annotation_value(annotation, width, context)
+    if annotation.kind == "pips":
         # If it fits, the name follows the count, as in "2 of 5 votes".
         *pips, count = value_parts
         count_and_name = join_horizontally([count, *name_lines])
@@ -132,26 +132,26 @@ def choose_role_fill(role: Mark) -> str:
     return DARK_BADGE if role.bold else LIGHT_BADGE
 
 
-def _format_value(mark: Mark, context: AnnotationContext) -> str:
+def _format_value(annotation: Mark, context: AnnotationContext) -> str:
     """Return the text for a value, a held item or a pointer. It is a dash if there is none."""
-    if mark.kind == "points":
+    if annotation.kind == "points":
         labels = dict(enumerate(context.labels))
-        targets = ", ".join(labels.get(index, str(index)) for index in mark.numbers)
+        targets = ", ".join(labels.get(index, str(index)) for index in annotation.numbers)
         return f"→ {targets}" if targets else NO_VALUE
-    text = mark.name if mark.kind == "holds" else mark.text
+    text = annotation.name if annotation.kind == "holds" else annotation.text
     return text or NO_VALUE
 
 
-def _draw_dots(mark: Mark, width: float, device_count: int) -> Rows:
+def _draw_dots(annotation: Mark, width: float, device_count: int) -> Rows:
     """Draw a set of devices: a colored dot for each member, and a hollow one for each other."""
-    highest_member = max(mark.numbers, default=-1)
+    highest_member = max(annotation.numbers, default=-1)
     dot_count = max(device_count, highest_member + 1)
     if dot_count > MAX_DOTS:
-        return _draw_progress(len(mark.numbers), dot_count, width, mark.changed)
+        return _draw_progress(len(annotation.numbers), dot_count, width, annotation.changed)
     dots = []
     for index in range(dot_count):
-        if index in mark.numbers:
-            dots.append(highlight(draw_device_dot(index), is_changed=index in mark.new))
+        if index in annotation.numbers:
+            dots.append(highlight(draw_device_dot(index), is_changed=index in annotation.new))
         else:
             dots.append(_MISSING_DOT)
 
@@ -162,7 +162,7 @@ def _draw_dots(mark: Mark, width: float, device_count: int) -> Rows:
     dots_per_line = math.ceil(dot_count / line_count)
     rows = flow_tiles(dots, pitch * dots_per_line, DOT_GAP)
     # A change that has added no device highlights the whole set.
-    return tuple(highlight(row, mark.changed and not mark.new) for row in rows)
+    return tuple(highlight(row, annotation.changed and not annotation.new) for row in rows)
 
 
 def _draw_progress(count: int, total: int, width: float, is_changed: bool) -> Rows:

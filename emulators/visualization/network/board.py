@@ -80,7 +80,7 @@ class Board(Struct, frozen=True):
     trees: tuple[Tile, ...] = ()
     """The tree of blocks in several sizes. The first one that fits is shown."""
     hints: tuple[Tile, ...] = ()
-    """Further notes, which are shown only if marks may be folded."""
+    """Further notes, which are shown only if annotations may be folded."""
     score: Tile | None = None
     partition: Tile | None = None
     """The name of the partition that is in force."""
@@ -164,7 +164,9 @@ class BoardBuilder:
 
         detailed_views = views if len(views) <= MAX_DETAILED_DEVICES else ()
         logs = _collect_logs(detailed_views)
-        focus_indices = tuple((name, find_focus_index(marks)) for name, marks in logs.items())
+        focus_indices = tuple(
+            (name, find_focus_index(annotations)) for name, annotations in logs.items()
+        )
         context = AnnotationContext(labels, focus_indices)
         faces, cards = self._card_cache.draw(views, context, stage, guilty_devices, has_table)
         arrows = _Arrows() if has_table else _choose_arrows(detailed_views, guilty_devices)
@@ -213,7 +215,7 @@ def _list_guilty_devices(step: Step) -> tuple[int, ...]:
 def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
     """Return the devices of a step, without the condition "ended" once a game is over.
 
-    That leaves more space for the marks, which explain the score.
+    That leaves more space for the annotations, which explain the score.
     """
     if not step.score or not step.is_end:
         return step.devices
@@ -224,25 +226,25 @@ def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
 
 def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
     """Group the logs, queues and sets of all devices by their names."""
-    marks_by_name: dict[str, list[Mark]] = {}
+    annotations_by_name: dict[str, list[Mark]] = {}
     for view in views:
-        for mark in view.marks:
-            if mark.kind == "cells":
-                marks_by_name.setdefault(mark.name, []).append(mark)
-    return {name: tuple(marks) for name, marks in marks_by_name.items()}
+        for annotation in view.marks:
+            if annotation.kind == "cells":
+                annotations_by_name.setdefault(annotation.name, []).append(annotation)
+    return {name: tuple(annotations) for name, annotations in annotations_by_name.items()}
 
 
-def _draw_legend(marks_by_name: Mapping[str, Iterable[Mark]]) -> tuple[Tile, ...]:
-    """Draw the legend for the first log among some marks, or nothing if none is a log."""
-    for marks in marks_by_name.values():
-        for mark in marks:
-            if is_log(mark):
-                return (draw_log_legend(mark.final),)
+def _draw_legend(annotations_by_name: Mapping[str, Iterable[Mark]]) -> tuple[Tile, ...]:
+    """Draw the legend for the first log among some annotations, or nothing if none is a log."""
+    for annotations in annotations_by_name.values():
+        for annotation in annotations:
+            if is_log(annotation):
+                return (draw_log_legend(annotation.final),)
     return ()
 
 
 def _draw_hints(faces: Sequence[CardFace]) -> tuple[Tile, ...]:
-    """Tell the user how to see the marks that the cards of a medium network leave out."""
+    """Tell the user how to see the annotations that the cards of a medium network leave out."""
     is_medium_network = MAX_SMALL_NETWORK < len(faces) <= MAX_MEDIUM_NETWORK
     if is_medium_network and any(len(face.marks) > 1 for face in faces):
         return (draw_text("click to show everything", "muted"),)
@@ -296,7 +298,7 @@ def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int])
 
 
 def _get_pointers(view: DeviceView) -> tuple[Mark, ...]:
-    return tuple(mark for mark in view.marks if mark.kind == "points")
+    return tuple(annotation for annotation in view.marks if annotation.kind == "points")
 
 
 class _CachedCard(NamedTuple):
@@ -356,26 +358,30 @@ def _build_face(
 ) -> CardFace:
     """Choose what is written beside a device, leaving out what the picture shows anyway."""
     kind = get_device_kind(view)
-    has_role = any(mark.kind == "role" for mark in view.marks)
+    has_role = any(annotation.kind == "role" for annotation in view.marks)
     hides_kind = (
         is_on_ring
         or is_kind_redundant(view)
         or (kind == majority_kind and bool(view.marks))
         or (has_table and has_role)
     )
-    marks = view.marks
+    annotations = view.marks
     if not has_table:
-        marks = tuple(mark for mark in marks if not _is_drawn_as_arrow(mark, view.index))
+        annotations = tuple(
+            annotation
+            for annotation in annotations
+            if not _is_drawn_as_arrow(annotation, view.index)
+        )
     return CardFace(
         kind="" if hides_kind else kind,
         flags=view.flags,
         condition=view.condition,
-        marks=marks,
+        marks=annotations,
         text="" if view.text == kind else view.text,
         changes=view.changes,
     )
 
 
-def _is_drawn_as_arrow(mark: Mark, owner: int) -> bool:
-    """Return whether a mark is a pointer, other than one that points only at its own device."""
-    return mark.kind == "points" and mark.numbers != (owner,)
+def _is_drawn_as_arrow(annotation: Mark, owner: int) -> bool:
+    """Return whether an annotation is a pointer, other than one that points only at its own device."""
+    return annotation.kind == "points" and annotation.numbers != (owner,)

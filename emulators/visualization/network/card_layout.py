@@ -45,7 +45,7 @@ class _Candidate(NamedTuple):
 class CardLayout:
     """Puts the cards of a board on a sheet, beside discs that are already there.
 
-    The devices in `front` show all their marks, and choose their places first. After `put_cards`,
+    The devices in `front` show all their annotations, and choose their places first. After `put_cards`,
     `folded` measures what was left out, and `is_cramped` says whether a card may hide a channel.
     """
 
@@ -116,7 +116,7 @@ class CardLayout:
         """Yield the good ways to show a card, the best first.
 
         Those that cover no path come first, on the home side and then on the others. A tall card in
-        the background would rather fold one mark than cover a path.
+        the background would rather fold one annotation than cover a path.
         """
         sides = self._sides[device]
         home_side, *other_sides = sides

@@ -1,11 +1,11 @@
-"""Cards show the condition and the marks of a device beside its disc.
+"""Cards show the condition and the annotations of a device beside its disc.
 
 How much space a card gets is known only in the layout. So each card is drawn in several *variants*.
 The first `FULL_VARIANT_COUNT` are complete, and differ only in width. The others *fold* more and
 more entries, which means that they leave them out.
 
 The larger a network is, the less its cards show: in a small one everything, in a medium one the
-first mark, and in a crowd only alarms and held items.
+first annotation, and in a crowd only alarms and held items.
 """
 
 from __future__ import annotations
@@ -47,13 +47,13 @@ ALARM_COLORS = {"crashed": "bad", "failed": "bad", "liar": "bad"}
 _MAX_BACKGROUND_VALUES = 3
 _MAX_ENTRIES_WHEN_FOLDED = 5
 
-# The kinds of entries that are not marks. The entry of a mark has the kind of that mark.
+# The kinds of entries that are not annotations. The entry of an annotation has the kind of that annotation.
 _ALARM = "alarm"
 _STATUS = "status"
 _WAITING = "waits"
 _TEXT = "text"
 _LEADING_KINDS = (_ALARM, _STATUS, _WAITING, "role", "holds")
-"""The kinds of entries that come before the ordinary marks."""
+"""The kinds of entries that come before the ordinary annotations."""
 
 
 class Card(Struct, frozen=True):
@@ -85,7 +85,7 @@ class CardFace(NamedTuple):
 
 
 class CardEntry(NamedTuple):
-    """One item on a card, such as a mark. It is shown or folded as a whole."""
+    """One item on a card, such as an annotation. It is shown or folded as a whole."""
 
     kind: str
     rows: Rows
@@ -98,7 +98,7 @@ def get_device_kind(view: DeviceView) -> str:
 
 def is_kind_redundant(view: DeviceView) -> bool:
     """Return whether the kind of a device is just ``device``, or repeats its label or its role."""
-    roles = [mark.text for mark in view.marks if mark.kind == "role"]
+    roles = [annotation.text for annotation in view.marks if annotation.kind == "role"]
     return get_device_kind(view).lower() in ("device", view.label, *roles)
 
 
@@ -126,13 +126,15 @@ def draw_entries(face: CardFace, width: float, company: AnnotationContext) -> li
     if face.kind:
         entries.append(CardEntry(_STATUS, draw_wrapped_text(face.kind, width, "muted", most=2)))
 
-    roles = [mark for mark in face.marks if mark.kind == "role"]
-    held_items = [mark for mark in face.marks if mark.kind == "holds"]
-    other_marks = [mark for mark in face.marks if mark.kind not in ("role", "holds")]
+    roles = [annotation for annotation in face.marks if annotation.kind == "role"]
+    held_items = [annotation for annotation in face.marks if annotation.kind == "holds"]
+    other_annotations = [
+        annotation for annotation in face.marks if annotation.kind not in ("role", "holds")
+    ]
     entries += _draw_annotation_entries(roles + held_items, width, company)
     if _needs_condition(face):
         entries.append(_draw_condition(face, width))
-    entries += _draw_annotation_entries(other_marks, width, company)
+    entries += _draw_annotation_entries(other_annotations, width, company)
 
     if face.text:
         entries.append(CardEntry(_TEXT, draw_wrapped_text(face.text, width, most=4)))
@@ -143,9 +145,12 @@ def draw_entries(face: CardFace, width: float, company: AnnotationContext) -> li
 
 
 def _draw_annotation_entries(
-    marks: Sequence[Mark], width: float, context: AnnotationContext
+    annotations: Sequence[Mark], width: float, context: AnnotationContext
 ) -> list[CardEntry]:
-    return [CardEntry(mark.kind, draw_annotation(mark, width, context)) for mark in marks]
+    return [
+        CardEntry(annotation.kind, draw_annotation(annotation, width, context))
+        for annotation in annotations
+    ]
 
 
 def _draw_alarm(flag: str, condition: str, width: float) -> CardEntry:
@@ -158,7 +163,9 @@ def _needs_condition(face: CardFace) -> bool:
     """Return whether a device has a condition that neither its role nor an alarm already states."""
     if not face.condition:
         return False
-    is_role = any(mark.kind == "role" and mark.text == face.condition for mark in face.marks)
+    is_role = any(
+        annotation.kind == "role" and annotation.text == face.condition for annotation in face.marks
+    )
     is_alarm = any(face.condition.startswith(flag) for flag in list_alarms(face.flags))
     return not is_role and not is_alarm
 
@@ -226,7 +233,7 @@ def _select_for_small_network(kinds: Sequence[str]) -> list[int]:
 
 
 def _select_for_medium_network(kinds: Sequence[str]) -> list[int]:
-    """Return the indices of the entries of a card up to and including its first ordinary mark.
+    """Return the indices of the entries of a card up to and including its first ordinary annotation.
 
     The dashed disc already shows that a device waits, so that entry stays only if it is alone.
     """
@@ -251,7 +258,7 @@ class _VariantDrawer:
             for width in (WIDE_CARD, NARROW_CARD, FLAT_CARD)
         }
         self.kinds = [entry.kind for entry in self._entries_by_width[WIDE_CARD]]
-        # A device with marks gives up its kind first, and that does not count as folding.
+        # A device with annotations gives up its kind first, and that does not count as folding.
         self._dispensable_indices: set[int] = set()
         if face.kind and face.marks:
             self._dispensable_indices.add(self.kinds.index(_STATUS))
@@ -303,20 +310,20 @@ def describe_card(view: DeviceView) -> str:
     if "liar" in view.flags:
         lines.append("liar")
     lines.append(view.text)
-    lines.extend(_describe_annotation(mark) for mark in view.marks)
+    lines.extend(_describe_annotation(annotation) for annotation in view.marks)
     lines.extend(view.changes)
     distinct_lines = dict.fromkeys(line for line in lines if line)
     return "\n".join(distinct_lines)
 
 
-def _describe_annotation(mark: Mark) -> str:
+def _describe_annotation(annotation: Mark) -> str:
     """Return a line such as ``votes: 2 of 5`` or ``holds token``."""
-    if mark.kind == "holds":
-        return f"holds {mark.name}"
-    if cell_texts := " ".join(cell.text for cell in mark.cells):
-        return f"{mark.name}: {cell_texts}"
-    if mark.text:
-        return f"{mark.name}: {mark.text}"
-    separator = " of " if mark.kind == "pips" else ", "
-    numbers = separator.join(str(number) for number in mark.numbers)
-    return f"{mark.name}: {numbers}"
+    if annotation.kind == "holds":
+        return f"holds {annotation.name}"
+    if cell_texts := " ".join(cell.text for cell in annotation.cells):
+        return f"{annotation.name}: {cell_texts}"
+    if annotation.text:
+        return f"{annotation.name}: {annotation.text}"
+    separator = " of " if annotation.kind == "pips" else ", "
+    numbers = separator.join(str(number) for number in annotation.numbers)
+    return f"{annotation.name}: {numbers}"

@@ -1,6 +1,6 @@
 """Draws the cells of logs, queues and sets, and chooses which cells of a long one are shown.
 
-The index of a cell counts from the start of the whole log, including the cells that its mark has
+The index of a cell counts from the start of the whole log, including the cells that its annotation has
 skipped. Cells that are not shown are *folded*: one tile stands for those at the start, and a count
 for those at the end.
 """
@@ -79,8 +79,8 @@ def find_first_conflict(logs: tuple[Mark, ...]) -> int | None:
     return None
 
 
-def _get_cell(mark: Mark, index: int) -> Cell:
-    return mark.cells[index - mark.skipped]
+def _get_cell(annotation: Mark, index: int) -> Cell:
+    return annotation.cells[index - annotation.skipped]
 
 
 def find_focus_index(logs: tuple[Mark, ...]) -> int:
@@ -129,43 +129,45 @@ def _draw_inline_caption(caption: str) -> Tile:
     return Tile(width, LINE_HEIGHT, draw_text(text).shapes)
 
 
-def draw_cells(mark: Mark, width: float, focus_index: int, max_lines: int) -> Rows:
+def draw_cells(annotation: Mark, width: float, focus_index: int, max_lines: int) -> Rows:
     """Draw as many cells as fit into `max_lines` lines of the given width.
 
     They are those around the first new cell, or around `focus_index` if no cell is new.
     """
-    if not mark.cells:
-        return (highlight(draw_text(NO_VALUE, "muted"), mark.changed),)
+    if not annotation.cells:
+        return (highlight(draw_text(NO_VALUE, "muted"), annotation.changed),)
     center = focus_index
-    if mark.new:
-        center = mark.skipped + mark.new[0]
-    gap = CELL_GAP if is_log(mark) else _QUEUE_CELL_GAP
+    if annotation.new:
+        center = annotation.skipped + annotation.new[0]
+    gap = CELL_GAP if is_log(annotation) else _QUEUE_CELL_GAP
     # Show fewer and fewer cells until they fit. A single cell is shown even if it does not.
-    for cell_count in range(min(MAX_VISIBLE_CELLS, len(mark.cells)), 0, -1):
-        indices = choose_visible_range(center, cell_count, mark.skipped, count_cells(mark))
-        rows = flow_tiles(_draw_cell_range(mark, indices, width - _CELL_MARGIN), width, gap)
+    for cell_count in range(min(MAX_VISIBLE_CELLS, len(annotation.cells)), 0, -1):
+        indices = choose_visible_range(
+            center, cell_count, annotation.skipped, count_cells(annotation)
+        )
+        rows = flow_tiles(_draw_cell_range(annotation, indices, width - _CELL_MARGIN), width, gap)
         if len(rows) <= max_lines:
             break
     # A change that has added no cell, such as a removal, highlights all of them.
-    return tuple(highlight(row, mark.changed and not mark.new) for row in rows)
+    return tuple(highlight(row, annotation.changed and not annotation.new) for row in rows)
 
 
-def _draw_cell_range(mark: Mark, indices: range, max_cell_width: float) -> list[Tile]:
+def _draw_cell_range(annotation: Mark, indices: range, max_cell_width: float) -> list[Tile]:
     """Draw the cells at some indices, between the tiles that stand for the other cells."""
-    has_captions = any(cell.caption for cell in mark.cells)
+    has_captions = any(cell.caption for cell in annotation.cells)
     tiles = []
     if indices.start > 0:
-        tiles.append(draw_folded_start(mark, indices.start, lines=2 if has_captions else 1))
+        tiles.append(draw_folded_start(annotation, indices.start, lines=2 if has_captions else 1))
     for index in indices:
-        width = min(max_cell_width, measure_cell(_get_cell(mark, index)))
-        tiles.append(draw_cell(mark, index, width, has_captions))
-    if indices.stop < count_cells(mark):
-        tiles.append(draw_folded_end(mark, indices.stop))
+        width = min(max_cell_width, measure_cell(_get_cell(annotation, index)))
+        tiles.append(draw_cell(annotation, index, width, has_captions))
+    if indices.stop < count_cells(annotation):
+        tiles.append(draw_folded_end(annotation, indices.stop))
     return tiles
 
 
 def draw_cell(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
-    """Draw one cell of a mark. A final cell is solid, and the last of those has the commit marker.
+    """Draw one cell of an annotation. A final cell is solid, and the last of those has the commit marker.
 
     `has_caption` gives the caption a line of its own. Otherwise it stands beside the text.
     """
@@ -189,12 +191,12 @@ def draw_cell(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
     return _add_commit_marker(tile) if index == final_count - 1 else tile
 
 
-def _can_omit_caption(mark: Mark, index: int, width: float) -> bool:
+def _can_omit_caption(annotation: Mark, index: int, width: float) -> bool:
     """Return whether a cell is too narrow for its caption, which the previous cell has too."""
-    if index <= mark.skipped:
+    if index <= annotation.skipped:
         return False
-    cell = _get_cell(mark, index)
-    return cell.caption == _get_cell(mark, index - 1).caption and measure_cell(cell) > width
+    cell = _get_cell(annotation, index)
+    return cell.caption == _get_cell(annotation, index - 1).caption and measure_cell(cell) > width
 
 
 def draw_folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) -> Tile:

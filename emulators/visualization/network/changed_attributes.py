@@ -1,4 +1,4 @@
-"""Fills the table of a program that declares no marks with the attributes that have changed."""
+"""Fills the table of a program that declares no annotations with the attributes that have changed."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class ChangedAttributes:
         self._changed_names: set[str] = set()
 
     def update(self, step: Step) -> list[tuple[Mark, ...]]:
-        """Take a step into account, and return the marks for each of its devices.
+        """Take a step into account, and return the annotations for each of its devices.
 
         They show the attributes that have changed so far, in this device or in any other.
         """
@@ -53,7 +53,7 @@ class ChangedAttributes:
 def find_attribute_line(view: DeviceView, name: str) -> int | None:
     """Return the index of the line in a device's state that a table shows in the column `name`.
 
-    Return None if the device has no such attribute, or has marks, which a table shows instead.
+    Return None if the device has no such attribute, or has annotations, which a table shows instead.
     """
     if view.marks:
         return None

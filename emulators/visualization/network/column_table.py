@@ -1,4 +1,4 @@
-"""Builds the tables in which the devices stand below each other, with a column for each mark.
+"""Builds the tables in which the devices stand below each other, with a column for each annotation.
 
 `table_survey` finds out what the columns need, and `table_plan` shares a width among them. This
 module fills a plan with the values of one step.
@@ -80,8 +80,8 @@ class ColumnTableBuilder:
     ) -> None:
         self._for_page = for_page
         self._expects_growth = expects_growth
-        has_marks = any(_has_annotations(step) for step in steps)
-        self._attributes = None if has_marks else ChangedAttributes()
+        has_annotations = any(_has_annotations(step) for step in steps)
+        self._attributes = None if has_annotations else ChangedAttributes()
         self._start_survey()
         for step in steps:
             rows = self._build_rows(step)
@@ -104,16 +104,17 @@ class ColumnTableBuilder:
         )
 
     def _build_rows(self, step: Step) -> tuple[DeviceRow, ...]:
-        """Return the rows of a step. Until the run has marks, they show changed attributes."""
+        """Return the rows of a step. Until the run has annotations, they show changed attributes."""
         if self._attributes is not None and _has_annotations(step):
             self._attributes = None
             self._start_survey()
         rows = build_device_rows(step)
         if self._attributes is None:
             return rows
-        marks_by_device = self._attributes.update(step)
+        annotations_by_device = self._attributes.update(step)
         return tuple(
-            row._replace(marks=marks) for row, marks in zip(rows, marks_by_device, strict=True)
+            row._replace(marks=annotations)
+            for row, annotations in zip(rows, annotations_by_device, strict=True)
         )
 
     def _update_plans(self, device_count: int) -> None:
@@ -202,8 +203,10 @@ def _align_logs(
     """Lay out the logs or queues in a column. Return None if it has none. Sets are not aligned."""
     if column.key.kind != "cells":
         return None
-    marks = [find_annotation(row.marks, column.key) for row in rows]
-    logs = tuple(mark for mark in marks if mark is not None and not mark.is_set)
+    annotations = [find_annotation(row.marks, column.key) for row in rows]
+    logs = tuple(
+        annotation for annotation in annotations if annotation is not None and not annotation.is_set
+    )
     if not logs:
         return None
     conflict_index = find_first_conflict(logs) if is_focused and is_log(logs[0]) else None
@@ -276,16 +279,18 @@ def _draw_strip(
         elif key == STATUS_COLUMN:
             tile = draw_statuses(row, width, plan.lines, with_name=NAME_COLUMN not in keys)
         elif key == NOTE_COLUMN:
-            marks = [mark for mark in row.marks if get_annotation_key(mark) not in keys]
-            tile, omitted_notes = draw_notes(row, marks, width, plan.lines, context)
+            annotations = [
+                annotation for annotation in row.marks if get_annotation_key(annotation) not in keys
+            ]
+            tile, omitted_notes = draw_notes(row, annotations, width, plan.lines, context)
         else:
-            mark = find_annotation(row.marks, key)
-            if mark is None:
+            annotation = find_annotation(row.marks, key)
+            if annotation is None:
                 continue
-            if mark.kind == "cells":
-                tile = _draw_cells(mark, cell_layout, width, plan.lines, is_focused)
+            if annotation.kind == "cells":
+                tile = _draw_cells(annotation, cell_layout, width, plan.lines, is_focused)
             else:
-                tile = draw_column_value(mark, width, plan.lines, context)
+                tile = draw_column_value(annotation, width, plan.lines, context)
                 x += (width - tile.width) / 2
         if tile.shapes:
             y = (ROW_HEIGHTS[plan.lines] - tile.height) / 2
@@ -294,13 +299,13 @@ def _draw_strip(
 
 
 def _draw_cells(
-    mark: Mark, shared_layout: CellLayout | None, width: float, lines: int, is_focused: bool
+    annotation: Mark, shared_layout: CellLayout | None, width: float, lines: int, is_focused: bool
 ) -> Tile:
     """Draw the cells of one device, aligned with those of the others unless they are a set."""
-    if shared_layout is None or mark.is_set:
-        layout = lay_out_cells((mark,), width, lines)
-        return draw_aligned_cells(mark, layout, width, is_focused=False)
-    return draw_aligned_cells(mark, shared_layout, width, is_focused)
+    if shared_layout is None or annotation.is_set:
+        layout = lay_out_cells((annotation,), width, lines)
+        return draw_aligned_cells(annotation, layout, width, is_focused=False)
+    return draw_aligned_cells(annotation, shared_layout, width, is_focused)
 
 
 def _list_shorter_variants(notes: Sequence[Rows]) -> tuple[Rows, ...]:

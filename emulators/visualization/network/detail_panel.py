@@ -1,6 +1,6 @@
-"""A panel beside or below the network, for marks that have no space next to their device.
+"""A panel beside or below the network, for annotations that have no space next to their device.
 
-It repeats the discs of the most important devices, each with the marks that a crowd or a table has
+It repeats the discs of the most important devices, each with the annotations that a crowd or a table has
 left out.
 """
 
@@ -19,19 +19,19 @@ from emulators.visualization.tiles import Rows
 PANEL_HEIGHT = 3.9
 """The height of a panel that shows one device below the network."""
 _MIN_WIDE_PANEL = 14
-"""In a wider panel, the marks stand beside the disc and each other. Otherwise they stand below."""
+"""In a wider panel, the annotations stand beside the disc and each other. Otherwise they stand below."""
 _DISC_PADDING = 0.2
 _LEFT_PADDING = 0.5
 _RIGHT_PADDING = 0.3
 _TOP_PADDING = 0.4
 _BOTTOM_PADDING = 0.45
-_MARK_GAP = 0.8
+_ANNOTATION_GAP = 0.8
 _DEVICE_GAP = 0.4
 _HEIGHT_TOLERANCE = 0.01
 
 
 class _Contents(NamedTuple):
-    """The marks of one device at their positions, and the height of the box around them."""
+    """The annotations of one device at their positions, and the height of the box around them."""
 
     spots: list[Spot]
     height: float
@@ -45,12 +45,12 @@ class DetailPanel:
         self._free_box = box
         self._disc_size = 2 * (radius + DISC_RIM)
         if box.width > _MIN_WIDE_PANEL:
-            self._marks_offset = Point(self._disc_size + _LEFT_PADDING, _TOP_PADDING)
+            self._annotations_offset = Point(self._disc_size + _LEFT_PADDING, _TOP_PADDING)
         else:
-            self._marks_offset = Point(_LEFT_PADDING, self._disc_size)
+            self._annotations_offset = Point(_LEFT_PADDING, self._disc_size)
 
     def try_add(self, device: int, disc: Sequence[Shape], variants: Sequence[Rows]) -> bool:
-        """Show a device with the first variant of its marks that fits. Return whether one did."""
+        """Show a device with the first variant of its annotations that fits. Return whether one did."""
         contents = self._find_fitting_contents(variants)
         if contents is None:
             return False
@@ -61,8 +61,8 @@ class DetailPanel:
         disc_center = Point(left + _DISC_PADDING + self._disc_size / 2, top + self._disc_size / 2)
         self._sheet.front.append(Piece(disc, disc_center))
         for spot in contents.spots:
-            x = left + self._marks_offset.x + spot.x
-            y = top + self._marks_offset.y + spot.y
+            x = left + self._annotations_offset.x + spot.x
+            y = top + self._annotations_offset.y + spot.y
             self._sheet.put(spot.tile, x, y, owner=device)
         self._sheet.taken.append(box)
         self._free_box = Box(
@@ -72,13 +72,15 @@ class DetailPanel:
 
     def _find_fitting_contents(self, variants: Sequence[Rows]) -> _Contents | None:
         """Lay out the first variant that fits into the free part of the panel."""
-        width = self._free_box.width - self._marks_offset.x - _RIGHT_PADDING
+        width = self._free_box.width - self._annotations_offset.x - _RIGHT_PADDING
         for rows in variants:
             if any(row.width > width for row in rows):
                 continue
             spots = _flow_rows(rows, width)
-            marks_height = max((spot.y + spot.tile.height for spot in spots), default=0.0)
-            height = max(self._disc_size, self._marks_offset.y + marks_height + _BOTTOM_PADDING)
+            annotations_height = max((spot.y + spot.tile.height for spot in spots), default=0.0)
+            height = max(
+                self._disc_size, self._annotations_offset.y + annotations_height + _BOTTOM_PADDING
+            )
             if height <= self._free_box.height + _HEIGHT_TOLERANCE:
                 return _Contents(spots, height)
         return None
@@ -96,6 +98,6 @@ def _flow_rows(rows: Rows, width: float) -> list[Spot]:
             x = 0.0
             y = bottom + LEADING
         spots.append(Spot(row, x, y))
-        x = x + row.width + _MARK_GAP
+        x = x + row.width + _ANNOTATION_GAP
         bottom = max(bottom, y + row.height)
     return spots

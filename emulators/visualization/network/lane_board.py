@@ -65,7 +65,7 @@ def needs_network(step: Step) -> bool:
     connectivity = _analyze_edges(step.network.edges)
     if connectivity.is_complete:
         return False
-    has_pointers = any(mark.kind == "points" for mark in _iter_annotations(step))
+    has_pointers = any(annotation.kind == "points" for annotation in _iter_annotations(step))
     return has_pointers or not connectivity.has_hub
 
 
@@ -145,7 +145,7 @@ class LaneBoardBuilder:
             self._max_score_width = max(self._max_score_width, draw_score(step.score).width)
         if self._legend is not None and self._legend.shapes:
             return
-        logs = [mark for mark in _iter_annotations(step) if is_log(mark)]
+        logs = [annotation for annotation in _iter_annotations(step) if is_log(annotation)]
         for log in logs:
             if count_final_cells(log) < count_cells(log):
                 self._legend = draw_log_legend(log.final)

@@ -164,7 +164,7 @@ class LaneTable(DevicePicture):
         return NOBODY
 
     def _compute_row_box(self, device: int) -> Box:
-        """Return the box around the disc and the marks of a device."""
+        """Return the box around the disc and the annotations of a device."""
         _, strip_height = self._table.size
         content_height = max(strip_height, 2 * self._radius + _SELECTION_DISC_PADDING)
         height = min(self._pitch, content_height + _SELECTION_PADDING)
@@ -245,7 +245,7 @@ class LaneTable(DevicePicture):
         ]
 
     def _put_row(self, device: int, is_selected: bool) -> None:
-        """Put the disc and the marks of a device, and the beginning of its lane."""
+        """Put the disc and the annotations of a device, and the beginning of its lane."""
         sheet = self._sheet
         center = self.centers[device]
         # The lane begins where the table has nothing to show yet.

@@ -296,7 +296,7 @@ class NetworkPicture(DevicePicture):
         return Box(left + width - panel_width, top, panel_width, height)
 
     def _fill_panel(self, box: Box, variants_by_device: Mapping[int, Sequence[Rows]]) -> None:
-        """Show devices with their marks in a panel, until one of them does not fit."""
+        """Show devices with their annotations in a panel, until one of them does not fit."""
         panel = DetailPanel(self._sheet, box, self._stage.radius)
         for device, variants in variants_by_device.items():
             if not panel.try_add(device, self._get_disc(device), variants):

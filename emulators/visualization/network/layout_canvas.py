@@ -52,7 +52,7 @@ class Piece(NamedTuple):
     start: Point | None = None
     """Where the piece begins its movement to `at`, if it is animated."""
     owner: int = NOBODY
-    """The device whose marks the shapes show."""
+    """The device whose annotations the shapes show."""
 
 
 class Sheet:
@@ -84,7 +84,7 @@ class Sheet:
         return any(map(box.overlaps, self.taken))
 
     def put(self, tile: Tile, x: float, y: float, owner: int = NOBODY) -> None:
-        """Place a tile by its upper left corner. `owner` is the device whose marks it shows."""
+        """Place a tile by its upper left corner. `owner` is the device whose annotations it shows."""
         self.front.append(Piece(tile.shapes, Point(x, y), owner=owner))
         self.taken.append(Box(x, y, tile.width, tile.height))
 
@@ -92,7 +92,7 @@ class Sheet:
         """Place rows in a box, each on an opaque background that hides the lines behind it.
 
         `align` runs from 0 for the left edge to 1 for the right edge. `owner` is the device whose
-        marks the rows show.
+        annotations the rows show.
         """
         y = box.y
         for row in rows:

@@ -51,7 +51,7 @@ _PILL_MARGIN = 0.2
 _TEXT_HEIGHT = 1.55
 _TEXT_MIDDLE = 0.8
 _SECOND_LINE_HEIGHT = 1.2
-_MARKS_PADDING = 0.25
+_ANNOTATIONS_PADDING = 0.25
 _BOTTOM_PADDING = 0.05
 _ANIMATED_SHARE = 0.7
 """The share of the way from its sender that the pill of a new message is seen to travel."""
@@ -296,27 +296,27 @@ def _compute_leader(anchor: Point, box: Box) -> Segment:
 
 
 def _measure_pill(variant: Saying) -> Size:
-    """Return the size of the box around the text and the marks of a pill."""
-    marks = variant.marks
-    height = _TEXT_HEIGHT if variant.text else _MARKS_PADDING
-    if marks.shapes:
-        height += marks.height + _MARKS_PADDING
+    """Return the size of the box around the text and the annotations of a pill."""
+    annotations = variant.marks
+    height = _TEXT_HEIGHT if variant.text else _ANNOTATIONS_PADDING
+    if annotations.shapes:
+        height += annotations.height + _ANNOTATIONS_PADDING
     else:
         height += _BOTTOM_PADDING
     if variant.second:
         height += _SECOND_LINE_HEIGHT
-    return Size(max(variant.width, marks.width) + _PILL_PADDING, height)
+    return Size(max(variant.width, annotations.width) + _PILL_PADDING, height)
 
 
 def _draw_pill(variant: Saying, ink: str, is_current: bool) -> list[Shape]:
     """Draw a pill with its upper left corner at the origin.
 
-    The pill of a current message is bold. It is also filled with its color, unless it has marks,
+    The pill of a current message is bold. It is also filled with its color, unless it has annotations,
     which need a neutral background.
     """
     width, height = _measure_pill(variant)
-    marks = variant.marks
-    is_filled = is_current and not marks.shapes
+    annotations = variant.marks
+    is_filled = is_current and not annotations.shapes
     fill = ink if is_filled else "surface"
     text_ink = "on_color" if is_filled else ink
     shapes = [
@@ -328,7 +328,7 @@ def _draw_pill(variant: Saying, ink: str, is_current: bool) -> list[Shape]:
         shapes.append(
             make_centered_text(variant.second, width / 2, y, ink=text_ink, bold=is_current)
         )
-    marks_left = (width - marks.width) / 2
-    marks_top = height - marks.height - _MARKS_PADDING
-    shapes += shift_shapes(marks.shapes, marks_left, marks_top)
+    annotations_left = (width - annotations.width) / 2
+    annotations_top = height - annotations.height - _ANNOTATIONS_PADDING
+    shapes += shift_shapes(annotations.shapes, annotations_left, annotations_top)
     return shapes

@@ -31,7 +31,7 @@ _MAX_POINTER_NAME_WIDTH = 9
 _MAX_SPARSE_EDGES_PER_DEVICE = 2
 
 Pointers = tuple[tuple[Mark, ...], ...]
-"""For each device, its marks of the kind ``points``."""
+"""For each device, its annotations of the kind ``points``."""
 
 
 class Link(Struct, frozen=True):
@@ -54,7 +54,7 @@ class Link(Struct, frozen=True):
 
 
 class PointerArrow(NamedTuple):
-    """The arrow for a mark that points at another device, with the name of that mark."""
+    """The arrow for an annotation that points at another device, with the name of that annotation."""
 
     name: str
     link: Link
@@ -117,27 +117,27 @@ def build_pointer_arrows(pointers: Pointers) -> tuple[PointerArrow, ...]:
     """Return an arrow for each pointer at another device. The new ones come first."""
     new_arrows = []
     old_arrows = []
-    for source, marks in enumerate(pointers):
-        for mark in marks:
-            for target in mark.numbers:
+    for source, annotations in enumerate(pointers):
+        for annotation in annotations:
+            for target in annotation.numbers:
                 if target == source or target >= len(pointers):
                     continue
-                arrow = _build_pointer_arrow(mark, source, target)
-                if target in mark.new:
+                arrow = _build_pointer_arrow(annotation, source, target)
+                if target in annotation.new:
                     new_arrows.append(arrow)
                 else:
                     old_arrows.append(arrow)
     return tuple(new_arrows + old_arrows)
 
 
-def _build_pointer_arrow(mark: Mark, source: int, target: int) -> PointerArrow:
-    """Return a dotted arrow with the mark's name. A new one is thicker, and its name is yellow."""
+def _build_pointer_arrow(annotation: Mark, source: int, target: int) -> PointerArrow:
+    """Return a dotted arrow with the annotation's name. A new one is thicker, and its name is yellow."""
     color = get_device_color(source)
-    is_new = target in mark.new
+    is_new = target in annotation.new
     pen = _make_pen(color, width=0.24 if is_new else 0.17, dash="dotted")
-    name = draw_text(fit_text(mark.name, _MAX_POINTER_NAME_WIDTH), color, anchor="middle")
+    name = draw_text(fit_text(annotation.name, _MAX_POINTER_NAME_WIDTH), color, anchor="middle")
     link = Link(source, target, pen, head="open", label=highlight(name, is_new))
-    return PointerArrow(mark.name, link)
+    return PointerArrow(annotation.name, link)
 
 
 @lru_cache(maxsize=256)
@@ -149,10 +149,10 @@ def build_routes(pointers: Pointers) -> tuple[tuple[Link, ...], ...]:
         arrows_by_source.setdefault(link.source, []).append(link)
 
     routes = []
-    for source, marks in enumerate(pointers):
+    for source, annotations in enumerate(pointers):
         route: list[Link] = []
-        for mark in marks:
-            route += _follow_route(source, arrows_by_name.get(mark.name, {}))
+        for annotation in annotations:
+            route += _follow_route(source, arrows_by_name.get(annotation.name, {}))
         routes.append(tuple(route))
     return tuple(routes)
 

@@ -75,11 +75,11 @@ def build_pill(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
         is_first_complete = long_text == text
         variants.insert(1 if is_first_complete else 0, two_lines)
 
-    if mark_rows := _draw_annotations(marks, devices):
-        # A text without letters, such as a set of numbers, would only repeat the marks.
+    if annotation_rows := _draw_annotations(marks, devices):
+        # A text without letters, such as a set of numbers, would only repeat the annotations.
         has_letters = any(character.isalpha() for character in text)
         heading = _make_one_line_variant(usual_text) if has_letters else Saying("", 0)
-        variants.insert(0, replace(heading, marks=stack_vertically(mark_rows, ALIGN_CENTER)))
+        variants.insert(0, replace(heading, marks=stack_vertically(annotation_rows, ALIGN_CENTER)))
     return Pill(tuple(variants), holds=has_held_item(marks))
 
 
@@ -112,15 +112,15 @@ def _break_text(text: str, index: int) -> Saying:
     return Saying(first_line, width, second=second_line)
 
 
-def _draw_annotations(marks: Sequence[Mark], device_count: int) -> list[Tile]:
-    """Draw the first marks of a message as rows. A small set of devices is just their dots."""
-    visible_marks = [mark for mark in marks if mark.kind != "holds"]
+def _draw_annotations(annotations: Sequence[Mark], device_count: int) -> list[Tile]:
+    """Draw the first annotations of a message as rows. A small set of devices is just their dots."""
+    visible_annotations = [annotation for annotation in annotations if annotation.kind != "holds"]
     rows: list[Tile] = []
-    for mark in visible_marks[:_MAX_ANNOTATIONS]:
-        if mark.kind == "dots" and len(mark.numbers) <= MAX_DOTS:
-            dots = [draw_device_dot(device) for device in mark.numbers]
+    for annotation in visible_annotations[:_MAX_ANNOTATIONS]:
+        if annotation.kind == "dots" and len(annotation.numbers) <= MAX_DOTS:
+            dots = [draw_device_dot(device) for device in annotation.numbers]
             rows += flow_tiles(dots, MAX_PILL_WIDTH, DOT_GAP)
         else:
             labels = tuple(str(device) for device in range(device_count))
-            rows += draw_annotation(mark, MAX_PILL_WIDTH, AnnotationContext(labels))
+            rows += draw_annotation(annotation, MAX_PILL_WIDTH, AnnotationContext(labels))
     return rows

@@ -1,7 +1,7 @@
-"""Builds the tables for devices that stand side by side, with their marks below their discs.
+"""Builds the tables for devices that stand side by side, with their annotations below their discs.
 
 A device's strip has three parts: a badge with its role or an alarm, one line of the table for each
-mark that several devices have, and a footer with whatever else fits.
+annotation that several devices have, and a footer with whatever else fits.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ _ROLE = AnnotationKey("role", "role")
 _MIN_STRIP_WIDTH = 5.0
 _MAX_STRIP_WIDTH = 9.0
 _MIN_TABLE_HEIGHT = 10.0
-# Estimates from which the height of a table follows. It does not depend on the marks' values, so
+# Estimates from which the height of a table follows. It does not depend on the annotations' values, so
 # that the table stays still.
 _BADGE_AND_FOOTER_HEIGHT = 4.8
 _TALL_ANNOTATION_HEIGHT = 2.7
@@ -68,7 +68,7 @@ _HEIGHT_TOLERANCE = 0.01
 
 
 class _Widths(NamedTuple):
-    """The width of a whole table, and that of its first column, which has the marks' names."""
+    """The width of a whole table, and that of its first column, which has the annotations' names."""
 
     table: float
     legend: float
@@ -138,7 +138,7 @@ class _RowTableBuilder:
         self._y = 0.0
 
     def build(self) -> Table:
-        """Draw the badges, the lines of the shared marks and the footers, and return the table."""
+        """Draw the badges, the lines of the shared annotations and the footers, and return the table."""
         self._add_badges()
         for key in self._shared_keys:
             self._add_line(key)
@@ -169,7 +169,7 @@ class _RowTableBuilder:
         self._y = height + _GAP_BELOW_BADGES
 
     def _add_line(self, key: AnnotationKey) -> None:
-        """Add a line with one mark of all devices, unless that leaves no space for the footers."""
+        """Add a line with one annotation of all devices, unless that leaves no space for the footers."""
         name_lines = draw_wrapped_text(
             key.name, self._legend_width - _NAME_PADDING, "muted", most=2
         )
@@ -207,13 +207,13 @@ class _RowTableBuilder:
 
 
 def _find_shared_keys(faces: Sequence[CardFace]) -> list[AnnotationKey]:
-    """Return the marks that deserve a line in the table, in the order of their first appearance.
+    """Return the annotations that deserve a line in the table, in the order of their first appearance.
 
-    These are the marks that several devices have. Among only two devices, every mark gets a line.
+    These are the annotations that several devices have. Among only two devices, every annotation gets a line.
     """
     device_counts: Counter[AnnotationKey] = Counter()
     for face in faces:
-        device_counts.update(get_annotation_key(mark) for mark in face.marks)
+        device_counts.update(get_annotation_key(annotation) for annotation in face.marks)
     min_count = 2 if len(faces) > 2 else 1
     return [
         key
@@ -223,28 +223,32 @@ def _find_shared_keys(faces: Sequence[CardFace]) -> list[AnnotationKey]:
 
 
 def _choose_table_height(keys: Sequence[AnnotationKey], heights: _Heights) -> float:
-    """Return a height in which marks of these kinds usually fit, whatever their current values."""
+    """Return a height in which annotations of these kinds usually fit, whatever their current values."""
     line_heights = []
     for key in keys:
-        mark_height = LINE_HEIGHT if key.kind in ("values", "points") else _TALL_ANNOTATION_HEIGHT
-        line_heights.append(heights.line_padding + mark_height)
+        annotation_height = (
+            LINE_HEIGHT if key.kind in ("values", "points") else _TALL_ANNOTATION_HEIGHT
+        )
+        line_heights.append(heights.line_padding + annotation_height)
     estimate = round(_BADGE_AND_FOOTER_HEIGHT + sum(line_heights), 1)
     return min(heights.table, max(_MIN_TABLE_HEIGHT, estimate))
 
 
 def _remove_annotation(face: CardFace, key: AnnotationKey) -> CardFace:
-    marks = tuple(mark for mark in face.marks if (mark.kind, mark.name) != key)
-    return face._replace(marks=marks)
+    annotations = tuple(
+        annotation for annotation in face.marks if (annotation.kind, annotation.name) != key
+    )
+    return face._replace(marks=annotations)
 
 
 @lru_cache(maxsize=4096)
-def _draw_value(mark: Mark | None, width: float, context: AnnotationContext) -> Tile:
-    """Draw a mark without its name, centered and clickable. A missing mark is an empty tile."""
-    if mark is None:
+def _draw_value(annotation: Mark | None, width: float, context: AnnotationContext) -> Tile:
+    """Draw an annotation without its name, centered and clickable. A missing annotation is an empty tile."""
+    if annotation is None:
         return Tile()
-    max_lines = 2 if mark.kind == "cells" else 3
-    rows = flow_tiles(draw_annotation_value(mark, width, context, max_lines), width)
-    return make_clickable(stack_vertically(rows, ALIGN_CENTER), mark)
+    max_lines = 2 if annotation.kind == "cells" else 3
+    rows = flow_tiles(draw_annotation_value(annotation, width, context, max_lines), width)
+    return make_clickable(stack_vertically(rows, ALIGN_CENTER), annotation)
 
 
 @lru_cache(maxsize=1024)
@@ -265,7 +269,7 @@ def _take_badge(face: CardFace, width: float, context: AnnotationContext) -> tup
 def _draw_footer(
     face: CardFace, width: float, height: float, context: AnnotationContext
 ) -> _Footer:
-    """Draw as much of a face as fits into a size. Unimportant details go before marks do."""
+    """Draw as much of a face as fits into a size. Unimportant details go before annotations do."""
     entries = draw_entries(face, width, context)
     counts_folded = len(context.labels) <= MAX_SMALL_NETWORK
     tile, shown_count = _fit_entries(entries, width, height, counts_folded)

@@ -67,7 +67,7 @@ class Stage(Struct, frozen=True):
 
 
 class LineDirection(Enum):
-    """The direction of a straight line of devices, whose marks can be shown as a table."""
+    """The direction of a straight line of devices, whose annotations can be shown as a table."""
 
     ROW = auto()
     COLUMN = auto()

@@ -129,16 +129,18 @@ def _measure_aligned_cells(
 
 
 @lru_cache(maxsize=2048)
-def draw_aligned_cells(mark: Mark, layout: CellLayout, max_width: float, is_focused: bool) -> Tile:
+def draw_aligned_cells(
+    annotation: Mark, layout: CellLayout, max_width: float, is_focused: bool
+) -> Tile:
     """Draw the cells of one device, followed by those that they have just replaced if they fit.
 
     The replaced cells are red if the step `is_focused` on a failure.
     """
-    parts = _place_cells(mark, layout)
-    length = count_cells(mark)
+    parts = _place_cells(annotation, layout)
+    length = count_cells(annotation)
     is_end_visible = layout.indices.start < length <= layout.indices.stop
-    if mark.replaced and is_end_visible:
-        text = fit_text(f"was {mark.replaced}", _MAX_REPLACED_WIDTH, bold=True)
+    if annotation.replaced and is_end_visible:
+        text = fit_text(f"was {annotation.replaced}", _MAX_REPLACED_WIDTH, bold=True)
         note = draw_text(text, "bad" if is_focused else "", bold=True)
         note_x = layout.left_edges[length - layout.indices.start] + _MARGIN
         if note_x + note.width <= max_width:
@@ -149,21 +151,21 @@ def draw_aligned_cells(mark: Mark, layout: CellLayout, max_width: float, is_focu
     for x, tile in parts:
         shapes += shift_shapes(tile.shapes, x, (height - tile.height) / 2)
     width = round(max(x + tile.width for x, tile in parts), 2)
-    return make_clickable(Tile(width, height, tuple(shapes)), mark)
+    return make_clickable(Tile(width, height, tuple(shapes)), annotation)
 
 
-def _place_cells(mark: Mark, layout: CellLayout) -> list[_PlacedTile]:
-    """Draw the visible cells of a mark, and the tiles that stand for those before and after."""
-    length = count_cells(mark)
+def _place_cells(annotation: Mark, layout: CellLayout) -> list[_PlacedTile]:
+    """Draw the visible cells of an annotation, and the tiles that stand for those before and after."""
+    length = count_cells(annotation)
     if length == 0:
-        dash = highlight(draw_text(NO_VALUE, "muted"), mark.changed)
+        dash = highlight(draw_text(NO_VALUE, "muted"), annotation.changed)
         return [_PlacedTile(2 * _MARGIN, dash)]
     indices = layout.indices
     left_edges = layout.left_edges
     parts = []
     if indices.start > 0:
         folded_start = draw_folded_start(
-            mark,
+            annotation,
             count=min(length, indices.start),
             width=layout.start - _MARGIN - CELL_GAP,
             lines=2 if layout.has_caption_line else 1,
@@ -171,9 +173,11 @@ def _place_cells(mark: Mark, layout: CellLayout) -> list[_PlacedTile]:
         parts.append(_PlacedTile(_MARGIN, folded_start))
     for index, x, width in zip(indices, left_edges, layout.widths, strict=False):
         if index < length:
-            parts.append(_PlacedTile(x, draw_cell(mark, index, width, layout.has_caption_line)))
+            parts.append(
+                _PlacedTile(x, draw_cell(annotation, index, width, layout.has_caption_line))
+            )
     if length > indices.stop:
-        parts.append(_PlacedTile(left_edges[-1], draw_folded_end(mark, indices.stop)))
+        parts.append(_PlacedTile(left_edges[-1], draw_folded_end(annotation, indices.stop)))
     return parts
 
 

@@ -1,6 +1,6 @@
-"""Plans a table: which marks get a column within a given width, and how wide each column is.
+"""Plans a table: which annotations get a column within a given width, and how wide each column is.
 
-A mark that gets no column becomes a *note*: it stands with its name in the last column.
+An annotation that gets no column becomes a *note*: it stands with its name in the last column.
 """
 
 from __future__ import annotations
@@ -141,7 +141,7 @@ def _count_devices_with(survey: TableSurvey, key: AnnotationKey) -> int:
 
 
 def _rank_annotations(survey: TableSurvey) -> list[AnnotationKey]:
-    """Sort the marks by their claim to a column: cells first, then those of the most devices."""
+    """Sort the annotations by their claim to a column: cells first, then those of the most devices."""
     return sorted(
         survey.annotation_keys,
         key=lambda key: (key.kind != "cells", -_count_devices_with(survey, key)),
@@ -149,7 +149,7 @@ def _rank_annotations(survey: TableSurvey) -> list[AnnotationKey]:
 
 
 def _limit_column_count(survey: TableSurvey, device_count: int) -> int:
-    """Return how many marks may have a column. In a large, sparse table, only cells get one."""
+    """Return how many annotations may have a column. In a large, sparse table, only cells get one."""
     keys = survey.annotation_keys
     filled_entries = sum(_count_devices_with(survey, key) for key in keys)
     is_sparse = filled_entries < _SPARSE_SHARE * device_count * len(keys)
@@ -175,7 +175,7 @@ def _make_plan(
     space: _TableSpace,
     has_name_column: bool,
 ) -> TablePlan | None:
-    """Return the plan in which the marks in `note_keys` are notes, or None if it is too wide."""
+    """Return the plan in which the annotations in `note_keys` are notes, or None if it is too wide."""
     lines = space.lines
     demands = _collect_demands(survey, note_keys, lines, has_name_column)
     note_widths = _collect_note_widths(survey, note_keys)
@@ -203,7 +203,7 @@ def _make_plan(
 def _collect_demands(
     survey: TableSurvey, note_keys: Sequence[AnnotationKey], lines: int, has_name_column: bool
 ) -> dict[AnnotationKey, WidthDemand]:
-    """Return the demands of the columns from left to right, without the marks that are notes."""
+    """Return the demands of the columns from left to right, without the annotations that are notes."""
     name_demand = demand_exactly(survey.name_width)
     demands = {}
     for key, column in survey.columns.items():

@@ -51,7 +51,7 @@ _ROUNDING_TOLERANCE = 0.01
 class DeviceStatus(NamedTuple):
     """A few words on the state of a device: its role, or a condition such as ``crashed``.
 
-    It is drawn as a badge if it has a `fill`. If it comes from a `mark`, a click selects that mark.
+    It is drawn as a badge if it has a `fill`. If it comes from a `mark`, a click selects that annotation.
     """
 
     text: str
@@ -122,7 +122,9 @@ def _build_device_row(view: DeviceView, link_problem: str) -> DeviceRow:
         name="" if is_kind_redundant(view) else kind,
         statuses=_list_statuses(view, link_problem),
         end_text=view.condition if _has_ended_normally(view) else "",
-        marks=tuple(mark for mark in view.marks if mark.kind not in ("role", "holds")),
+        marks=tuple(
+            annotation for annotation in view.marks if annotation.kind not in ("role", "holds")
+        ),
         text="" if view.text == kind else view.text,
     )
 
@@ -140,9 +142,14 @@ def _list_statuses(view: DeviceView, link_problem: str) -> tuple[DeviceStatus, .
         statuses.append(DeviceStatus(link_problem, ink="bad", bold=True))
     if "crashed" not in view.flags:  # A crashed leader must not look like a leader.
         statuses += [
-            DeviceStatus(mark.text, fill=choose_role_fill(mark), bold=mark.bold, mark=mark)
-            for mark in view.marks
-            if mark.kind == "role"
+            DeviceStatus(
+                annotation.text,
+                fill=choose_role_fill(annotation),
+                bold=annotation.bold,
+                mark=annotation,
+            )
+            for annotation in view.marks
+            if annotation.kind == "role"
         ]
     is_repetition = any(view.condition.startswith(status.text) for status in statuses)
     if view.condition and not is_repetition and not _has_ended_normally(view):
@@ -150,7 +157,9 @@ def _list_statuses(view: DeviceView, link_problem: str) -> tuple[DeviceStatus, .
         ink = "inside" if is_inside else "muted"
         statuses.append(DeviceStatus(view.condition, ink, bold=is_inside))
     statuses += [
-        DeviceStatus(f"holds {mark.name}", mark=mark) for mark in view.marks if mark.kind == "holds"
+        DeviceStatus(f"holds {annotation.name}", mark=annotation)
+        for annotation in view.marks
+        if annotation.kind == "holds"
     ]
     return tuple(statuses)
 
@@ -177,7 +186,7 @@ def draw_statuses(row: DeviceRow, width: float, lines: int, with_name: bool) -> 
 
 @lru_cache(maxsize=1024)
 def _draw_status(status: DeviceStatus, width: float) -> Tile:
-    """Draw a status on one line. One that comes from a mark is clickable, and shows changes."""
+    """Draw a status on one line. One that comes from an annotation is clickable, and shows changes."""
     if status.fill:
         text = fit_text(status.text, width - BADGE_PADDING + _ROUNDING_TOLERANCE, status.bold)
         (tile,) = draw_badge(text, width, status.fill, status.bold)
@@ -190,32 +199,41 @@ def _draw_status(status: DeviceStatus, width: float) -> Tile:
 
 
 @lru_cache(maxsize=4096)
-def draw_column_value(mark: Mark, width: float, lines: int, context: AnnotationContext) -> Tile:
-    """Draw a mark other than cells for its own column, where the heading has its name."""
-    if mark.kind == "values":
+def draw_column_value(
+    annotation: Mark, width: float, lines: int, context: AnnotationContext
+) -> Tile:
+    """Draw an annotation other than cells for its own column, where the heading has its name."""
+    if annotation.kind == "values":
         # One highlight covers all lines of the value, instead of one for each line.
-        parts = draw_annotation_value(replace(mark, changed=False), width, context, lines)
-        tile = highlight(stack_vertically(parts, ALIGN_CENTER, _LINE_GAP), mark.changed, rim=0.2)
-        return make_clickable(tile, mark)
-    parts = draw_annotation_value(mark, width, context, lines)
-    if mark.kind == "pips" and lines == 1:
+        parts = draw_annotation_value(replace(annotation, changed=False), width, context, lines)
+        tile = highlight(
+            stack_vertically(parts, ALIGN_CENTER, _LINE_GAP), annotation.changed, rim=0.2
+        )
+        return make_clickable(tile, annotation)
+    parts = draw_annotation_value(annotation, width, context, lines)
+    if annotation.kind == "pips" and lines == 1:
         count_text = parts[-1]  # "2 of 3" is enough without the pips above it.
         parts = (count_text,)
-    return make_clickable(stack_vertically(parts, ALIGN_CENTER, _LINE_GAP), mark)
+    return make_clickable(stack_vertically(parts, ALIGN_CENTER, _LINE_GAP), annotation)
 
 
-def is_blank(mark: Mark) -> bool:
-    """Return whether a mark has no value, and has not just lost one."""
-    has_text = mark.text not in ("", NO_VALUE)
-    return not (has_text or mark.cells or mark.numbers or mark.changed)
+def is_blank(annotation: Mark) -> bool:
+    """Return whether an annotation has no value, and has not just lost one."""
+    has_text = annotation.text not in ("", NO_VALUE)
+    return not (has_text or annotation.cells or annotation.numbers or annotation.changed)
 
 
 @lru_cache(maxsize=2048)
-def draw_note(mark: Mark, width: float, context: AnnotationContext) -> Rows:
-    """Draw a mark with its name, for a table in which it has no column. Pips become a text."""
-    if mark.kind == "pips":
-        mark = Mark("values", mark.name, describe_annotation_value(mark), changed=mark.changed)
-    return draw_annotation(mark, width, context)
+def draw_note(annotation: Mark, width: float, context: AnnotationContext) -> Rows:
+    """Draw an annotation with its name, for a table in which it has no column. Pips become a text."""
+    if annotation.kind == "pips":
+        annotation = Mark(
+            "values",
+            annotation.name,
+            describe_annotation_value(annotation),
+            changed=annotation.changed,
+        )
+    return draw_annotation(annotation, width, context)
 
 
 class _Note(NamedTuple):
@@ -224,14 +242,20 @@ class _Note(NamedTuple):
 
 
 def draw_notes(
-    row: DeviceRow, marks: Sequence[Mark], width: float, lines: int, context: AnnotationContext
+    row: DeviceRow,
+    annotations: Sequence[Mark],
+    width: float,
+    lines: int,
+    context: AnnotationContext,
 ) -> tuple[Tile, list[Rows]]:
     """Draw the `marks` that have no column, and the row's own text, into the last column.
 
-    Return that tile and the notes that did not fit. Changed marks are the last to be left out.
+    Return that tile and the notes that did not fit. Changed annotations are the last to be left out.
     """
     notes = [
-        _Note(draw_note(mark, width, context), mark.changed) for mark in marks if not is_blank(mark)
+        _Note(draw_note(annotation, width, context), annotation.changed)
+        for annotation in annotations
+        if not is_blank(annotation)
     ]
     if row.text:
         notes.append(_Note(draw_wrapped_text(row.text, width, most=lines), is_changed=False))

@@ -89,7 +89,7 @@ def _round_up_to_half(width: float) -> float:
 class ColumnSurvey:
     """What a column has needed so far, in rows of one line and in taller rows.
 
-    `note_widths` has, for each device that has had the mark, the width of the mark with its name.
+    `note_widths` has, for each device that has had the annotation, the width of the annotation with its name.
     """
 
     first_step: int
@@ -106,7 +106,7 @@ def find_used_columns(rows: Sequence[DeviceRow]) -> set[AnnotationKey]:
     """Return the columns in which at least one of the rows has an entry."""
     keys: set[AnnotationKey] = set()
     for row in rows:
-        keys.update(get_annotation_key(mark) for mark in row.marks)
+        keys.update(get_annotation_key(annotation) for annotation in row.marks)
         if row.name or row.statuses:
             keys.add(STATUS_COLUMN)
     return keys
@@ -130,7 +130,7 @@ class TableSurvey:
 
     @property
     def annotation_keys(self) -> list[AnnotationKey]:
-        """The keys of all columns that show a mark, from left to right."""
+        """The keys of all columns that show an annotation, from left to right."""
         return [key for key in self.columns if key != STATUS_COLUMN]
 
     def add_step(
@@ -146,15 +146,15 @@ class TableSurvey:
             return
         self._latest_rows = rows
         old_widths = self._snapshot_widths()
-        # The statuses come first, so that a new column for them stands left of new marks.
+        # The statuses come first, so that a new column for them stands left of new annotations.
         for row in changed_rows.values():
             self._add_statuses(row, step_number)
         for device, row in changed_rows.items():
             if row.text:
                 width = min(_MAX_NOTE_WIDTH, math.ceil(measure_rounded(row.text)))
                 self.text_widths[device] = max(width, self.text_widths.get(device, 0))
-            for mark in row.marks:
-                self._add_annotation(device, mark, step_number, context)
+            for annotation in row.marks:
+                self._add_annotation(device, annotation, step_number, context)
         if self._snapshot_widths() != old_widths:
             self.revision += 1
 
@@ -199,11 +199,11 @@ class TableSurvey:
         column.in_two_lines = column.in_one_line  # A status is never wrapped.
 
     def _add_annotation(
-        self, device: int, mark: Mark, step_number: int, context: AnnotationContext
+        self, device: int, annotation: Mark, step_number: int, context: AnnotationContext
     ) -> None:
-        """Widen the column of a mark as needed for its value at one device."""
-        column = self._ensure_column(get_annotation_key(mark), step_number)
-        needs = _measure_annotation(mark, context, self._expects_growth)
+        """Widen the column of an annotation as needed for its value at one device."""
+        column = self._ensure_column(get_annotation_key(annotation), step_number)
+        needs = _measure_annotation(annotation, context, self._expects_growth)
         column.in_one_line = column.in_one_line.combine(needs.in_one_line)
         column.in_two_lines = column.in_two_lines.combine(needs.in_two_lines)
         column.note_widths[device] = max(needs.note_width, column.note_widths.get(device, 0))
@@ -217,25 +217,25 @@ class _AnnotationNeeds(NamedTuple):
 
 @lru_cache(maxsize=2048)
 def _measure_annotation(
-    mark: Mark, context: AnnotationContext, expects_growth: bool
+    annotation: Mark, context: AnnotationContext, expects_growth: bool
 ) -> _AnnotationNeeds:
-    """Return what a mark needs in a column with its heading, and its width as a note."""
-    min_width = min(_MAX_HEADING_WIDTH, measure_rounded(mark.name) + _HEADING_PADDING)
+    """Return what an annotation needs in a column with its heading, and its width as a note."""
+    min_width = min(_MAX_HEADING_WIDTH, measure_rounded(annotation.name) + _HEADING_PADDING)
     if expects_growth:
         min_width = max(min_width, _SPARE_VALUE_WIDTH)
 
     def measure_column(lines: int) -> WidthDemand:
-        if mark.kind == "cells":
-            demand = _measure_cells(mark, lines, expects_growth)
-        elif mark.kind == "pips":
-            demand = _measure_pips(mark, lines)
-        elif mark.kind == "dots":
-            demand = _measure_dots(mark, lines, context)
+        if annotation.kind == "cells":
+            demand = _measure_cells(annotation, lines, expects_growth)
+        elif annotation.kind == "pips":
+            demand = _measure_pips(annotation, lines)
+        elif annotation.kind == "dots":
+            demand = _measure_dots(annotation, lines, context)
         else:
-            demand = _measure_text_value(mark, lines, context)
+            demand = _measure_text_value(annotation, lines, context)
         return demand.combine(demand_exactly(min_width))
 
-    note_rows = () if is_blank(mark) else draw_note(mark, _MAX_NOTE_WIDTH, context)
+    note_rows = () if is_blank(annotation) else draw_note(annotation, _MAX_NOTE_WIDTH, context)
     note_width = math.ceil(max((row.width for row in note_rows), default=0))
     return _AnnotationNeeds(measure_column(lines=1), measure_column(lines=2), note_width)
 
@@ -245,53 +245,53 @@ def _measure_largest_count(count: int, total: int) -> float:
     return measure_rounded(f"{max(count, total)} of {total}", bold=True)
 
 
-def _measure_unwrapped(mark: Mark, context: AnnotationContext) -> float:
-    """Return the width of a mark's value on a single line."""
-    return draw_column_value(mark, _MAX_VALUE_WIDTH, lines=1, context=context).width
+def _measure_unwrapped(annotation: Mark, context: AnnotationContext) -> float:
+    """Return the width of an annotation's value on a single line."""
+    return draw_column_value(annotation, _MAX_VALUE_WIDTH, lines=1, context=context).width
 
 
-def _measure_pips(mark: Mark, lines: int) -> WidthDemand:
+def _measure_pips(annotation: Mark, lines: int) -> WidthDemand:
     """Return the demand of a count such as ``2 of 5``, which has pips above it in a tall row."""
-    count, total = mark.numbers
+    count, total = annotation.numbers
     width = _measure_largest_count(count, total)
     if lines > 1 and total <= MAX_DOTS:
         width = max(width, _PIP_WIDTH * total)
     return demand_exactly(width)
 
 
-def _measure_dots(mark: Mark, lines: int, context: AnnotationContext) -> WidthDemand:
+def _measure_dots(annotation: Mark, lines: int, context: AnnotationContext) -> WidthDemand:
     """Return the demand of a set of devices: a dot for each, or a count if there are too many."""
     device_count = len(context.labels)
     if device_count > MAX_DOTS:
         width = _measure_largest_count(device_count, device_count)
     else:
-        width = _measure_unwrapped(mark, context)
+        width = _measure_unwrapped(annotation, context)
         if lines > 1 and width > _WRAP_WIDTH:
             width = width / 2 + _PIP_WIDTH  # Two lines, of which one may have a dot more.
     return demand_exactly(width + _DOTS_PADDING)
 
 
-def _measure_text_value(mark: Mark, lines: int, context: AnnotationContext) -> WidthDemand:
+def _measure_text_value(annotation: Mark, lines: int, context: AnnotationContext) -> WidthDemand:
     """Return the demand of a value or a pointer, which can be wrapped or cut short."""
-    width = _measure_unwrapped(mark, context)
+    width = _measure_unwrapped(annotation, context)
     if lines > 1 and width > _WRAP_WIDTH:
         # The line break misses the middle of the text by at most half of the longest word.
-        word_widths = [measure_rounded(word, bold=True) for word in mark.text.split()]
+        word_widths = [measure_rounded(word, bold=True) for word in annotation.text.split()]
         wrapped_width = (width + max(word_widths, default=width)) / 2
         width = min(width, max(_WRAP_WIDTH, wrapped_width))
     return WidthDemand(minimum=min(width, _MIN_ELIDED_WIDTH), preferred=width + _TEXT_PADDING)
 
 
-def _measure_cells(mark: Mark, lines: int, expects_growth: bool) -> WidthDemand:
+def _measure_cells(annotation: Mark, lines: int, expects_growth: bool) -> WidthDemand:
     """Return the demand of a log or a queue: at least one cell, and at best all visible ones."""
-    length = count_cells(mark)
-    pitch = _estimate_cell_width(mark, lines, expects_growth) + CELL_GAP
-    cell_count = _estimate_future_length(mark) if expects_growth else length
+    length = count_cells(annotation)
+    pitch = _estimate_cell_width(annotation, lines, expects_growth) + CELL_GAP
+    cell_count = _estimate_future_length(annotation) if expects_growth else length
     preferred = min(cell_count, MAX_VISIBLE_CELLS) * pitch + CELL_GAP / 2
     if length > MAX_VISIBLE_CELLS:
         count = max(_MIN_MEASURED_COUNT, length)
         preferred += measure_folded_start(count) + measure_folded_end(count)
-    if mark.replaced and not expects_growth:
+    if annotation.replaced and not expects_growth:
         preferred += _REPLACED_NOTE_WIDTH
 
     folded_width = pitch + measure_folded_start(length) + measure_folded_end(length)
@@ -299,18 +299,18 @@ def _measure_cells(mark: Mark, lines: int, expects_growth: bool) -> WidthDemand:
     return WidthDemand(min(folded_width, unfolded_width), preferred)
 
 
-def _estimate_cell_width(mark: Mark, lines: int, expects_growth: bool) -> float:
-    """Return the width of a mark's widest cell, or a guess if it has no cells yet."""
-    if not mark.cells:
-        return _TYPICAL_LOG_CELL_WIDTH if expects_growth and is_log(mark) else MIN_CELL_WIDTH
+def _estimate_cell_width(annotation: Mark, lines: int, expects_growth: bool) -> float:
+    """Return the width of an annotation's widest cell, or a guess if it has no cells yet."""
+    if not annotation.cells:
+        return _TYPICAL_LOG_CELL_WIDTH if expects_growth and is_log(annotation) else MIN_CELL_WIDTH
     if lines == 1:
-        return max(measure_one_line_cell(cell) for cell in mark.cells)
-    return max(measure_cell(cell) for cell in mark.cells)
+        return max(measure_one_line_cell(cell) for cell in annotation.cells)
+    return max(measure_cell(cell) for cell in annotation.cells)
 
 
-def _estimate_future_length(mark: Mark) -> int:
+def _estimate_future_length(annotation: Mark) -> int:
     """Return the number of cells to leave space for. It grows in steps of two."""
-    length = count_cells(mark)
-    min_length = _SPARE_LOG_CELLS if is_log(mark) else _SPARE_QUEUE_CELLS
+    length = count_cells(annotation)
+    min_length = _SPARE_LOG_CELLS if is_log(annotation) else _SPARE_QUEUE_CELLS
     even_length = length + length % 2
     return max(even_length, min_length)

@@ -110,11 +110,11 @@ def explain_subject(
     `program` is the code of the original run, with which the replay detects later edits.
     """
     if subject.kind == subjects.CALL and subject.path[0] == APPEARANCE:
-        # A mark is traced like a value, whose text is computed from the device.
-        mark_name = subject.path[1]
-        mark_as_value = Subject(subjects.VALUE, subject.device, (f"“{mark_name}”",))
-        read = partial(_read_annotation, config.declared_lecture.picture, mark_name)
-        return queries.ask(config, mark_as_value, step, program=program, read=read)
+        # An annotation is traced like a value, whose text is computed from the device.
+        annotation_name = subject.path[1]
+        annotation_as_value = Subject(subjects.VALUE, subject.device, (f"“{annotation_name}”",))
+        read = partial(_read_annotation, config.declared_lecture.picture, annotation_name)
+        return queries.ask(config, annotation_as_value, step, program=program, read=read)
 
     why = queries.ask(config, subject, step, program=program)
     if subject.kind == subjects.DEVICE:
@@ -124,16 +124,16 @@ def explain_subject(
 
 
 def _read_annotation(picture: Picture, name: object, device: Any) -> str | None:
-    """Return the text of the mark that a device shows under a name, or None if it has none."""
+    """Return the text of the annotation that a device shows under a name, or None if it has none."""
     scheduler = active_scheduler()
     isolation = beside_run(scheduler) if scheduler else nullcontext()
     with isolation, only_reading(device):
         lecture_appearance = picture.marks(device) if picture.marks else None
-        lecture_marks = parse_annotations(lecture_appearance or {})
-        marks = merge_annotations(lecture_marks, parse_annotations(device.appearance()))
-    for mark in marks:
-        if mark.name == name:
-            return describe_annotation_value(mark)
+        lecture_annotations = parse_annotations(lecture_appearance or {})
+        annotations = merge_annotations(lecture_annotations, parse_annotations(device.appearance()))
+    for annotation in annotations:
+        if annotation.name == name:
+            return describe_annotation_value(annotation)
     return None
 
 

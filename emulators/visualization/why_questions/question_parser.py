@@ -1,4 +1,4 @@
-"""Parses the user's question (a typed text, a line of state, a mark or a message) into a subject.
+"""Parses the user's question (a typed text, a line of state, an annotation or a message) into a subject.
 
 This needs only the description of a step and the events up to it. A text is never evaluated.
 `format_question` goes the other way, from a subject to a sentence.
@@ -23,7 +23,7 @@ ValuePath = tuple[Hashable, ...]
 starts with its function, as in ``("run()", "votes")``."""
 
 APPEARANCE = "appearance"
-"""The method of a device that returns its marks. The subject of a mark is a call of it."""
+"""The method of a device that returns its annotations. The subject of an annotation is a call of it."""
 
 _NUMBER = r"\d{1,9}"
 _MESSAGE_QUESTION = re.compile(rf"message (?P<serial>{_NUMBER})(?:[ .](?P<field>\w+))?")
@@ -109,15 +109,15 @@ def _get_device_view(index: int, step: Step) -> DeviceView:
 
 
 def _parse_value(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subject:
-    """Return the subject for an attribute, a local variable or a mark of a device.
+    """Return the subject for an attribute, a local variable or an annotation of a device.
 
     Raises `UsageError` if the device has nothing of that name.
     """
     paths = _index_variables(view)
-    mark_names = [mark.name for mark in view.marks]
-    mark_name = text.removeprefix("mark ")
-    if text not in paths and mark_name in mark_names:
-        return make_annotation_subject(view.index, mark_name)
+    annotation_names = [annotation.name for annotation in view.marks]
+    annotation_name = text.removeprefix("mark ")
+    if text not in paths and annotation_name in annotation_names:
+        return make_annotation_subject(view.index, annotation_name)
 
     path = _parse_path(text)
     name = str(path[0])
@@ -126,7 +126,7 @@ def _parse_value(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subje
         scope = variable_path[:-1]  # the function of a local variable, and empty for an attribute
         return Subject(subjects.VALUE, view.index, scope + path)
 
-    suggestion = closest_match(name, paths) or closest_match(name, mark_names)
+    suggestion = closest_match(name, paths) or closest_match(name, annotation_names)
     has_crashed = any(row.kind == "crash" and row.device == view.index for row in rows)
     if has_crashed and not suggestion:  # the attribute may have existed before the crash
         return Subject(subjects.VALUE, view.index, path)
@@ -145,9 +145,9 @@ def _format_names(view: DeviceView) -> str:
 
 
 def list_askable_names(view: DeviceView) -> list[str]:
-    """Return the names of a device's attributes, local variables and marks, each once."""
+    """Return the names of a device's attributes, local variables and annotations, each once."""
     names = list(_index_variables(view))
-    names += [mark.name for mark in view.marks]
+    names += [annotation.name for annotation in view.marks]
     return list(dict.fromkeys(names))
 
 
@@ -241,7 +241,7 @@ def _convert_to_path(branch: Sequence[StateLine]) -> ValuePath:
 
 
 def make_annotation_subject(device: int, name: str) -> Subject:
-    """Return the subject for a mark, which is a value that the picture shows at a device."""
+    """Return the subject for an annotation, which is a value that the picture shows at a device."""
     return Subject(subjects.CALL, device, (APPEARANCE, name))
 
 
@@ -263,12 +263,12 @@ def choose_message_subject(
 def choose_receipt_subject(serial: int, receiver: DeviceView) -> Subject:
     """Choose what to ask about a message, given its receiver just after the receipt.
 
-    If an attribute or a mark has changed, the question is why the message was sent. Otherwise it is
+    If an attribute or an annotation has changed, the question is why the message was sent. Otherwise it is
     why the message was ignored.
     """
     attribute_lines = _count_attribute_lines(receiver.state)
     has_changed_attribute = any(change.line < attribute_lines for change in receiver.changed)
-    if has_changed_attribute or any(mark.changed for mark in receiver.marks):
+    if has_changed_attribute or any(annotation.changed for annotation in receiver.marks):
         return subjects.message(serial)
     return subjects.ignored(serial)
 
@@ -296,7 +296,7 @@ def format_question(subject: Subject, names: Names = NO_NAMES) -> str:
         return f"Where is {owner} waiting?"
     if kind == subjects.MISSING:
         return f"Why no {path[0]} from {owner}?"
-    # The name of a mark is quoted, because it may be a word such as "knows" that is not a noun.
+    # The name of an annotation is quoted, because it may be a word such as "knows" that is not a noun.
     name = f"“{path[-1]}”" if kind == subjects.CALL else _format_path(path)
     return f"Why does {name} have this value at {owner}?"
 
