@@ -318,7 +318,7 @@ def _summarize_cells(annotation: Mark) -> str | None:
 
 
 def _leave_out(_annotation: Mark) -> None:
-    """Stand in `_KINDS` for an output in which a kind does not appear."""
+    """Return None. `_KINDS` uses this function to leave a kind out of an output."""
 
 
 def merge_annotations(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
@@ -394,6 +394,8 @@ def _find_new_cells(old_annotation: Mark, annotation: Mark) -> list[int]:
     """Return the indices of the new cells in a queue or set. A cell that has moved is not new."""
     newly_skipped_count = max(0, annotation.skipped - old_annotation.skipped)
     old_cells = list(old_annotation.cells[newly_skipped_count:])
+    # With an unchanged length, cells are compared by position. Otherwise each old cell accounts for
+    # one equal cell, wherever that is now.
     if len(old_cells) == len(annotation.cells):
         return [index for index, cell in enumerate(annotation.cells) if cell != old_cells[index]]
     new_indices = []

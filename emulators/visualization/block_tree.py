@@ -110,6 +110,7 @@ def assign_rows(tree: Sequence[Block]) -> dict[str, int]:
     tips.sort(key=lambda block: (-block.height, -len(block.holders), block.name))
 
     rows: dict[str, int] = {}
+    # By row, the height of its leftmost block. A fork fits into a row if it ends before that.
     first_used_heights: dict[int, int] = {}
     for tip in tips:
         row = 0

@@ -65,7 +65,11 @@ def list_offers(step: Step, index: int) -> list[Offer]:
 
 
 def _collect_refusals(step: Step, device: int) -> dict[str, Refusal]:
-    """Return a device's refusals by action. A general one wins over one that is about values."""
+    """Return why a device refuses each action, by the name of the action.
+
+    An action may be refused twice. A refusal that holds for any values then replaces a refusal of
+    only the suggested values.
+    """
     refusals: dict[str, Refusal] = {}
     for refusal in step.refusals:
         if refusal.device != device:

@@ -60,7 +60,7 @@ class Shape(Struct, frozen=True, gc=False):
     ``#rrggbb``, or a name in the theme such as ``muted``, ``on_color`` or ``device 3``. `size` is
     the font size, `width` is that of the line, and `dash` is ``dashed``, ``dotted`` or empty.
 
-    A box with a `text` is invisible. It is the area in which a click selects the annotation of that name.
+    A box with a `text` is invisible. A click in it selects the annotation of that name.
     """
 
     kind: str

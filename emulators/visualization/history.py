@@ -292,6 +292,7 @@ class EventIndex:
         folding_order = self._folding_orders[-1]
         if event.kind in MESSAGE_STEP_KINDS and self.is_crowd:
             involved_devices = self._list_involved_devices(row, event)
+            # `folding_order` lists the unfolded devices, the least recently involved first.
             other_devices = [device for device in folding_order if device not in involved_devices]
             lanes = list(unfolded_devices)
             for device in involved_devices:
@@ -448,7 +449,10 @@ def _get_last_word(text: str) -> str:
 
 
 def _find_span_to_end(open_spans: Sequence[Span], kind: str, event: EventRow) -> Span | None:
-    """Return the open span of some kind that an event ends: one with its text, or the oldest."""
+    """Return the open span of some kind that an event ends, or None if its device has none.
+
+    A span with the same text as the event is preferred. Otherwise the oldest span ends.
+    """
     candidates = [span for span in open_spans if span.kind == kind and span.device == event.device]
     for span in candidates:
         if span.text == event.text:

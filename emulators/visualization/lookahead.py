@@ -242,6 +242,7 @@ class Lookahead:
         emulator = self._emulator
         baseline_step = number - lead_in
         if narrator is not None and emulator is not None:
+            # A copy that is far behind only counts the steps in between, without describing them.
             if baseline_step > narrator.step_count:
                 self._skip_to(stepper, baseline_step)
             if number > max(self._baseline_step, narrator.last_settled_step):
@@ -345,9 +346,10 @@ def _find_step_before_batch(stepper: Stepper, number: int) -> int:
 
 
 def _iter_turn_backward(trace: Trace, skip: int) -> Iterator[Event]:
-    """Go backward through a trace, and yield the steps that one device took at one time.
+    """Yield the events of the steps in one turn of a device, the latest first.
 
-    The first of them is the latest step, not counting the last `skip` ones.
+    The last `skip` steps of the trace are ignored. The turn consists of the step before those, and
+    of all directly preceding steps with the same device and the same time.
     """
     events = (trace[index] for index in reversed(range(len(trace))))
     step_events = (event for event in events if is_step_event(event))

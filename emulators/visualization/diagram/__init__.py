@@ -2,7 +2,7 @@
 
 Start with `layout`. `columns` gives each event a position, which `axis` and `grid` turn into
 coordinates. `visible` selects what is in view. `background`, `arrows` and `events` draw it.
-`annotations` and `message_labels` choose the texts, for which `labels` finds free places.
+`event_labels` and `message_labels` choose the texts, for which `labels` finds free places.
 
 All lengths are in em. An event is identified by its row, which is its index in the run's history.
 """

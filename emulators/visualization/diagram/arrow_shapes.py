@@ -96,6 +96,7 @@ def _draw_mesh(
     """
     shapes = []
     for line in sorted(lines, key=attrgetter("arrow.end")):
+        # An arc is always drawn in full. A straight arrow without its head is a plain line.
         if with_heads or line.rise:
             shapes += _draw_arrow(visible, line, labels, is_hairline=True)
         else:

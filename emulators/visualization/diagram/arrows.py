@@ -119,6 +119,7 @@ def _assign_weights(visible: VisibleEvents) -> dict[int, int]:
 def _lay_out_arrow(visible: VisibleEvents, arrow: Arrow, weight: int) -> ArrowLine | None:
     """Return the line for a message, or None if it is out of view or would only be clutter."""
     grid = visible.grid
+    # The arrow knows the message's final fate, which may still lie ahead at this step.
     if arrow.end is not None and arrow.end < grid.axis.row_count:
         last_row = arrow.end
         fate = arrow.fate
@@ -165,10 +166,11 @@ def _is_clutter(visible: VisibleEvents, arrow: Arrow, fate: str) -> bool:
 
 
 def _is_in_broadcast(visible: VisibleEvents, arrow: Arrow) -> bool:
-    """Return whether a message is one of several equal ones that have been sent so far."""
+    """Return whether a message is part of a broadcast of which several sends have happened."""
     is_first_of_group = arrow.group == arrow.start
     if not is_first_of_group:
         return True
+    # The first message counts only once the next event has sent a second copy.
     next_row = arrow.start + 1
     if next_row >= visible.grid.axis.row_count:
         return False
@@ -268,7 +270,11 @@ def _find_stop_at_partition(
 
 
 def _find_relation(visible: VisibleEvents, arrow: Arrow, fate: str) -> str:
-    """Return a message's causal relation to the selected event. Only a received one is a cause."""
+    """Return a message's causal relation to the selected event.
+
+    A message is in the future if its send is, and in the past if its receipt is. Any other message
+    counts as concurrent.
+    """
     if visible.find_relation(arrow.origin) in (SELECTED, FUTURE):
         return FUTURE
     if fate == RECEIVED:

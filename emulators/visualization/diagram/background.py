@@ -276,6 +276,8 @@ def _sample_densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[_
     for start in range(first_column, end_column, bucket_size):
         stop = min(end_column, start + bucket_size)
         counts = _count_events_by_lane(visible, axis, range(start, stop))
+        # A single column is sampled where its points begin and end, and a larger bucket in its
+        # middle.
         if bucket_size == 1:
             positions = [start, stop - _COLUMN_END_WITHOUT_POINTS]
         else:

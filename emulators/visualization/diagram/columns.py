@@ -189,6 +189,7 @@ class ColumnLayout:
             return self._place_loss(event, send_row)
         if kind in _IN_TRANSIT_KINDS and send_row is not None:
             return self.positions[send_row]
+        # Any other event of the network stands at the latest position so far.
         if event.device is None or kind in _IN_TRANSIT_KINDS or kind == "lose":
             return max(self._max_position, self._limits.min_column)
         return None
@@ -240,7 +241,11 @@ class ColumnLayout:
     # -- events of devices
 
     def _place_on_lane(self, row: int, event: EventRow, send_row: int | None) -> _LanePoint:
-        """Return the point for an event: its device's last one if it can join, or a new one."""
+        """Return the point on its device's lane at which an event is drawn.
+
+        The event shares the device's last point if it belongs with the events there, and if that
+        point is far enough to the right. Otherwise it gets a new point further right.
+        """
         points = self._points_by_device[event.device]
         is_receipt = event.kind == "receive"
         trigger_sender = event.source if is_receipt else None
@@ -267,6 +272,7 @@ class ColumnLayout:
 
         if position <= last_point.position:
             position = self._compute_next_position(last_point.position)
+        # Moving an overtaken message to the next column makes the two arrows cross visibly.
         if is_receipt and self._is_overtaken(event, send_row, position):
             position = math.floor(position) + 1
         return _LanePoint(position, row, event.time, event, trigger_sender)
@@ -287,6 +293,8 @@ class ColumnLayout:
                 return self._compute_next_position(send_position)
             return position
 
+        # In an asynchronous network, a message takes at least one column. An event that is not a
+        # reaction, such as a timeout, comes no earlier than the newest column.
         if send_position is not None:
             column_after_send = math.floor(send_position) + 1
             position = max(position, column_after_send, self._find_recent_column(event.time))
@@ -310,7 +318,11 @@ class ColumnLayout:
         return position
 
     def _find_recent_column(self, time: int) -> int:
-        """Return the first column after all events that are over two average message delays old."""
+        """Return the first column that lies to the right of all old events.
+
+        An event is old if it happened more than two average message delays before `time`. Using
+        this column as a lower bound keeps a late event from being drawn among much earlier ones.
+        """
         receipt_count = len(self._delay_sums) - 1
         if receipt_count:
             max_age = 2 * self._delay_sums[-1] / receipt_count

@@ -108,7 +108,8 @@ def place_near(point: Point, clearance: float, cost: float = 0.0) -> PlaceFinder
 def place_between(left: float, right: float, y: float, shares: Sequence[float]) -> PlaceFinder:
     """Propose places on a horizontal stretch, or none if the label does not fit into it.
 
-    A share of 0 aligns the label with the left end, and a share of 1 with the right end.
+    There is one place for each of the `shares`. A share of 0 aligns the label with the left end,
+    and a share of 1 with the right end.
     """
 
     def find_places(width: float, height: float) -> Iterator[LabelPlace]:

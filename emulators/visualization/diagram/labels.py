@@ -114,6 +114,7 @@ class LabelPlacer:
         """
         placement = self._find_cheapest(label)
         cost = math.inf if placement is None else placement.cost
+        # A cost this high means that the label is truncated, badly covered, or has no place at all.
         if label.anchor is not None and cost >= COST_OF_NEEDLESS_TRUNCATION:
             anywhere = place_anywhere(label.anchor, self.area)
             relaxed_label = label._replace(

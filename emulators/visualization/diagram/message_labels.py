@@ -165,7 +165,11 @@ class MessageLabeler:
                 self._label_prominent_arrow(line, is_fan_uniform)
 
     def _separate_prominent_arrows(self) -> list[_ProminentArrow]:
-        """Return the arrows that stand out, and set the others aside for `label_other_messages`."""
+        """Return the arrows that stand out, and add the other fans to `_unlabeled_fans`.
+
+        A fan is the set of arrows that leave one point. `label_other_messages` later labels the
+        fans that are set aside here.
+        """
         prominent_arrows = []
         for fan in self._fans:
             prominent_lines = [line for line in fan if line.weight != ORDINARY]
@@ -199,7 +203,11 @@ class MessageLabeler:
     # -- other messages
 
     def label_other_messages(self) -> None:
-        """Label broadcasts and then single messages, as far as there is room."""
+        """Label broadcasts and then single messages, as far as there is room.
+
+        A scrolling diagram stops after a few attempts, or once it has enough labels. The same text
+        is written only a few times.
+        """
         max_attempts = _MAX_ATTEMPTS_IF_CROWDED if self.is_crowded else _MAX_ATTEMPTS
         attempts = 0
         for text, lines, describes_whole_fan in self._iter_proposals():
@@ -234,7 +242,12 @@ class MessageLabeler:
         return not _is_visible_broadcast(fan), not involves_selected_device, -first_arrow.start
 
     def _propose_texts(self, fan: _Fan) -> list[_Proposal]:
-        """Return one text for all arrows of a fan if possible, or else one for each message."""
+        """Return the labels to try for a fan, which is the arrows that leave one point.
+
+        If the messages have the same text, or begin with the same words, one label describes them
+        all. Otherwise each distinct text gets a label. The picture of a failure never merges
+        different texts.
+        """
         grid = self._grid
         if not grid.is_fitted and not fan[0].has_tail:
             # Of the arrows from before the left edge, only a late message's is long enough.

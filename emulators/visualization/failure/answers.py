@@ -12,10 +12,11 @@ from emulators.visualization.failure.past_events import PastEvents
 
 
 def find_answer_sources(past: PastEvents, call: EventRow, answer: EventRow) -> set[int]:
-    """Return the devices behind the `answer` to an operation that began at `call`.
+    """Return the devices that have supplied the `answer` to an operation that began at `call`.
 
-    If the client has asked several devices itself, these are the sources. Otherwise they are the
-    device that first sent the answer and those that it has asked. Forwarders do not count.
+    If the client has asked several devices itself, those are the sources. Otherwise the sources are
+    the device that first sent the answer, and the devices that this sender has consulted. A device
+    that has only forwarded the answer does not count.
     """
     origin = _find_origin(past, call, answer)
     sources = set() if origin is answer else _find_repliers(past, call, answer)

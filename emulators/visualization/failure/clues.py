@@ -79,7 +79,8 @@ def find_invocations(past: PastEvents, offending: Iterable[Clue], names: Names) 
 def find_open_requests(past: PastEvents, device: int, waits: Iterable[Wait]) -> list[Clue]:
     """Return where a device has asked for the critical section, and its unanswered requests.
 
-    The result is empty if it has entered since, or has never asked.
+    `waits` pairs each waiting device with a device that blocks it. The result is empty if the
+    device has entered since it asked, or has never asked.
     """
     blockers = [other for waiter, other in waits if waiter == device]
     request_by_blocker: dict[int | None, Clue] = {}

@@ -107,6 +107,7 @@ class FailureDescriber:
         blamed_devices = self._select_devices(_choose_blamed(violation, mentioned_devices))
         named_devices = self._select_devices([*blamed_devices, *mentioned_devices])
 
+        # The diagram blames the offending events, and shows the context without blame.
         offending = self._find_offending_events(past, violation)
         if not offending and (clue := self._find_cause_of_change(past, violation, title, step)):
             offending = [clue]
@@ -115,6 +116,7 @@ class FailureDescriber:
         else:
             context = find_subject_events(past, violation, blamed_devices)
 
+        # A violation at the end means that something never happened, which a fault may explain.
         if violation.at_end:
             faults = setbacks_of(self._result, devices_mentioned_in(reason))
             offending += self._find_fault_events(past, faults)
@@ -226,6 +228,8 @@ class FailureDescriber:
             context += find_open_requests(past, device, waits)
         offending = [clue for clue in context if clue.row.kind == "ask"]
 
+        # If nobody has asked for the critical section, show where each device stopped. If some have
+        # asked and no fault is to blame, their last replies show who holds which vote.
         if not offending:
             context += find_last_events(past, followed_devices, note="waits from here on")
         elif not faults:
@@ -245,9 +249,10 @@ class FailureDescriber:
         return tuple(index for index in self._run.ids if index in candidates)
 
     def _make_clue(self, past: PastEvents, event: RawEvent, note: str = "") -> Clue | None:
-        """Return the row of an event with a note, by default the usual one, or None without a row.
+        """Pair the row of an event with a note for the diagram. Return None if it has no row.
 
-        A call of a method has no row, and borrows that of a neighboring event.
+        An empty `note` is replaced by the usual wording for the event. A call of a method has no
+        row, so it borrows the row of a neighboring event.
         """
         kind, time, device, subject = event
         if kind == CALL:
@@ -294,8 +299,9 @@ class FailureDescriber:
 def _choose_blamed(violation: Violation, mentioned_devices: Iterable[int]) -> set[int | None]:
     """Return the devices to blame for a violation, given those that its text mentions.
 
-    Devices that are both mentioned and involved in its events come first, then those that are only
-    mentioned, and then those that are only involved. At the end of a run, a mention is enough.
+    The suspects are the mentioned devices, and the device whose attribute has changed. For a
+    violation during the run, suspects that take part in its events are blamed alone, if there are
+    any. If there is no suspect at all, the devices of the events are blamed.
     """
     involved_devices: set[int | None] = {device for _, _, device, _ in violation.events}
     suspects: set[int | None] = set(mentioned_devices)

@@ -295,7 +295,10 @@ def apply_findings(step: Step, findings: RunFindings) -> Step:
 
 
 def _lead_with_event(step: Step, event: EventRow) -> Step:
-    """Make an event the headline of a step if it happens there, but on another device."""
+    """Make an event the headline of its step, if a device other than the actor has the event.
+
+    The previous headline moves into the aside. Any other step is returned unchanged.
+    """
     if event.step != step.number or event.device == step.actor:
         return step
     headline = build_event_sentence(event, collect_device_names(step.devices))
@@ -342,7 +345,11 @@ def _apply_verdict(end: Step, verdict: RunVerdict) -> Step:
 
 
 def _completes_violation(end: Step, verdict: RunVerdict) -> bool:
-    """Return whether the failure is at the end, though a property was violated during the run."""
+    """Return whether the last events of the run have caused its failure.
+
+    That is so if the failure lies in the final step, and some property was violated by an event
+    rather than by the check at the end.
+    """
     if end.failure is None or end.failure.step != end.number:
         return False
     return any(

@@ -96,9 +96,10 @@ class _EventSelection:
         return self.add_all(candidates)
 
     def add_triggers(self, receipts: Iterable[EventRow]) -> list[EventRow]:
-        """Go one message back in each chain, and return the receipts that this selects.
+        """Select the receipts that have triggered the messages in `receipts`, and return them.
 
-        For each of `receipts`, that is the receipt to which its sender reacted at once.
+        A receipt triggers a message if the device sends that message at the same time. Each call
+        thus goes one message further back in every chain of messages.
         """
         triggers = []
         for receipt in receipts:
@@ -186,10 +187,11 @@ def build_focus(
 
 
 def _find_decisive_event(past: PastEvents, last: EventRow, is_missing: bool) -> EventRow | None:
-    """Return the message or the response that completes a failure, given its `last` event.
+    """Return the message or the response that completes a failure, or None.
 
-    That is the event itself if possible, and otherwise the receipt that has led to it. A device
-    that acts long after its last receipt has missed a message, or needed none.
+    `last` is the last offending event. It is decisive itself if it is a message or a response.
+    Otherwise the receipt that has just led to it is decisive, or else a lost message that the
+    device has missed. If the failure is that something `is_missing`, only a loss can be decisive.
     """
     if last.kind == "lose":
         return last
@@ -227,9 +229,10 @@ def _connect_named_devices(
     named_devices: Sequence[int],
     is_missing: bool,
 ) -> None:
-    """Select messages that link the main `events` to devices which are only named in the failure.
+    """Select messages that link the main `events` to the other devices that a failure names.
 
-    If something `is_missing`, these are messages to those devices, and otherwise from them.
+    If the failure is that something `is_missing`, these are the reactions that were sent to those
+    devices. Otherwise they are the last messages that came from those devices.
     """
     acting_devices = {event.device for event in events}
     absent_devices = [device for device in named_devices if device not in acting_devices]

@@ -55,9 +55,10 @@ class PastEvents:
         return lane[_count_before(lane, event.row + 1) :]
 
     def find_nearest(self, device: int, row: int, time: int) -> EventRow | None:
-        """Return an event to stand for something that a device does at a time, just before a row.
+        """Return the event that stands in for an action without a row, such as a method call.
 
-        That is what it has just received, or else what it sends at once, or else its last event.
+        The device acts at `time`, just before the row number `row`. The result is the message that
+        it has just received, or else the message that it sends at once, or else its previous event.
         """
         lane = self.lanes[device]
         index = _count_before(lane, row)
@@ -77,7 +78,10 @@ class PastEvents:
         return None
 
     def find_missed_message(self, device: int | None, row: int) -> EventRow | None:
-        """Return the last loss of a message to a device before a row, if none has come since."""
+        """Return the latest loss of a message to a device before a row number.
+
+        Return None if there is no such loss, or if the device has received a message since.
+        """
         for event in reversed(self.rows[:row]):
             if event.destination != device:
                 continue

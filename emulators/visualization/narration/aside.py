@@ -102,7 +102,7 @@ def _describe_later_work(draft: HeadlineDraft) -> Sentence:
 
 
 def _describe_changes(view: DeviceView, include_attributes: bool) -> Sentence:
-    """Say which annotations of a device have changed. If none has, attributes may be named instead."""
+    """Say which annotations have changed. If none has, attributes may be named instead."""
     changes = _list_changed_annotations(view)
     if not changes and include_attributes:
         changes = _list_changed_attributes(view)

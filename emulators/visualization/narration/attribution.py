@@ -57,11 +57,13 @@ class StepPlan(NamedTuple):
 def find_causes_of_changes(
     segments: Sequence[WorkSegment], stored: Collection[int], dropped: Collection[int]
 ) -> list[MessageIndices]:
-    """Return, for each segment, the messages that may have caused its changes.
+    """Return, for each segment of a device's work, the messages that may have caused its changes.
 
-    A segment has no causes if it changes nothing, or if it follows the work on all messages.
-    `stored` are the messages that are still in a collection at the end. `dropped` are those that
-    the device never got to, because it left its loop early.
+    If the tracer has seen the device work on some messages, those are "in hand" and are the causes.
+    Otherwise every message that may still need handling is a possible cause. A segment has no
+    causes if it changes nothing, or if it follows the work on all messages. `stored` are the
+    messages that are still in a collection at the end. `dropped` are the messages that the device
+    never got to, because it left its loop early.
     """
     message_count = segments[-1].received_count
     received_count = 0
@@ -91,12 +93,15 @@ def find_causes_of_changes(
                 untouched = NO_MESSAGES
                 set_aside |= segment.newly_stored
         elif handled_later:
+            # The device is between two messages, so any message so far may be the cause.
             causes = frozenset(range(received_count))
         else:
             causes = NO_MESSAGES
 
         # Sorting messages into a queue is not their effect if the device handles them afterward.
-        is_preparation = segment.only_queues and handled_later and segment.in_hand <= handled_later
+        is_preparation = (
+            segment.only_queues and handled_later and segment.in_hand.issubset(handled_later)
+        )
         if segment.has_changes and not is_preparation:
             causes_by_segment.append(causes)
         else:
@@ -119,8 +124,9 @@ def plan_receipt_steps(
 ) -> list[StepPlan]:
     """Return a plan for the step of each message from `first_message` on.
 
-    `causes_by_segment` is the result of `find_causes_of_changes`. The messages from
-    `last_group_start` on stay in one group even if their effects could be told apart.
+    Messages whose effects cannot be told apart form a group, and only the last step of a group
+    shows their combined effect. `causes_by_segment` is the result of `find_causes_of_changes`. The
+    messages from `last_group_start` on stay in one group even if their effects could be told apart.
     """
     last_message = segments[-1].received_count - 1
     effects = {index: causes for index, causes in enumerate(causes_by_segment) if causes}
@@ -156,7 +162,11 @@ def plan_receipt_steps(
 def _plan_end_of_group(
     segments: Sequence[WorkSegment], group: range, work: Sequence[int], previous: StepPlan
 ) -> StepPlan:
-    """Plan the last step of a group of messages, whose effects lie in the segments `work`."""
+    """Plan the last step of a group of messages, which shows their combined effect.
+
+    `work` has the indices of the segments with that effect, and `previous` is the plan for the step
+    before the group. The step usually shows the device as it is after the last of those segments.
+    """
     sends = _find_sends(segments)
     state_checkpoint = previous.state_checkpoint
     if work:
@@ -187,6 +197,8 @@ def plan_send_steps(segments: Sequence[WorkSegment], last_receipt: StepPlan) -> 
     previous = last_receipt
     for send, next_send in zip_longest(sends, sends[1:]):
         in_hand = segments[send].in_hand
+        # `end` is the checkpoint that the step shows: where the work on the messages in hand is
+        # over. If another send comes before that, the step stops at its own send instead.
         end = _find_turn(segments, send).stop if in_hand else len(segments)
         if next_send is not None and next_send < end:
             end = send

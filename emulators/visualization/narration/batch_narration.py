@@ -182,10 +182,11 @@ class BatchNarrator:
     def _include_remaining_work(
         self, step: Step, draft: HeadlineDraft, plan: StepPlan
     ) -> tuple[StepPlan, HeadlineDraft]:
-        """Change the plan and the draft of the last step so that it shows the device's final state.
+        """Change the plan and the draft of a batch's last step to show the device's final state.
 
-        Whatever follows the step's own work goes into an aside. But if it deserves the headline,
-        the step is no longer about any single message.
+        The device may go on working after the part that the step is planned to show. That later
+        work usually goes into the aside. If it has an outcome that deserves the headline, the step
+        is instead no longer about any single message.
         """
         end = len(self._checkpoints) - 1
         if plan.event_checkpoint == end:
@@ -271,9 +272,11 @@ class BatchNarrator:
         return None
 
     def _find_end_of_handling(self, plan: StepPlan) -> BatchCheckpoint | None:
-        """Return the checkpoint at which the device first answers a plan's messages, or is done.
+        """Return the checkpoint whose local variables the step of a receipt should show.
 
-        The result is None if the plan shows the final state, whose variables stay as they are.
+        That is where the device first answers the plan's messages, or else where it last finishes
+        working on them. The result is None if it never works on exactly those messages, or if the
+        plan shows the final state, whose variables stay as they are.
         """
         if plan.state_checkpoint == len(self._checkpoints) - 1:
             return None
@@ -289,7 +292,7 @@ class BatchNarrator:
     def _replace_actor_views(
         self, steps: Sequence[DraftedStep], views: Sequence[DeviceView]
     ) -> list[DraftedStep]:
-        """Give each step its new view of the device, and work out again whether an annotation changes."""
+        """Give each step its new view of the device, and recompute its `changes_mark`."""
         previous_devices = self._batch.views_before
         # Only at the first step can any other device have changed as well.
         indices_to_compare: Sequence[int] = range(len(previous_devices))
@@ -344,10 +347,11 @@ def _keep_items_until_sent(
 def _find_gap_start(
     item: Mark, view_before: DeviceView, views: Sequence[DeviceView], events: Sequence[EventRow]
 ) -> int:
-    """Return the index of the first step after which a device last held or received an item.
+    """Return the index of the step from which an item is missing until the device sends it.
 
-    `views` and `events` are those of the steps before the one that sends the item. If the device
-    never had the item or has already sent it away, the result is the number of these steps.
+    That is the step after the device last showed or received the item. `views` and `events` belong
+    to the steps before the send. If the device never had the item or has already sent it away,
+    there is no gap, and the result is the number of those steps.
     """
     step_count = len(views)
     for index in reversed(range(step_count)):
@@ -362,7 +366,7 @@ def _find_gap_start(
 
 
 def _list_held_items(annotations: Sequence[Mark]) -> list[Mark]:
-    """Return the annotations of things such as tokens, without highlights so that they compare equal."""
+    """Return the held items, such as tokens, without highlights so that they compare equal."""
     return [
         replace(annotation, changed=False)
         for annotation in annotations

@@ -46,6 +46,8 @@ def plan_batch(
     first_send = _find_first_send(checkpoints)
     segments_before_send = segments[:first_send]
 
+    # A stop or a violation has to stay at the last receipt's step. So all messages that may have
+    # caused it join the last group, whose effects that step shows.
     last_group_start = len(batch.receipts)
     if has_stop_event:
         last_group_start = _find_last_handled_message(segments_before_send)
@@ -58,6 +60,7 @@ def plan_batch(
         actions, checkpoints[last_plan.event_checkpoint], checkpoints[first_send]
     )
     has_outcome = any(action.kind in OUTCOME_KINDS for action in remaining_actions)
+    # For the same reason, that step has to show all the work up to the first send.
     if has_violation or has_stop_event or has_outcome:
         last_plan = _extend_plan(
             last_plan, segments_before_send, len(batch.receipts), has_stop_event

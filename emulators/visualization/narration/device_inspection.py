@@ -1,4 +1,4 @@
-"""Takes a snapshot of a device: its style, its annotations, its state and the line at which it stands.
+"""Takes a snapshot of a device: its style, its annotations, its state and its current line.
 
 This calls code of the student and of the lecture, which may fail or hang. A failure is shown in
 the picture and never ends the run.
@@ -181,7 +181,7 @@ class DeviceInspector:
 
 
 def _parse_appearance(result: Any, device_count: int | None = None) -> _Appearance:
-    """Divide the dictionary that an ``appearance()`` has returned into the style and the annotations."""
+    """Divide the result of an ``appearance()`` into the style and the annotations."""
     annotations = parse_annotations(result, device_count)
     style = {key: format_annotation_value(result[key]) for key in STYLE_KEYS if result.get(key)}
     return _Appearance(style, annotations)

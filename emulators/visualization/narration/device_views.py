@@ -107,7 +107,7 @@ def _describe_status(flags: Collection[str], place: Place | None) -> str:
 
 
 def is_text_redundant(view: DeviceView) -> bool:
-    """Return whether a device has annotations, and its text repeats one of them or is just "None"."""
+    """Return whether a device with annotations has a text that repeats one, or is just "None"."""
     if not view.text or not view.marks:
         return False
     if view.text == "None":

@@ -256,7 +256,11 @@ class Narrator(Observer, ProgramRewriter):
             self.output.add(self._get_current_step(), task.owner.index, text)
 
     def _can_skip_step(self, run: Simulation) -> bool:
-        """Return whether the step that begins needs only a row, and so do both its neighbors."""
+        """Return whether the step that begins can be recorded without being described.
+
+        Neither that step nor its two neighbors may be wanted, and nothing else may need its
+        details.
+        """
         if self._tracer.is_awake or self._handling.is_active:
             return False
         if run.is_user_acting or self._events_to_skip or len(self.rows) >= self._max_rows:
@@ -408,6 +412,7 @@ class Narrator(Observer, ProgramRewriter):
             self._handling.add_receipt(row, frames, has_baseline)
             return OpenStep(row, place)
 
+        # The step is a send, so the device is captured now, before it goes on.
         snapshot = self.scene.take_snapshot(device, frames)
         self._handling.add_send(row, frames, snapshot)
         follows_receipt = previous_row is not None and previous_row.kind == "receive"

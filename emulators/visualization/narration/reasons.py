@@ -94,7 +94,12 @@ class ReasonFinder:
             self._receiving_lines.add((frame.f_code.co_filename, frame.f_lineno))
 
     def add_send(self, device: int, execution: Execution | None, destination: object) -> None:
-        """Record which messages a send may answer. `execution` is None in untraced code."""
+        """Record which received messages a send answers, or may answer.
+
+        If the tracer knows the message that the device is handling, the send answers that message.
+        Otherwise the send answers the latest message if it goes to that message's sender, and is
+        only noted as a possible answer to the others. `execution` is None in untraced code.
+        """
         if execution is not None and execution.current_message is not None:
             self._answered_messages.add(execution.current_message)
             return
@@ -164,6 +169,7 @@ class ReasonFinder:
 
         test = self._find_blocking_test(cause, handling)
         last_cause = next(reversed(self._cause_by_step.values()))
+        # For the last message, the deciding condition may also come after the code that handles it.
         if test is None and cause is last_cause:
             was_only_received = all(execution is cause.taken_by for execution in handling)
             is_unhandled = is_queued or was_only_received
@@ -194,7 +200,11 @@ class ReasonFinder:
     def _find_blocking_test(
         self, cause: Cause, executions: Sequence[Execution]
     ) -> Execution | None:
-        """Return the last test that has held an answer back, in the innermost handler with one."""
+        """Return the execution of a condition that has kept a message from being answered, or None.
+
+        Of several such executions, the one that is nested most deeply in the message's handlers
+        wins, and then the latest.
+        """
         tests = [execution for execution in executions if self._is_blocking_test(execution, cause)]
         if not tests:
             return None
@@ -263,6 +273,8 @@ class ReasonFinder:
         if reads_message and len(variables) == 1:  # The only variable is the message itself.
             return False
 
+        # Variables that were assigned since the messages arrived are not state, and neither are
+        # parameters. Any other variable has kept its value from earlier.
         recent_statements = {test.statement, *self._find_receiving_statements(function)}
         for execution in self._history.executions[self._first_execution : test.number]:
             if execution.call is test.call:

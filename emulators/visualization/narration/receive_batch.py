@@ -261,6 +261,7 @@ class ReceiveBatch:
             self._in_hand = self._get_indices([cause])
         else:
             self._in_hand = NO_MESSAGES
+        # A glance is a use of the message within a single statement, as in a comprehension.
         self._is_glance = (
             cause is not None
             and execution is not None

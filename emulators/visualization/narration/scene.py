@@ -135,7 +135,11 @@ class Scene:
         self.surroundings = self.read_surroundings(miners, sent_blocks)
 
     def _update_snapshot(self, index: int, snapshot: DeviceSnapshot | None) -> None:
-        """Store a new snapshot of a device, taking one if none is given, and keep its baseline."""
+        """Store a new snapshot of a device, taking one if none is given.
+
+        The previous snapshot becomes the baseline against which changes are highlighted, unless the
+        device already has a baseline. After missed steps, the new snapshot is its own baseline.
+        """
         if snapshot is None:
             snapshot = self.take_snapshot(index, is_acting=False)
         snapshot = self._move_to_failure(index, snapshot)

@@ -186,9 +186,10 @@ def _find_changed_lines_of_parts(
 def _find_changed_lines_of_node(
     before: StateNode | None, now: StateNode, line: int
 ) -> list[Change]:
-    """Return the changed lines of a node that differs: those of its parts, or else its own `line`.
+    """Return the lines to highlight for a value that has changed, and that begins at `line`.
 
-    `before` is None if the node is new.
+    These are the lines of its changed parts if there are any, and otherwise its own line. `before`
+    is None if the value is new. The heading of a function is never highlighted.
     """
     if before is None:
         return [] if now.form == FUNCTION else [Change(line)]

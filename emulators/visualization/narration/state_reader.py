@@ -235,6 +235,7 @@ class DeviceStateReader:
         text = format_value(value, max_length)
         node = StateNode(form, text, (), parts, value_type=value_type, size=size, budget=budget)
         lay_out_lines(node, name, depth)
+        # Remember the constants, so that the next reading can take the shortcut above.
         if all(part.constant is not NOT_CONSTANT for part in parts.values()):
             node.constant_entries = entries
             if isinstance(value, (tuple, frozenset)):

@@ -124,10 +124,10 @@ class StepObserver(Observer):
     def _record_violations(
         self, event_position: RunPosition, change_position: RunPosition | None
     ) -> None:
-        """Record the position of each new violation.
+        """Record the position in the run of each violation that has newly appeared.
 
-        That is `change_position` if a change of attributes has caused it, where None means now.
-        Otherwise it is `event_position`.
+        A violation by an event gets `event_position`. A violation by a change of attributes gets
+        `change_position`, or the current position if that is None.
         """
         for checker in self._properties:
             violation = checker.violation

@@ -53,8 +53,9 @@ class StepTracer(Tracer):
     def begin_step(self, is_receipt: bool, continues_work: bool) -> None:
         """Trace the program until the next step, up to a limited number of executions.
 
-        Only a step that `continues_work` on messages inherits what the steps before it left over.
-        Otherwise its caption would depend on how long the tracer has been awake.
+        If the step `continues_work` on received messages, it also gets the executions that earlier
+        steps have not used. Any other step does not, or its description would depend on how long
+        the tracer has been awake.
         """
         if not continues_work and not is_receipt:  # A device may go on sending and never wait.
             self.trim()

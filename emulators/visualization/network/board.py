@@ -236,8 +236,8 @@ def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
 
 def _draw_legend(annotations_by_name: Mapping[str, Iterable[Mark]]) -> tuple[Tile, ...]:
     """Draw the legend for the first log among some annotations, or nothing if none is a log."""
-    for annotations in annotations_by_name.values():
-        for annotation in annotations:
+    for namesakes in annotations_by_name.values():
+        for annotation in namesakes:
             if is_log(annotation):
                 return (draw_log_legend(annotation.final),)
     return ()
@@ -279,9 +279,9 @@ class _Arrows(NamedTuple):
 def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int]) -> _Arrows:
     """Decide which of the devices' pointers are drawn as arrows.
 
-    A few are always drawn. Of many, only those from or to a guilty device are, and the others
-    appear while their device acts or is selected. Without any pointers, lines to a device's
-    partners take their place.
+    If there are only a few pointers, all are drawn. If there are many, only the pointers from or to
+    a guilty device are always drawn, and the others appear while their device acts or is selected.
+    Without any pointers, lines to a device's partners take their place.
     """
     pointers = tuple(_get_pointers(view) for view in views)
     if not any(pointers):
@@ -383,5 +383,5 @@ def _build_face(
 
 
 def _is_drawn_as_arrow(annotation: Mark, owner: int) -> bool:
-    """Return whether an annotation is a pointer, other than one that points only at its own device."""
+    """Return whether an annotation is a pointer, unless it points only at its own device."""
     return annotation.kind == "points" and annotation.numbers != (owner,)

@@ -45,7 +45,7 @@ class _Candidate(NamedTuple):
 class CardLayout:
     """Puts the cards of a board on a sheet, beside discs that are already there.
 
-    The devices in `front` show all their annotations, and choose their places first. After `put_cards`,
+    The devices in `front` show all annotations, and choose their places first. After `put_cards`,
     `folded` measures what was left out, and `is_cramped` says whether a card may hide a channel.
     """
 

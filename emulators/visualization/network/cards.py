@@ -47,7 +47,7 @@ ALARM_COLORS = {"crashed": "bad", "failed": "bad", "liar": "bad"}
 _MAX_BACKGROUND_VALUES = 3
 _MAX_ENTRIES_WHEN_FOLDED = 5
 
-# The kinds of entries that are not annotations. The entry of an annotation has the kind of that annotation.
+# The kinds of entries that are not annotations. An annotation's entry has that annotation's kind.
 _ALARM = "alarm"
 _STATUS = "status"
 _WAITING = "waits"
@@ -233,7 +233,7 @@ def _select_for_small_network(kinds: Sequence[str]) -> list[int]:
 
 
 def _select_for_medium_network(kinds: Sequence[str]) -> list[int]:
-    """Return the indices of the entries of a card up to and including its first ordinary annotation.
+    """Return the indices of a card's entries up to and including its first ordinary annotation.
 
     The dashed disc already shows that a device waits, so that entry stays only if it is alone.
     """

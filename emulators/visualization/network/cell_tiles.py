@@ -1,6 +1,6 @@
 """Draws the cells of logs, queues and sets, and chooses which cells of a long one are shown.
 
-The index of a cell counts from the start of the whole log, including the cells that its annotation has
+The index of a cell counts from the start of the whole log, including cells that its annotation has
 skipped. Cells that are not shown are *folded*: one tile stands for those at the start, and a count
 for those at the end.
 """
@@ -167,7 +167,7 @@ def _draw_cell_range(annotation: Mark, indices: range, max_cell_width: float) ->
 
 
 def draw_cell(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
-    """Draw one cell of an annotation. A final cell is solid, and the last of those has the commit marker.
+    """Draw one cell. A final cell is solid, and the last final cell has the commit marker.
 
     `has_caption` gives the caption a line of its own. Otherwise it stands beside the text.
     """

@@ -1,4 +1,4 @@
-"""Fills the table of a program that declares no annotations with the attributes that have changed."""
+"""Fills the table of a program without annotations with the attributes that have changed."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ class ChangedAttributes:
 def find_attribute_line(view: DeviceView, name: str) -> int | None:
     """Return the index of the line in a device's state that a table shows in the column `name`.
 
-    Return None if the device has no such attribute, or has annotations, which a table shows instead.
+    Return None if the device has no such attribute, or if the table shows its annotations instead.
     """
     if view.marks:
         return None

@@ -104,7 +104,7 @@ class ColumnTableBuilder:
         )
 
     def _build_rows(self, step: Step) -> tuple[DeviceRow, ...]:
-        """Return the rows of a step. Until the run has annotations, they show changed attributes."""
+        """Return a step's rows. Until the run has annotations, they show changed attributes."""
         if self._attributes is not None and _has_annotations(step):
             self._attributes = None
             self._start_survey()

@@ -1,6 +1,6 @@
 """A panel beside or below the network, for annotations that have no space next to their device.
 
-It repeats the discs of the most important devices, each with the annotations that a crowd or a table has
+It repeats the discs of the most important devices, with the annotations that a crowd or a table has
 left out.
 """
 
@@ -19,7 +19,7 @@ from emulators.visualization.tiles import Rows
 PANEL_HEIGHT = 3.9
 """The height of a panel that shows one device below the network."""
 _MIN_WIDE_PANEL = 14
-"""In a wider panel, the annotations stand beside the disc and each other. Otherwise they stand below."""
+"""In a wider panel, the annotations stand in a line beside the disc. Otherwise they stand below."""
 _DISC_PADDING = 0.2
 _LEFT_PADDING = 0.5
 _RIGHT_PADDING = 0.3
@@ -50,7 +50,7 @@ class DetailPanel:
             self._annotations_offset = Point(_LEFT_PADDING, self._disc_size)
 
     def try_add(self, device: int, disc: Sequence[Shape], variants: Sequence[Rows]) -> bool:
-        """Show a device with the first variant of its annotations that fits. Return whether one did."""
+        """Show a device with the first of its `variants` that fits. Return whether any did."""
         contents = self._find_fitting_contents(variants)
         if contents is None:
             return False

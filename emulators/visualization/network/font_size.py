@@ -1,4 +1,4 @@
-"""Chooses the network's font size: large enough for a lecture hall, unless that hides annotations."""
+"""Chooses the network's font size: large enough for a hall, unless that hides annotations."""
 
 from __future__ import annotations
 

@@ -84,7 +84,7 @@ class Sheet:
         return any(map(box.overlaps, self.taken))
 
     def put(self, tile: Tile, x: float, y: float, owner: int = NOBODY) -> None:
-        """Place a tile by its upper left corner. `owner` is the device whose annotations it shows."""
+        """Place a tile by its upper left corner. `owner` is the device that it describes."""
         self.front.append(Piece(tile.shapes, Point(x, y), owner=owner))
         self.taken.append(Box(x, y, tile.width, tile.height))
 

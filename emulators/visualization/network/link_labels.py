@@ -141,9 +141,10 @@ class LinkLabeler:
         self._put_pill_in_corner(pill, spot)
 
     def _group_variants(self, pill: Pill) -> list[Sequence[Saying]]:
-        """Return the usable variants of a pill in groups. Each is tried everywhere before the next.
+        """Return the usable variants of a pill in groups, the preferred group first.
 
-        Beside a column there is much space, so a complete text far away beats an abbreviation.
+        The caller tries a group at every distance before it goes on to the next group. Beside a
+        column there is much space, so a complete text far away beats an abbreviation nearby.
         """
         if not self._has_table:
             return [[variant for variant in pill.sayings if variant.width <= MAX_PILL_WIDTH]]
@@ -311,7 +312,7 @@ def _measure_pill(variant: Saying) -> Size:
 def _draw_pill(variant: Saying, ink: str, is_current: bool) -> list[Shape]:
     """Draw a pill with its upper left corner at the origin.
 
-    The pill of a current message is bold. It is also filled with its color, unless it has annotations,
+    A current message's pill is bold. It is also filled with its color, unless it has annotations,
     which need a neutral background.
     """
     width, height = _measure_pill(variant)

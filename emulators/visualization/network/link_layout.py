@@ -225,7 +225,11 @@ class LinkLayout:
     def _select_flights(
         self, flights: Sequence[Flight], messages: Sequence[Link], main_device: int
     ) -> list[Flight]:
-        """Return the flights that have no arrow, beginning with those of the `main_device`."""
+        """Return the messages in transit that are not among the current `messages`.
+
+        Flights from or to the `main_device` come first, so that they survive the limit on the
+        number.
+        """
         current_rows = {message.row for message in messages}
         devices = range(self._device_count)
         selection = []

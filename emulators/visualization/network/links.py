@@ -54,7 +54,7 @@ class Link(Struct, frozen=True):
 
 
 class PointerArrow(NamedTuple):
-    """The arrow for an annotation that points at another device, with the name of that annotation."""
+    """The arrow for an annotation that points at another device, and the annotation's name."""
 
     name: str
     link: Link
@@ -117,13 +117,13 @@ def build_pointer_arrows(pointers: Pointers) -> tuple[PointerArrow, ...]:
     """Return an arrow for each pointer at another device. The new ones come first."""
     new_arrows = []
     old_arrows = []
-    for source, annotations in enumerate(pointers):
-        for annotation in annotations:
-            for target in annotation.numbers:
+    for source, device_pointers in enumerate(pointers):
+        for pointer in device_pointers:
+            for target in pointer.numbers:
                 if target == source or target >= len(pointers):
                     continue
-                arrow = _build_pointer_arrow(annotation, source, target)
-                if target in annotation.new:
+                arrow = _build_pointer_arrow(pointer, source, target)
+                if target in pointer.new:
                     new_arrows.append(arrow)
                 else:
                     old_arrows.append(arrow)
@@ -131,7 +131,7 @@ def build_pointer_arrows(pointers: Pointers) -> tuple[PointerArrow, ...]:
 
 
 def _build_pointer_arrow(annotation: Mark, source: int, target: int) -> PointerArrow:
-    """Return a dotted arrow with the annotation's name. A new one is thicker, and its name is yellow."""
+    """Return a pointer's dotted arrow with its name. A new arrow is thicker, with a yellow name."""
     color = get_device_color(source)
     is_new = target in annotation.new
     pen = _make_pen(color, width=0.24 if is_new else 0.17, dash="dotted")
@@ -149,10 +149,10 @@ def build_routes(pointers: Pointers) -> tuple[tuple[Link, ...], ...]:
         arrows_by_source.setdefault(link.source, []).append(link)
 
     routes = []
-    for source, annotations in enumerate(pointers):
+    for source, device_pointers in enumerate(pointers):
         route: list[Link] = []
-        for annotation in annotations:
-            route += _follow_route(source, arrows_by_name.get(annotation.name, {}))
+        for pointer in device_pointers:
+            route += _follow_route(source, arrows_by_name.get(pointer.name, {}))
         routes.append(tuple(route))
     return tuple(routes)
 

@@ -113,7 +113,7 @@ def _break_text(text: str, index: int) -> Saying:
 
 
 def _draw_annotations(annotations: Sequence[Mark], device_count: int) -> list[Tile]:
-    """Draw the first annotations of a message as rows. A small set of devices is just their dots."""
+    """Draw a message's first annotations as rows. A small set of devices is just their dots."""
     visible_annotations = [annotation for annotation in annotations if annotation.kind != "holds"]
     rows: list[Tile] = []
     for annotation in visible_annotations[:_MAX_ANNOTATIONS]:

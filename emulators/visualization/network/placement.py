@@ -198,6 +198,7 @@ def _spread_devices(stage: Stage, frame: Box, max_size: Size) -> Arrangement:
         bounds = frame.inflate(-_get_frame_margin(stage))
         if separated_centers := _push_apart(centers, stage.radius, bounds):
             return Arrangement(separated_centers, stage.radius, ring)
+    # There is no space for discs, so the devices become dots that shrink with their number.
     length_per_device = (size.width + size.height) / max(1, 2 * len(centers))
     dot_radius = max(_MIN_DOT_RADIUS, min(_MAX_DOT_RADIUS, length_per_device))
     return Arrangement(centers, dot_radius, ring)

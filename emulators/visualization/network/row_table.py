@@ -53,7 +53,7 @@ _ROLE = AnnotationKey("role", "role")
 _MIN_STRIP_WIDTH = 5.0
 _MAX_STRIP_WIDTH = 9.0
 _MIN_TABLE_HEIGHT = 10.0
-# Estimates from which the height of a table follows. It does not depend on the annotations' values, so
+# Estimates from which the height of a table follows. It does not depend on the current values, so
 # that the table stays still.
 _BADGE_AND_FOOTER_HEIGHT = 4.8
 _TALL_ANNOTATION_HEIGHT = 2.7
@@ -68,7 +68,7 @@ _HEIGHT_TOLERANCE = 0.01
 
 
 class _Widths(NamedTuple):
-    """The width of a whole table, and that of its first column, which has the annotations' names."""
+    """The width of a whole table, and that of its first column, which names the annotations."""
 
     table: float
     legend: float
@@ -138,7 +138,7 @@ class _RowTableBuilder:
         self._y = 0.0
 
     def build(self) -> Table:
-        """Draw the badges, the lines of the shared annotations and the footers, and return the table."""
+        """Draw the badges, the shared annotations and the footers, and return the table."""
         self._add_badges()
         for key in self._shared_keys:
             self._add_line(key)
@@ -169,7 +169,7 @@ class _RowTableBuilder:
         self._y = height + _GAP_BELOW_BADGES
 
     def _add_line(self, key: AnnotationKey) -> None:
-        """Add a line with one annotation of all devices, unless that leaves no space for the footers."""
+        """Add a line that compares one annotation across devices, if the footers still fit."""
         name_lines = draw_wrapped_text(
             key.name, self._legend_width - _NAME_PADDING, "muted", most=2
         )
@@ -207,9 +207,9 @@ class _RowTableBuilder:
 
 
 def _find_shared_keys(faces: Sequence[CardFace]) -> list[AnnotationKey]:
-    """Return the annotations that deserve a line in the table, in the order of their first appearance.
+    """Return the annotations that deserve a line in the table, in order of first appearance.
 
-    These are the annotations that several devices have. Among only two devices, every annotation gets a line.
+    An annotation gets a line if several devices have it, or if there are only two devices.
     """
     device_counts: Counter[AnnotationKey] = Counter()
     for face in faces:
@@ -223,7 +223,7 @@ def _find_shared_keys(faces: Sequence[CardFace]) -> list[AnnotationKey]:
 
 
 def _choose_table_height(keys: Sequence[AnnotationKey], heights: _Heights) -> float:
-    """Return a height in which annotations of these kinds usually fit, whatever their current values."""
+    """Return a height in which annotations of these kinds usually fit, whatever their values."""
     line_heights = []
     for key in keys:
         annotation_height = (
@@ -243,7 +243,7 @@ def _remove_annotation(face: CardFace, key: AnnotationKey) -> CardFace:
 
 @lru_cache(maxsize=4096)
 def _draw_value(annotation: Mark | None, width: float, context: AnnotationContext) -> Tile:
-    """Draw an annotation without its name, centered and clickable. A missing annotation is an empty tile."""
+    """Draw an annotation without its name, centered and clickable. None gives an empty tile."""
     if annotation is None:
         return Tile()
     max_lines = 2 if annotation.kind == "cells" else 3
@@ -269,7 +269,10 @@ def _take_badge(face: CardFace, width: float, context: AnnotationContext) -> tup
 def _draw_footer(
     face: CardFace, width: float, height: float, context: AnnotationContext
 ) -> _Footer:
-    """Draw as much of a face as fits into a size. Unimportant details go before annotations do."""
+    """Draw as much of a device's card as fits into a size, and record what is left out.
+
+    If not everything fits, unimportant details are dropped first, and only then annotations.
+    """
     entries = draw_entries(face, width, context)
     counts_folded = len(context.labels) <= MAX_SMALL_NETWORK
     tile, shown_count = _fit_entries(entries, width, height, counts_folded)

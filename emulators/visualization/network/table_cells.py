@@ -155,7 +155,7 @@ def draw_aligned_cells(
 
 
 def _place_cells(annotation: Mark, layout: CellLayout) -> list[_PlacedTile]:
-    """Draw the visible cells of an annotation, and the tiles that stand for those before and after."""
+    """Draw the visible cells, and the tiles that stand for the cells before and after them."""
     length = count_cells(annotation)
     if length == 0:
         dash = highlight(draw_text(NO_VALUE, "muted"), annotation.changed)

@@ -139,7 +139,7 @@ class TableLayout:
         return self._place_column(Box(left, top, width, height))._replace(panel=panel)
 
     def _place_row(self, area: Box) -> list[Point]:
-        """Put the names of the annotations into an area, and return the centers of a row of devices."""
+        """Put the annotations' names into an area, and return the centers of a row of devices."""
         legend = self._table.legend
         strip_width, strip_height = self._table.size
         device_count = len(self._table.strips)
@@ -186,7 +186,7 @@ class TableLayout:
         return min(table_left, max_x)
 
     def put_strips(self, centers: Sequence[Point]) -> None:
-        """Put the annotations of each device below its disc in a row, or beside its disc in a column."""
+        """Put each device's annotations below its disc in a row, or beside it in a column."""
         width, height = self._table.size
         distance = self._radius + _DISC_TO_STRIP
         for device, (center, strip) in enumerate(zip(centers, self._table.strips, strict=True)):

@@ -124,6 +124,8 @@ def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) 
     best_plan = None
     column_counts = range(max_columns, -1, -1)
     for column_count, has_name_column in itertools.product(column_counts, name_column_options):
+        # The annotations beyond `column_count` become notes. Those beyond `max_columns` are notes
+        # in every plan, so they add no cost.
         note_cost = sum(_get_cost_as_note(key) for key in ranked_keys[column_count:max_columns])
         if best_plan is not None and note_cost >= best_plan.folded:
             break  # Even fewer columns can only cost more.
@@ -141,7 +143,7 @@ def _count_devices_with(survey: TableSurvey, key: AnnotationKey) -> int:
 
 
 def _rank_annotations(survey: TableSurvey) -> list[AnnotationKey]:
-    """Sort the annotations by their claim to a column: cells first, then those of the most devices."""
+    """Sort annotations by their claim to a column: cells first, then by number of devices."""
     return sorted(
         survey.annotation_keys,
         key=lambda key: (key.kind != "cells", -_count_devices_with(survey, key)),
@@ -149,7 +151,7 @@ def _rank_annotations(survey: TableSurvey) -> list[AnnotationKey]:
 
 
 def _limit_column_count(survey: TableSurvey, device_count: int) -> int:
-    """Return how many annotations may have a column. In a large, sparse table, only cells get one."""
+    """Return how many annotations may have a column. In a large, sparse table, only cells may."""
     keys = survey.annotation_keys
     filled_entries = sum(_count_devices_with(survey, key) for key in keys)
     is_sparse = filled_entries < _SPARSE_SHARE * device_count * len(keys)
@@ -175,7 +177,7 @@ def _make_plan(
     space: _TableSpace,
     has_name_column: bool,
 ) -> TablePlan | None:
-    """Return the plan in which the annotations in `note_keys` are notes, or None if it is too wide."""
+    """Return the plan in which `note_keys` are notes, not columns, or None if it is too wide."""
     lines = space.lines
     demands = _collect_demands(survey, note_keys, lines, has_name_column)
     note_widths = _collect_note_widths(survey, note_keys)
@@ -192,6 +194,8 @@ def _make_plan(
     for (key, demand), width in zip(demands.items(), widths, strict=True):
         columns.append(PlannedColumn(key, round(left, 2), width))
         left += width + _COLUMN_GAP
+        # A column that is narrower than it prefers adds to the cost: for notes by how many are lost
+        # in the worst row, and otherwise by the missing width.
         if key == NOTE_COLUMN:
             lost_count = max(_count_lost_notes(row, width, lines) for row in note_widths)
             cost += _COST_OF_A_LOST_NOTE * lost_count
@@ -203,7 +207,7 @@ def _make_plan(
 def _collect_demands(
     survey: TableSurvey, note_keys: Sequence[AnnotationKey], lines: int, has_name_column: bool
 ) -> dict[AnnotationKey, WidthDemand]:
-    """Return the demands of the columns from left to right, without the annotations that are notes."""
+    """Return the demands of the columns from left to right. The `note_keys` get no column."""
     name_demand = demand_exactly(survey.name_width)
     demands = {}
     for key, column in survey.columns.items():

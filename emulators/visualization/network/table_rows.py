@@ -51,7 +51,7 @@ _ROUNDING_TOLERANCE = 0.01
 class DeviceStatus(NamedTuple):
     """A few words on the state of a device: its role, or a condition such as ``crashed``.
 
-    It is drawn as a badge if it has a `fill`. If it comes from a `mark`, a click selects that annotation.
+    It is drawn as a badge if it has a `fill`. A click selects the annotation in `mark`, if any.
     """
 
     text: str
@@ -186,7 +186,7 @@ def draw_statuses(row: DeviceRow, width: float, lines: int, with_name: bool) -> 
 
 @lru_cache(maxsize=1024)
 def _draw_status(status: DeviceStatus, width: float) -> Tile:
-    """Draw a status on one line. One that comes from an annotation is clickable, and shows changes."""
+    """Draw a status on one line. An annotation's status is clickable, and shows changes."""
     if status.fill:
         text = fit_text(status.text, width - BADGE_PADDING + _ROUNDING_TOLERANCE, status.bold)
         (tile,) = draw_badge(text, width, status.fill, status.bold)
@@ -225,7 +225,7 @@ def is_blank(annotation: Mark) -> bool:
 
 @lru_cache(maxsize=2048)
 def draw_note(annotation: Mark, width: float, context: AnnotationContext) -> Rows:
-    """Draw an annotation with its name, for a table in which it has no column. Pips become a text."""
+    """Draw an annotation that has no column of its own, with its name. Pips become a text."""
     if annotation.kind == "pips":
         annotation = Mark(
             "values",
@@ -248,9 +248,9 @@ def draw_notes(
     lines: int,
     context: AnnotationContext,
 ) -> tuple[Tile, list[Rows]]:
-    """Draw the `marks` that have no column, and the row's own text, into the last column.
+    """Draw the `annotations` that have no column, and the row's own text, into the last column.
 
-    Return that tile and the notes that did not fit. Changed annotations are the last to be left out.
+    Return that tile and the notes that did not fit. Changed annotations are left out last.
     """
     notes = [
         _Note(draw_note(annotation, width, context), annotation.changed)

@@ -89,7 +89,7 @@ def _round_up_to_half(width: float) -> float:
 class ColumnSurvey:
     """What a column has needed so far, in rows of one line and in taller rows.
 
-    `note_widths` has, for each device that has had the annotation, the width of the annotation with its name.
+    `note_widths` has the width of the annotation with its name, for each device that has had it.
     """
 
     first_step: int
@@ -294,6 +294,8 @@ def _measure_cells(annotation: Mark, lines: int, expects_growth: bool) -> WidthD
     if annotation.replaced and not expects_growth:
         preferred += _REPLACED_NOTE_WIDTH
 
+    # At the minimum, one cell stands between the counts of the others, unless showing all cells is
+    # narrower.
     folded_width = pitch + measure_folded_start(length) + measure_folded_end(length)
     unfolded_width = max(1, length) * pitch
     return WidthDemand(min(folded_width, unfolded_width), preferred)

@@ -124,7 +124,7 @@ def explain_subject(
 
 
 def _read_annotation(picture: Picture, name: object, device: Any) -> str | None:
-    """Return the text of the annotation that a device shows under a name, or None if it has none."""
+    """Return the text of a device's annotation with this name, or None if it has none."""
     scheduler = active_scheduler()
     isolation = beside_run(scheduler) if scheduler else nullcontext()
     with isolation, only_reading(device):

@@ -1,4 +1,4 @@
-"""Parses the user's question (a typed text, a line of state, an annotation or a message) into a subject.
+"""Parses the user's question (a text, a line of state, an annotation or a message) into a subject.
 
 This needs only the description of a step and the events up to it. A text is never evaluated.
 `format_question` goes the other way, from a subject to a sentence.
@@ -23,7 +23,7 @@ ValuePath = tuple[Hashable, ...]
 starts with its function, as in ``("run()", "votes")``."""
 
 APPEARANCE = "appearance"
-"""The method of a device that returns its annotations. The subject of an annotation is a call of it."""
+"""The method of a device that returns its annotations. An annotation's subject is a call of it."""
 
 _NUMBER = r"\d{1,9}"
 _MESSAGE_QUESTION = re.compile(rf"message (?P<serial>{_NUMBER})(?:[ .](?P<field>\w+))?")
@@ -263,8 +263,8 @@ def choose_message_subject(
 def choose_receipt_subject(serial: int, receiver: DeviceView) -> Subject:
     """Choose what to ask about a message, given its receiver just after the receipt.
 
-    If an attribute or an annotation has changed, the question is why the message was sent. Otherwise it is
-    why the message was ignored.
+    If an attribute or an annotation has changed, the question is why the message was sent.
+    Otherwise it is why the message was ignored.
     """
     attribute_lines = _count_attribute_lines(receiver.state)
     has_changed_attribute = any(change.line < attribute_lines for change in receiver.changed)
@@ -296,7 +296,7 @@ def format_question(subject: Subject, names: Names = NO_NAMES) -> str:
         return f"Where is {owner} waiting?"
     if kind == subjects.MISSING:
         return f"Why no {path[0]} from {owner}?"
-    # The name of an annotation is quoted, because it may be a word such as "knows" that is not a noun.
+    # An annotation's name is quoted, because it may be a word such as "knows" that is not a noun.
     name = f"“{path[-1]}”" if kind == subjects.CALL else _format_path(path)
     return f"Why does {name} have this value at {owner}?"
 
