@@ -1,1 +1,1 @@
-"""Benchmarks. Most report a ratio between the framework and a baseline, measured alternately."""
+"""The benchmarks, and the helpers that they share. README.md has their results and methods."""

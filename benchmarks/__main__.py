@@ -1,4 +1,7 @@
-"""``python3 benchmarks [NAME …]``: runs the named benchmarks, or all of them."""
+"""``python3 benchmarks [NAME …]`` runs the named benchmarks with their defaults, or all of them.
+
+To pass options to a benchmark, run it as ``python3 -m benchmarks.NAME``.
+"""
 
 import importlib
 import os
@@ -13,7 +16,7 @@ from emulators.bootstrap.dependencies import ensure
 
 ensure("test")
 
-NAMES = (
+BENCHMARKS = (
     "release",
     "throughput",
     "instructions",
@@ -31,12 +34,10 @@ NAMES = (
     "monitor",
     "unasked",
     "grading",
-    "wrong_solutions",
     "runaways",
     "why",
     "locate",
     "short_runs",
-    "large_class",
     "transports",
     "explore",
     "explore_planted",
@@ -51,15 +52,16 @@ NAMES = (
 
 
 def main() -> int:
-    """Run what the command line names."""
-    names = sys.argv[1:] or NAMES
-    unknown = [name for name in names if name not in NAMES]
-    if unknown:
-        print(f"no benchmark {unknown[0]!r}; there are {', '.join(NAMES)}", file=sys.stderr)
-        return 2
+    """Run the benchmarks that the command line names, and return the exit status."""
+    names = sys.argv[1:] or BENCHMARKS
+    for name in names:
+        if name not in BENCHMARKS:
+            print(f"no benchmark {name!r}; there are {', '.join(BENCHMARKS)}", file=sys.stderr)
+            return 2
     os.chdir(ROOT)
     for name in names:
-        importlib.import_module(f"benchmarks.{name}").main()
+        benchmark = importlib.import_module(f"benchmarks.{name}")
+        benchmark.main()
     return 0
 
 

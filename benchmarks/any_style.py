@@ -1,176 +1,215 @@
 """Do the suites catch mistakes in independent solutions, and pass the correct ones?
 
-    python3 benchmarks any_style
-    python3 -m benchmarks.any_style planted|mechanical|right [FOLDER] [--lecture N] [--only ID,ID]
+The folder contains correct solutions, from which three kinds of programs are made:
 
-A folder contains correct solutions, and for each a folder lectureN with planted mistakes. A mistake
-is a TOML file with `task`, `old` and `new`, and is caught if it loses points in that task. A
-mechanical change has no task, and is caught if it loses any point. For each mistake that was not
-caught, survivorsN.toml says whether it `breaks` a requirement, and `why`. The correct solutions are
-graded on ten sets of seeds.
+    planted     Each TOML file in lectureN/ has the keys `task`, `old` and `new`. The mistake is
+                caught if it loses points in that task.
+    mechanical  A mechanical mutation is caught if it loses any point.
+    right       The unchanged solution is graded on several sets of seeds.
+
+For each mistake that is not caught, survivorsN.toml says whether it `breaks` a requirement, and
+`why`.
 """
 
 from __future__ import annotations
 
 import argparse
-import sys
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.first_failure import Trial, first_failure
-from benchmarks.measuring import ROOT, report
-from benchmarks.mechanical_mutants import FATES, Experience, fate, read_labels, worth_points
-from benchmarks.mutation import changes, dependents, sample
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main, split_at_commas
+from benchmarks.mutant_grading import (
+    MUTANT_CATEGORIES,
+    GradingTrial,
+    MutantGrader,
+    add_required_cases,
+    categorize_mutant,
+    read_survivor_labels,
+    select_cases_worth_points,
+)
+from benchmarks.mutation import (
+    Mutation,
+    find_dependent_algorithms,
+    generate_mutations,
+    sample_mutations,
+)
+from benchmarks.paths import DATA
+from benchmarks.submissions import read_edited_solution, strip_subtask
+from benchmarks.tables import print_table
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
-from emulators.options.values import ensure_list
 
-HALVES = ROOT / "benchmarks" / "data" / "fresh_readers"
-_SEEDS_APART = 100
+KINDS = ("planted", "mechanical", "right")
+PASSES = "passes"
+FAILS = "FAILS"
+_SEEDS_PER_SET = 100
 
 
-class Program(NamedTuple):
-    """A program to grade, with the cases that count for it, and the first of their seeds."""
+class SolutionVariant(NamedTuple):
+    """A program to grade, with the cases that count for it and the first seed of their runs."""
 
     name: str
-    text: str
-    cases: list[str]
-    first: int = 1
+    source: str
+    case_names: list[str]
+    first_seed: int = 1
 
 
-def planted(lecture: int, solution: Path, options: argparse.Namespace) -> Iterator[Program]:
-    """Return a solution with each of its planted mistakes. Raises `UsageError`."""
-    for file in sorted(solution.with_name(f"lecture{lecture}").glob("*.toml")):
-        text = edited(solution, file)
+def generate_planted_mistakes(lecture: int, solution: Path) -> Iterator[SolutionVariant]:
+    """Yield a solution with each of its planted mistakes in turn. Raises `UsageError`."""
+    mistakes_folder = solution.with_name(f"lecture{lecture}")
+    for file in sorted(mistakes_folder.glob("*.toml")):
+        source = read_edited_solution(solution, file)
         task = read_toml(file, "mistake")["task"]
-        yield Program(file.stem, text, _of_task(load_cases(lecture), task))
+        yield SolutionVariant(file.stem, source, _list_cases_of_task(load_cases(lecture), task))
 
 
-def edited(solution: Path, file: Path) -> str:
-    """Return a solution with the edits of a TOML file. Raises `UsageError`."""
-    edits = read_toml(file, "mistake")
-    if missing := {"task", "old", "new"} - edits.keys():
-        raise UsageError(f"{file} has no {min(missing)}")
-    text = read_text(solution, "solution")
-    for old, new in zip(ensure_list(edits["old"]), ensure_list(edits["new"]), strict=True):
-        if text.count(old) != 1:
-            raise UsageError(f"{file}: {old!r} is found {text.count(old)} times")
-        text = text.replace(old, new)
-    return text
-
-
-def _of_task(cases: Sequence[Case], task: str) -> list[str]:
-    """Return the cases of a task and its parts, and after them those that they need."""
-    number = task_number(task)
-    own = [case.name for case in cases if task_number(case.task) == number and case.points]
-    if not own:
-        raise UsageError(f"no case has points for task {task}")
-    needed = {*own}
-    for case in reversed(cases):
-        if case.name in needed:
-            needed.update(filter(case.requires, case.needs))
-    return [*own, *(case.name for case in cases if case.name in needed - {*own})]
-
-
-def task_number(task: str) -> str:
-    """Return the task of which something like ``4.2`` or ``4b`` is a part."""
-    return task.partition(".")[0].rstrip("abcdefgh")
-
-
-def mechanical(lecture: int, solution: Path, options: argparse.Namespace) -> Iterator[Program]:
-    """Return a sample of the mechanical changes of a solution, outside the template's lines."""
-    source, cases = read_text(solution, "solution"), worth_points(load_cases(lecture))
-    given = {*read_text(current_course().template_path(lecture), "template").splitlines()}
-    algorithms = dependents(source, {case.algorithm for case in cases})
-    own = [
-        change
-        for change in changes(source)
-        if algorithms[change.owner] and {*source.splitlines()} - {*change.text.splitlines()} - given
+def _list_cases_of_task(cases: Sequence[Case], task: str) -> list[str]:
+    """Return the names of the cases with points in a whole task, and then of those they need."""
+    task_number = strip_subtask(task)
+    task_cases = [
+        case.name for case in cases if case.points and strip_subtask(case.task) == task_number
     ]
-    for change in own if options.only else sample(own, options.sample, options.seed):
-        concerned = [case.name for case in cases if case.algorithm in algorithms[change.owner]]
-        yield Program(change.name, change.text, concerned)
+    if not task_cases:
+        raise UsageError(f"no case has points for task {task}")
+    prerequisites = add_required_cases(task_cases, cases) - set(task_cases)
+    return task_cases + [case.name for case in cases if case.name in prerequisites]
 
 
-def right(lecture: int, solution: Path, options: argparse.Namespace) -> Iterator[Program]:
-    """Return a solution once for each set of seeds."""
-    text, cases = read_text(solution, "solution"), worth_points(load_cases(lecture))
-    for first in range(1, options.sets * _SEEDS_APART, _SEEDS_APART):
-        yield Program(f"seeds-from-{first}", text, [case.name for case in cases], first)
+def generate_mechanical_mistakes(
+    lecture: int, solution: Path, sample_size: int | None, seed: int
+) -> Iterator[SolutionVariant]:
+    """Yield mutations of the graded code that a solution adds to the template.
+
+    If `sample_size` is None, all of them are yielded.
+    """
+    source = read_text(solution, "solution")
+    template = read_text(current_course().template_path(lecture), "template")
+    cases = select_cases_worth_points(load_cases(lecture))
+    dependents = find_dependent_algorithms(source, {case.algorithm for case in cases})
+    mutations = [
+        mutation
+        for mutation in generate_mutations(source)
+        if dependents[mutation.owner] and _changes_student_code(mutation, template)
+    ]
+    if sample_size is not None:
+        mutations = sample_mutations(mutations, sample_size, seed)
+    for mutation in mutations:
+        case_names = [case.name for case in cases if case.algorithm in dependents[mutation.owner]]
+        yield SolutionVariant(mutation.name, mutation.apply(), case_names)
 
 
-KINDS = {"planted": planted, "mechanical": mechanical, "right": right}
+def _changes_student_code(mutation: Mutation, template: str) -> bool:
+    """Return whether a mutation changes a line that does not come from the template."""
+    changed_lines = set(mutation.source.splitlines()) - set(mutation.apply().splitlines())
+    return not changed_lines.issubset(template.splitlines())
 
 
-def measure(kind: str, lecture: int, solution: Path, options: argparse.Namespace) -> Counter[str]:
-    """Grade the programs of one kind, and print what became of each; return how many had a fate."""
-    programs = [*KINDS[kind](lecture, solution, options)]
-    programs = [program for program in programs if program.name in (options.only or [program.name])]
-    breaks = read_labels(solution.with_name(f"survivors{lecture}.toml"))
-    experience = Experience(lecture)
+def generate_seed_sets(lecture: int, solution: Path, set_count: int) -> Iterator[SolutionVariant]:
+    """Yield the unchanged solution once for each set of seeds."""
+    source = read_text(solution, "solution")
+    case_names = [case.name for case in select_cases_worth_points(load_cases(lecture))]
+    for index in range(set_count):
+        first_seed = 1 + index * _SEEDS_PER_SET
+        yield SolutionVariant(f"seeds-from-{first_seed}", source, case_names, first_seed)
 
-    def graded(program: Program) -> Trial:
-        name, cases = f"{solution.parent.name}/{program.name}", program.cases
-        trial = first_failure(lecture, program.text, experience.ordered(name, cases), program.first)
-        experience.learn(name, trial)
-        return trial
 
-    fates: Counter[str] = Counter()
+def choose_variants(
+    kind: str, lecture: int, solution: Path, options: argparse.Namespace
+) -> list[SolutionVariant]:
+    """Return the programs of one of the `KINDS` that the options select."""
+    if kind == "planted":
+        variants = generate_planted_mistakes(lecture, solution)
+    elif kind == "mechanical":
+        sample_size = None if options.only else options.sample
+        variants = generate_mechanical_mistakes(lecture, solution, sample_size, options.seed)
+    else:
+        variants = generate_seed_sets(lecture, solution, options.sets)
+    if options.only:
+        return [variant for variant in variants if variant.name in options.only]
+    return list(variants)
+
+
+def grade_variants(
+    kind: str, lecture: int, solution: Path, options: argparse.Namespace
+) -> Counter[str]:
+    """Grade a solution's programs of one kind, print a line for each, and count the results."""
+    variants = choose_variants(kind, lecture, solution, options)
+    labels = read_survivor_labels(solution.with_name(f"survivors{lecture}.toml"))
+    grader = MutantGrader(lecture)
+
+    def grade(variant: SolutionVariant) -> GradingTrial:
+        unique_name = f"{solution.parent.name}/{variant.name}"
+        return grader.grade(unique_name, variant.source, variant.case_names, variant.first_seed)
+
+    counts: Counter[str] = Counter()
     with ThreadPoolExecutor(options.jobs) as pool:
-        for program, trial in zip(programs, pool.map(graded, programs), strict=True):
-            word = fate(program.name, trial, breaks)
-            word = word if kind != "right" else "FAILS" if trial.case else "passes"
-            why = f"  by {trial.case} ({trial.outcome})" if trial.case else ""
-            print(f"{word:8}  {lecture} {program.name}{why}  {trial.seconds:.0f} s", flush=True)
-            fates[word] += 1
-    return fates
+        for variant, trial in zip(variants, pool.map(grade, variants), strict=True):
+            if kind == "right":
+                category = FAILS if trial.failed_case else PASSES
+            else:
+                category = categorize_mutant(variant.name, trial, labels)
+            counts[category] += 1
+            details = f"{trial.seconds:.0f} s  {trial.describe_failure()}"
+            print(f"{category:10}  {lecture} {variant.name}  {details}", flush=True)
+    return counts
 
 
-def _options(arguments: Sequence[str]) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        "python3 -m benchmarks.any_style",
-        description=__doc__,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
+def report_kind(kind: str, options: argparse.Namespace) -> None:
+    """Grade the programs of one kind, and print the counts by lecture and in total."""
+    counts_by_lecture = {}
+    for lecture in options.lecture or list_lectures_with_suites():
+        solution = options.folder / current_course().solution_path(lecture).name
+        if solution.is_file():
+            counts_by_lecture[str(lecture)] = grade_variants(kind, lecture, solution, options)
+    counts_by_lecture["all"] = sum(counts_by_lecture.values(), Counter())
+
+    categories = (PASSES, FAILS) if kind == "right" else MUTANT_CATEGORIES
+    rows = []
+    for label, counts in counts_by_lecture.items():
+        count_cells = [str(counts[category]) for category in categories]
+        rows.append([label, *count_cells])
+    print_table(f"Independent solutions: {kind}", ["lecture", *categories], rows)
+
+
+def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
+    parser = make_parser("any_style", __doc__)
+    parser.add_argument("kind", nargs="?", choices=KINDS, help="only this kind of program")
+    parser.add_argument(
+        "folder",
+        nargs="?",
+        type=Path,
+        default=DATA / "fresh_readers" / "held_out",
+        help="the solutions (data/fresh_readers/held_out)",
     )
-    parser.add_argument("kind", nargs="?", choices=[*KINDS], help="only this kind")
-    parser.add_argument("folder", nargs="?", type=Path, default=HALVES / "held_out")
-    parser.add_argument("--lecture", type=int, action="append")
-    parser.add_argument("--only", metavar="ID,ID", type=lambda text: text.split(","))
+    parser.add_argument("--lecture", type=int, action="append", help="only this lecture")
+    parser.add_argument("--only", type=split_at_commas, metavar="ID,ID", help="only these programs")
     parser.add_argument("--seed", type=int, default=1, help="seed of the mechanical sample (1)")
-    parser.add_argument("--sample", type=int, default=15, help="mechanical changes of each (15)")
-    parser.add_argument("--sets", type=int, default=10, help="sets of seeds per solution (10)")
-    parser.add_argument("--jobs", type=int, default=1, help="programs at a time (1)")
+    parser.add_argument(
+        "--sample", type=parse_positive_integer, default=15, help="mutations per solution (15)"
+    )
+    parser.add_argument(
+        "--sets", type=parse_positive_integer, default=10, help="sets of seeds per solution (10)"
+    )
+    parser.add_argument(
+        "--jobs", type=parse_positive_integer, default=1, help="programs at a time (1)"
+    )
     return parser.parse_args(arguments)
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Measure and print. Raises `UsageError`."""
-    options = _options(arguments)
-    files = {
-        lecture: options.folder / current_course().solution_path(lecture).name
-        for lecture in options.lecture or list_lectures_with_suites()
-    }
-    for kind in [options.kind] if options.kind else KINDS:
-        heads = ("passes", "FAILS") if kind == "right" else FATES
-        counts = {
-            str(lecture): measure(kind, lecture, file, options)
-            for lecture, file in files.items()
-            if file.is_file()
-        }
-        counts["all"] = sum(counts.values(), Counter())
-        rows = [[name, *(str(fates[word]) for word in heads)] for name, fates in counts.items()]
-        report(f"Solutions in other styles: {kind}", ("lecture", *heads), rows)
+    """Print a table for each kind of program that the arguments select. Raises `UsageError`."""
+    options = _parse_options(arguments)
+    kinds = [options.kind] if options.kind else KINDS
+    for kind in kinds:
+        report_kind(kind, options)
 
 
 if __name__ == "__main__":
-    try:
-        main(sys.argv[1:])
-    except UsageError as error:
-        sys.exit(f"any_style: {error}")
+    run_main(main)

@@ -1,40 +1,59 @@
-"""The lines of a wrong program that a report should show."""
+"""Finds the faulty lines of a wrong program, by comparing it with the correct one."""
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
+from collections.abc import Iterable
 from difflib import SequenceMatcher
 
 
-def code_lines(text: str) -> dict[int, str]:
-    """Return the lines of a program by number, without empty ones, comments and docstrings."""
-    lines = dict(enumerate(text.split("\n"), start=1))
-    for node in ast.walk(ast.parse(text)):
+def extract_code_lines(source: str) -> dict[int, str]:
+    """Return the lines of a program by number, except blank lines, comments and docstrings."""
+    docstring_lines: set[int] = set()
+    for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
-            for number in _span(node):
-                lines.pop(number, None)
-    return {number: line for number, line in lines.items() if line.strip()[:1] not in ("", "#")}
+            last_line = node.end_lineno or node.lineno
+            docstring_lines.update(range(node.lineno, last_line + 1))
+
+    code_lines = {}
+    for number, line in enumerate(source.split("\n"), start=1):
+        text = line.strip()
+        if text and not text.startswith("#") and number not in docstring_lines:
+            code_lines[number] = line
+    return code_lines
 
 
-def changed_lines(right: str, wrong: str) -> set[int]:
-    """Return the numbers of the changed lines of `wrong`, and of the neighbors of dropped ones.
+def find_changed_lines(correct_source: str, wrong_source: str) -> set[int]:
+    """Return the numbers of the wrong program's changed lines, and of those around deleted ones.
 
-    A line that has become ``pass`` was dropped. Indentation counts only if nothing else differs.
+    A line that has become ``pass`` counts as deleted. Indentation counts only if nothing else
+    differs.
     """
-    old, new = code_lines(right), code_lines(wrong)
-    numbers = list(new)
-    stripped = ([line.strip() for line in lines.values()] for lines in (old, new))
-    places = {*_differences(*stripped)} or {*_differences([*old.values()], [*new.values()])}
-    return {numbers[place] for place in places if 0 <= place < len(numbers)}
+    correct_lines = extract_code_lines(correct_source)
+    wrong_lines = extract_code_lines(wrong_source)
+    indices = _find_differences(_strip(correct_lines.values()), _strip(wrong_lines.values()))
+    if not indices:
+        indices = _find_differences(list(correct_lines.values()), list(wrong_lines.values()))
+    return {number for index, number in enumerate(wrong_lines) if index in indices}
 
 
-def _differences(old: list[str], new: list[str]) -> Iterator[int]:
-    for kind, _, _, start, end in SequenceMatcher(None, old, new, autojunk=False).get_opcodes():
-        if kind != "equal":
-            is_dropped = all(line.strip() == "pass" for line in new[start:end])
-            yield from range(start - 1, end + 1) if is_dropped else range(start, end)
+def _strip(lines: Iterable[str]) -> list[str]:
+    return [line.strip() for line in lines]
 
 
-def _span(node: ast.stmt) -> range:
-    return range(node.lineno, (node.end_lineno or node.lineno) + 1)
+def _find_differences(old_lines: list[str], new_lines: list[str]) -> set[int]:
+    """Return the indices of the new lines that are changed or that border on a deletion.
+
+    For a deletion at either end, one of the indices is out of range.
+    """
+    indices: set[int] = set()
+    matcher = SequenceMatcher(a=old_lines, b=new_lines, autojunk=False)
+    for operation, _, _, start, end in matcher.get_opcodes():
+        if operation == "equal":
+            continue
+        is_deletion = all(line.strip() == "pass" for line in new_lines[start:end])
+        if is_deletion:
+            indices.update(range(start - 1, end + 1))
+        else:
+            indices.update(range(start, end))
+    return indices

@@ -1,83 +1,92 @@
-"""How long one frame of the space-time diagram takes, with 1,000 and with 100,000 messages.
+"""How long it takes to paint the space-time diagram of 1,000 and of 100,000 messages.
 
     python3 benchmarks diagram
 
-The view is painted off the screen at 1280 x 720, zoomed so that about the same number of arrows is
-visible; then zoomed out until everything fits. Also: what one more event costs, and going back.
+The diagram is painted off the screen, at its default zoom, where both runs show about the same
+number of arrows, and then zoomed out until the whole run fits. The times are wall-clock times.
 """
 
 from __future__ import annotations
 
-import os
-import tempfile
 import time
 from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
+from typing import NamedTuple
 
-DEVICES = 10
-SIZES = (1_000, 100_000)
-MOST = 3.0
-"""A frame over the large run takes at most so many times one over the small run."""
+from benchmarks.measuring import time_call
+from benchmarks.offscreen import offscreen_application, open_main_window
+from benchmarks.tables import print_result, print_table
+from benchmarks.timed_window import jump_near_end, write_ring_program
+from emulators.base.files import temporary_folder
+from emulators.window.main_window import MainWindow
 
-
-def main() -> int:
-    """Print a table; return 1 where the large run is too slow."""
-    os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
-    from PyQt6.QtWidgets import QApplication
-
-    application = QApplication.instance() or QApplication([])
-    found = {size: measured(size) for size in SIZES}
-    print("\n### Frames of the space-time diagram, in milliseconds\n")
-    print("| | visible arrows | " + " | ".join(found[SIZES[0]]) + " |")
-    print("|---" * (2 + len(found[SIZES[0]])) + "|")
-    for size, times in found.items():
-        cells = " | ".join(f"{1000 * value:.2f}" for value in times.values())
-        print(f"| {size:,} messages | {ARROWS[size]} | {cells} |")
-    small, large = (found[size]["frame in the middle"] for size in SIZES)
-    print(f"\nA frame takes {large / small:.2f} times as long; at most {MOST:g} is wanted.")
-    del application
-    return int(large > MOST * small)
+SHORT_RUN_MESSAGES = 1_000
+LONG_RUN_MESSAGES = 100_000
+WIDTH = 1280
+HEIGHT = 720
+REPETITIONS = 15
 
 
-ARROWS: dict[int, int] = {}
+class DiagramTimes(NamedTuple):
+    """The milliseconds that the diagram takes to handle an update, and to paint three frames."""
+
+    update: float
+    middle: float
+    end: float
+    whole_run: float
 
 
-def measured(messages: int) -> dict[str, float]:
-    """Return the seconds that each kind of frame takes over a run of so many messages."""
-    from tests.framework.window.walking import TALK, config, settled, window
+def measure_milliseconds(function: Callable[[], object]) -> float:
+    """Call a function repeatedly, and return its shortest wall-clock time in milliseconds."""
+    return 1e3 * min(time_call(function, time.perf_counter) for _ in range(REPETITIONS))
 
-    each = messages // DEVICES
-    source = TALK.replace("range(5)", f"range({each})")
-    limits = {"max_rounds": 2 * each, "max_messages": 2 * messages, "max_time": 1e9}
-    with tempfile.TemporaryDirectory() as folder:
-        shown = window(config(Path(folder), source, DEVICES, **limits))
-        session, view = shown.session, shown.spacetime
-        session.request("go_to", 2 * messages - 100)
-        settled(session, patience=600_000)
-    view.setParent(None)
-    view.resize(1280, 720)
-    last = replace(session.snapshot, kept=len(session.events), events=())
-    times = {"one more event": best(lambda: session.moved.emit(last))}
-    view.follow = False
+
+def time_diagram(window: MainWindow) -> DiagramTimes:
+    """Detach the diagram from a window, and time it at several positions of the window's run."""
+    session = window.session
+    diagram = window.spacetime
+    diagram.setParent(None)
+    diagram.resize(WIDTH, HEIGHT)
+
+    # This snapshot adds no events, so it can be sent any number of times.
+    assert session.snapshot is not None
+    snapshot = replace(session.snapshot, kept_event_count=len(session.events), events=())
+    update = measure_milliseconds(lambda: session.moved.emit(snapshot))
+
+    diagram.follow = False
     session.select(len(session.events) // 2)
-    times["frame in the middle"] = best(view.grab)
-    assert view.picture is not None
-    ARROWS[messages] = len(view.picture.lines)
-    view.follow = True
-    times["frame at the end"] = best(view.grab)
-    view.show_all()
-    times["frame of everything"] = best(view.grab)
-    shown.close()
-    session.close()
-    return times
+    middle = measure_milliseconds(diagram.grab)
+
+    diagram.follow = True
+    end = measure_milliseconds(diagram.grab)
+
+    diagram.show_all()
+    whole_run = measure_milliseconds(diagram.grab)
+    return DiagramTimes(update, middle, end, whole_run)
 
 
-def best(work: Callable[[], object], goes: int = 15) -> float:
-    """Return the shortest of several times."""
-    times = []
-    for _ in range(goes):
-        began = time.perf_counter()
-        work()
-        times.append(time.perf_counter() - began)
-    return min(times)
+def measure_run(messages: int) -> DiagramTimes:
+    """Open a run with this many messages, move to near its end, and time its diagram."""
+    with temporary_folder() as folder:
+        config = write_ring_program(folder, messages)
+        with open_main_window(config) as window:
+            jump_near_end(window.session, messages)
+            return time_diagram(window)
+
+
+def main() -> None:
+    """Print the times for a short and a long run."""
+    with offscreen_application():
+        short_run = measure_run(SHORT_RUN_MESSAGES)
+        long_run = measure_run(LONG_RUN_MESSAGES)
+    rows = []
+    for messages, times in [(SHORT_RUN_MESSAGES, short_run), (LONG_RUN_MESSAGES, long_run)]:
+        time_cells = [f"{milliseconds:.2f}" for milliseconds in times]
+        rows.append([f"{messages:,}", *time_cells])
+    headers = ["messages", "update", "frame in the middle", "frame at the end", "whole run"]
+    print_table("The space-time diagram, in milliseconds", headers, rows)
+    print_result(f"{long_run.middle / short_run.middle:.1f} ({long_run.middle:.1f} ms)")
+
+
+if __name__ == "__main__":
+    main()

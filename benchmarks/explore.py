@@ -1,4 +1,4 @@
-"""Model checking: distinct states per second, and bytes per state.
+"""Breadth-first model checking: states per second, the gain from a second process, and memory.
 
     python3 benchmarks explore
 
@@ -11,138 +11,124 @@ from __future__ import annotations
 import os
 import time
 import tracemalloc
+from dataclasses import replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from typing import Any
 
-from benchmarks.measuring import report
-from emulators.explore.answer import ExploreAnswer
+from benchmarks.measuring import Stopwatch
+from benchmarks.paths import SOLUTIONS
+from benchmarks.tables import print_table
+from emulators.base.files import temporary_folder
 from emulators.explore.explorer import Explorer
 from emulators.explore.search_options import SearchOptions
 from emulators.runs.run import EXERCISES, RunConfig
-from tests.framework.explore.programs import SOLUTIONS, extended, paxos, talkers
+from tests.framework.explore import programs
+
+PROPOSERS = 2
+STATES_FOR_MEMORY = 200_000
+STATES_FOR_PARALLEL_SEARCH = 3_000_000
 
 
-def asked(
-    lecture: int, algorithm: str, devices: int, exercises: Path = EXERCISES, **more: object
-) -> tuple[ExploreAnswer, float]:
-    """Return an answer and the processor time it took."""
-    config = RunConfig(lecture, algorithm, "async", devices, seed=1, exercises=exercises)
-    began = time.process_time()
-    answer = Explorer(SearchOptions(config, **{"strategy": "bfs", **more})).search()  # type: ignore[arg-type]
-    return answer, time.process_time() - began
+def make_search(
+    lecture: int, algorithm: str, devices: int, folder: Path = EXERCISES, **options: Any
+) -> SearchOptions:
+    """Return a breadth-first search of an algorithm in an asynchronous network."""
+    config = RunConfig(lecture, algorithm, "async", devices, seed=1, exercises=folder)
+    return SearchOptions(config, strategy="bfs", **options)
 
 
-def row(name: str, answer: ExploreAnswer, seconds: float, bar: str = "") -> list[str]:
-    """Return a line of the table."""
-    return [
-        name,
-        answer.verdict,
-        f"{answer.states:,}",
-        f"{answer.depth}",
-        f"{seconds:.2f} s",
-        f"{answer.states / seconds:,.0f}",
-        f"{answer.steps:,}",
-        bar,
-    ]
+def make_paxos_search(folder: Path, acceptors: int) -> SearchOptions:
+    """Write Paxos into a folder, and return a search that checks agreement."""
+    programs.paxos(folder)
+    return make_search(6, "OneShot", PROPOSERS + acceptors, folder, checks=("agreement",))
 
 
-def bytes_a_state(exercises: Path) -> float:
-    """Return the memory that a search takes, for each state."""
+def make_searches(folder: Path) -> dict[str, SearchOptions]:
+    """Write the programs to be searched into a folder, and return their searches by label."""
+    small_paxos = make_paxos_search(folder, acceptors=3)
+    large_paxos = make_paxos_search(folder, acceptors=4)
+    ricart_agrawala = make_search(4, "RicartAgrawala", 3)
+    programs.talkers(folder)
+    programs.extended(folder, 13, "three_nodes.py", home=SOLUTIONS)
+    programs.extended(folder, 16, "sanders_once.py")
+    return {
+        "Paxos, 3 acceptors": small_paxos,
+        "Paxos, 3 acceptors, no reductions": replace(small_paxos, reduced=False),
+        "Paxos, 4 acceptors": large_paxos,
+        "Paxos, 4 symmetric acceptors": replace(large_paxos, symmetric=(2, 3, 4, 5)),
+        "Ricart-Agrawala, 3 devices": ricart_agrawala,
+        "Ricart-Agrawala, 3 devices, no reductions": replace(ricart_agrawala, reduced=False),
+        "Suzuki-Kasami, 3 devices": make_search(4, "SuzukiKasami", 3),
+        "Centralised, 3 devices": make_search(4, "Centralised", 3),
+        "Chang-Roberts, 5 devices": make_search(4, "ChangRoberts", 5, checks=("termination",)),
+        "Sequencer, 3 devices": make_search(
+            5, "TalkingTOSEQ", 3, folder, checks=("total_order", "fifo")
+        ),
+        "Snapshot, 3 devices": make_search(13, "Handing", 3, folder, checks=("consistent_cut",)),
+        "Sanders, 4 devices": make_search(16, "OnceSanders", 4, folder),
+    }
+
+
+def report_searches(folder: Path) -> None:
+    """Print the size and the CPU time of each search."""
+    rows = []
+    for label, search in make_searches(folder).items():
+        with Stopwatch() as stopwatch:
+            answer = Explorer(search).search()
+        sizes = [f"{answer.states:,}", str(answer.depth), f"{answer.steps:,}"]
+        speed = [f"{stopwatch.seconds:.2f} s", f"{answer.states / stopwatch.seconds:,.0f}"]
+        rows.append([label, answer.verdict, *sizes, *speed])
+    headers = ["program", "verdict", "states", "depth", "steps", "CPU time", "states per second"]
+    print_table("Breadth-first search", headers, rows)
+
+
+def _read_cpu_time_of_children() -> float:
+    """Return the CPU seconds of all child processes that have ended so far."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
+def report_parallel_search(folder: Path) -> None:
+    """Print the times of a large search with one process, and with two workers."""
+    paxos = make_paxos_search(folder, acceptors=4)
+    search = replace(paxos, reduced=False, states=STATES_FOR_PARALLEL_SEARCH, seconds=300)
+    rows = []
+    for jobs in (1, 2):
+        with (
+            Stopwatch(time.perf_counter) as wall_clock,
+            Stopwatch() as main_process,
+            Stopwatch(_read_cpu_time_of_children) as workers,
+        ):
+            answer = Explorer(replace(search, jobs=jobs)).search()
+        times = [f"{stopwatch.seconds:.1f} s" for stopwatch in (wall_clock, main_process, workers)]
+        rows.append([str(jobs), f"{answer.states:,}", *times])
+    headers = ["jobs", "states", "wall-clock time", "CPU time, main process", "CPU time, workers"]
+    print_table("Paxos with 4 acceptors and no reductions, in parallel", headers, rows)
+
+
+def measure_bytes_per_state(folder: Path) -> float:
+    """Return how much the memory of a search of Paxos grows with each state."""
+    paxos = make_paxos_search(folder, acceptors=3)
+    search = replace(paxos, reduced=False, states=STATES_FOR_MEMORY)
+    memory_samples = []
+
+    def sample_memory(states: int, depth: int, frontier: int) -> None:
+        allocated_bytes, _ = tracemalloc.get_traced_memory()
+        memory_samples.append(allocated_bytes)
+
     tracemalloc.start()
-    config = RunConfig(6, "OneShot", "async", 5, seed=1, exercises=exercises)
-    explorer = Explorer(SearchOptions(config, ("agreement",), "bfs", reduced=False, states=200_000))
-    peak = 0
-    kept: list[int] = []
-
-    def look(states: int, depth: int, frontier: int) -> None:
-        kept.append(tracemalloc.get_traced_memory()[0])
-
-    explorer.on_progress = look
-    answer = explorer.search()
-    peak = max(kept) - kept[0]
+    answer = Explorer(search, progress=sample_memory).search()
     tracemalloc.stop()
-    return peak / answer.states
-
-
-def of_processes(jobs: int, exercises: Path) -> list[str]:
-    """Return a line about a large search with so many processes: real and processor time."""
-    config = RunConfig(6, "OneShot", "async", 6, seed=1, exercises=exercises)
-    question = SearchOptions(
-        config, ("agreement",), "bfs", reduced=False, states=3_000_000, seconds=300, jobs=jobs
-    )
-    began, before = time.perf_counter(), os.times()
-    answer = Explorer(question).search()
-    real, after = time.perf_counter() - began, os.times()
-    own = after.user + after.system - before.user - before.system
-    others = after.children_user + after.children_system
-    others -= before.children_user + before.children_system
-    return [
-        f"{jobs}",
-        f"{answer.states:,}",
-        f"{real:.1f} s",
-        f"{own:.1f} s",
-        f"{others / jobs:.1f} s" if jobs > 1 else "",
-        "1.5 times as fast" if jobs > 1 else "",
-    ]
+    growth = max(memory_samples) - memory_samples[0]
+    return growth / answer.states
 
 
 def main() -> None:
-    """Measure and print."""
-    with TemporaryDirectory() as name:
-        folder = paxos(Path(name))
-        agreement = ("agreement",)
-        rows = [
-            row(
-                "Paxos 2 + 3, not reduced",
-                *asked(6, "OneShot", 5, folder, checks=agreement, reduced=False),
-                "200,000 states/s",
-            ),
-            row("Paxos 2 + 3", *asked(6, "OneShot", 5, folder, checks=agreement), "seconds"),
-            row(
-                "Ricart-Agrawala, 3, two entries each, not reduced",
-                *asked(4, "RicartAgrawala", 3, reduced=False),
-                "200,000 states/s",
-            ),
-            row("Ricart-Agrawala, 3, two entries each", *asked(4, "RicartAgrawala", 3), "seconds"),
-            row("Suzuki-Kasami, 3, two entries each", *asked(4, "SuzukiKasami", 3)),
-            row("Centralised, 3, two entries each", *asked(4, "Centralised", 3)),
-            row("Chang-Roberts, 5", *asked(4, "ChangRoberts", 5, checks=("termination",))),
-            row("Paxos 2 + 4", *asked(6, "OneShot", 6, folder, checks=agreement)),
-            row(
-                "Paxos 2 + 4, the acceptors symmetric",
-                *asked(6, "OneShot", 6, folder, checks=agreement, symmetric=(2, 3, 4, 5)),
-            ),
-            row(
-                "Total order by a sequencer, 3, a payload each",
-                *asked(5, "TalkingTOSEQ", 3, talkers(folder), checks=("total_order", "fifo")),
-            ),
-            row(
-                "Snapshot of 3 nodes that send money",
-                *asked(
-                    *(13, "Handing", 3, extended(folder, 13, "three_nodes.py", home=SOLUTIONS)),
-                    checks=("consistent_cut",),
-                ),
-            ),
-            row(
-                "Sanders, 4, a request each",
-                *asked(16, "OnceSanders", 4, extended(folder, 16, "sanders_once.py")),
-            ),
-        ]
-        memory = bytes_a_state(folder)
-        processes = [of_processes(jobs, folder) for jobs in (1, 2)]
-    report(
-        "Exploration, breadth first",
-        ["program", "answer", "states", "depth", "processor time", "states/s", "steps", "goal"],
-        rows,
-    )
-    report(
-        "Paxos 2 + 4, not reduced, the first three million states",
-        ["processes", "states", "real time", "of this one", "of the others, each", "goal"],
-        processes,
-    )
-    report(
-        "Memory of a state", ["program", "bytes", "goal"], [["Paxos 2 + 3", f"{memory:.0f}", "200"]]
-    )
+    """Print the speed and the memory of the search."""
+    with temporary_folder() as folder:
+        report_searches(folder)
+        report_parallel_search(folder)
+        print(f"\nA state of Paxos takes {measure_bytes_per_state(folder):.0f} bytes.")
 
 
 if __name__ == "__main__":

@@ -1,58 +1,79 @@
-"""Planted mistakes: how quickly a search finds each, and how long its counterexample is.
+"""How quickly `explore` finds each planted mistake, and how long its counterexample is.
 
     python3 benchmarks explore_planted
 
-Times are the processor time of one process. The last column shows the shortest counterexample, if
-breadth-first search alone finds one within 20 seconds.
+The mistakes are those of tests/framework/explore/planted.py. The last column shows the length of
+the shortest counterexample, if breadth-first search alone finds one in time.
 """
 
 from __future__ import annotations
 
-import time
 from dataclasses import replace
-from pathlib import Path
-from tempfile import TemporaryDirectory
+from typing import NamedTuple
 
-from benchmarks.measuring import report
+from benchmarks.measuring import Stopwatch
+from benchmarks.tables import format_share, print_result, print_table
+from emulators.base.files import temporary_folder
 from emulators.explore.answer import ExploreAnswer
 from tests.framework.explore.planted import NOT_BY_A_SEARCH, PLANTED, Planted
 
-BAR = 60
-"""Seconds of processor time."""
+BUDGET_SECONDS = 60
+BREADTH_FIRST_BUDGET_SECONDS = 20
+HEADERS = ("lecture", "mistake", "search", "CPU time", "strategy", "messages", "shortest")
 
 
-def measured(one: Planted, seconds: float = BAR) -> tuple[ExploreAnswer, float]:
-    """Return the answer about a mistake, and the processor time it took."""
-    with TemporaryDirectory() as name:
-        folder = one.write(Path(name))
-        began = time.process_time()
-        answer = one.answer(folder, seconds)
-        return answer, time.process_time() - began
+class TimedAnswer(NamedTuple):
+    """The answer of a search, and its CPU time."""
+
+    answer: ExploreAnswer
+    seconds: float
 
 
-def shortest(one: Planted) -> str:
-    """Return the messages of the shortest run, where breadth first finds one."""
-    answer, _ = measured(replace(one, asked={**one.asked, "strategy": "bfs"}), 20)
-    example = answer.counterexample
-    return "not found" if example is None else str(example.message_event_count)
+def search_for(mistake: Planted, budget_seconds: float) -> TimedAnswer:
+    """Write a program with a planted mistake, and search it."""
+    with temporary_folder() as folder:
+        mistake.write(folder)
+        with Stopwatch() as stopwatch:
+            answer = mistake.answer(folder, budget_seconds)
+    return TimedAnswer(answer, stopwatch.seconds)
 
 
-def row(one: Planted) -> list[str]:
-    """Return a line of the table."""
-    answer, seconds = measured(one)
-    example = answer.counterexample
-    asked = f"{one.algorithm}, {one.devices} devices, {one.type}: {', '.join(answer.asked[:2])}"
-    found = "-" if example is None else f"{seconds:.2f} s"
-    events = "-" if example is None else str(example.message_event_count)
-    return [str(one.lecture), one.name, asked, found, answer.strategy, events, shortest(one)]
+def _format_length(answer: ExploreAnswer) -> str:
+    """Format the number of message events in an answer's counterexample."""
+    if answer.counterexample is None:
+        return "not found"
+    return str(answer.counterexample.message_event_count)
+
+
+def search_breadth_first(mistake: Planted) -> ExploreAnswer:
+    """Search for a mistake breadth first, which finds the shortest counterexample."""
+    breadth_first = replace(mistake, asked={**mistake.asked, "strategy": "bfs"})
+    return search_for(breadth_first, BREADTH_FIRST_BUDGET_SECONDS).answer
 
 
 def main() -> None:
-    """Measure and print."""
-    names = ["lecture", "mistake", "asked", "found in", "by", "messages", "breadth first alone"]
-    report(f"Planted mistakes (goal: {BAR} s)", names, [row(one) for one in PLANTED])
-    rows = [[name, reason] for name, reason in NOT_BY_A_SEARCH.items()]
-    report("Not found by a search", ["mistake", "because"], rows)
+    """Print the search for each planted mistake, and the mistakes that no search finds."""
+    rows = []
+    successful_times = []
+    for mistake in PLANTED:
+        answer, seconds = search_for(mistake, BUDGET_SECONDS)
+        if answer.counterexample is not None:
+            successful_times.append(seconds)
+        rows.append(
+            [
+                str(mistake.lecture),
+                mistake.name,
+                f"{mistake.algorithm}, {mistake.devices} devices, {mistake.type}",
+                f"{seconds:.2f} s",
+                answer.strategy,
+                _format_length(answer),
+                _format_length(search_breadth_first(mistake)),
+            ]
+        )
+    print_table("Planted mistakes", HEADERS, rows)
+    print_table("Not found by a search", ["mistake", "reason"], NOT_BY_A_SEARCH.items())
+    share = format_share(len(successful_times), len(PLANTED))
+    print_result(f"{share}, the slowest in {max(successful_times, default=0):.0f} s")
 
 
 if __name__ == "__main__":

@@ -1,17 +1,21 @@
-"""False alarms of `stress`: attacks every reference and every correct independent solution.
+"""Does `stress` raise an alarm on a correct solution?
 
-python -m benchmarks.false_alarms [--lecture N] [--algorithm NAME] [--runs N] [--seed S] [--others]
+It attacks the algorithms that students have to write, in the reference solutions and in the correct
+independent solutions of the tests. Each is exposed to the faults that its lecture declares. The
+default number of runs is small; use `--runs 2000` for a thorough search.
 """
 
 from __future__ import annotations
 
 import argparse
-import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
-from benchmarks.measuring import ROOT, report
-from emulators.course import Algorithm
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.measuring import Stopwatch
+from benchmarks.paths import ROOT
+from benchmarks.tables import print_result, print_table
 from emulators.course.catalog import current_course
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
@@ -22,71 +26,113 @@ from emulators.runs.unsuitable_runs import describe_role_only
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 
-STRANGERS = ROOT / "tests" / "framework" / "grading" / "strangers"
-"""Right solutions that were written from the texts of the lectures alone."""
+INDEPENDENT_SOLUTIONS = ROOT / "tests" / "framework" / "grading" / "strangers"
+"""Correct solutions that were written from the lecture texts alone."""
+HEADERS = ("algorithm", "folder", "faults", "runs", "CPU time", "alarm", "never checked")
 
 
-def right_solutions(lecture: int, others: bool = False) -> Iterator[RunConfig]:
-    """Return a run of each algorithm that has a task and promises, in each right file.
+class AttackResult(NamedTuple):
+    """What `stress` reported for one algorithm, with the cells that belong under the `HEADERS`."""
 
-    `others` are the remaining algorithms that the lecture declares or grades, of the reference.
-    """
+    runs: int
+    has_alarm: bool
+    row: list[str]
+
+
+def list_student_algorithms(lecture: int) -> list[str]:
+    """Return the algorithms of a lecture that students have to write."""
+    names = [case.algorithm for case in load_cases(lecture) if not case.given]
+    return list(dict.fromkeys(names))
+
+
+def list_other_algorithms(lecture: int) -> list[str]:
+    """Return the runnable algorithms that a lecture grades or declares, but that are no task."""
+    declarations = current_course().lecture(lecture).algorithms
+    names = {case.algorithm for case in load_cases(lecture)} | declarations.keys()
+    base_classes = {name for name, declaration in declarations.items() if declaration.only_extended}
+    return sorted(names - base_classes - set(list_student_algorithms(lecture)))
+
+
+def generate_configs(lecture: int, folder: Path, algorithms: Iterable[str]) -> Iterator[RunConfig]:
+    """Yield a configuration for each of these algorithms that `stress` can check in a solution."""
+    names = list(algorithms)
+    missing_names = Submission(lecture, folder).list_missing_algorithms(names)
+    for name in names:
+        if name in missing_names:
+            continue
+        config = RunConfig(lecture, name, exercises=folder)
+        if config.promises and not describe_role_only(config):
+            yield config
+
+
+def choose_configs(lecture: int, options: argparse.Namespace) -> list[RunConfig]:
+    """Return a configuration for each chosen algorithm in each correct solution of a lecture."""
     reference = current_course().solution_path(lecture)
-    tasks = dict.fromkeys(case.algorithm for case in load_cases(lecture) if not case.given)
-    files = [reference, *sorted(STRANGERS.rglob(reference.name))]
-    if others:
-        declared = current_course().lecture(lecture).algorithms
-        names = [*(case.algorithm for case in load_cases(lecture)), *declared]
-        runnable = (name for name in names if not declared.get(name, Algorithm()).only_extended)
-        tasks, files = dict.fromkeys(name for name in runnable if name not in tasks), [reference]
-    for file in files:
-        missing = Submission(lecture, file.parent).list_missing_algorithms(tasks)
-        for name in tasks:
-            config = RunConfig(lecture, name, exercises=file.parent)
-            if name not in missing and config.promises and not describe_role_only(config):
-                yield config
+    solutions = [reference]
+    if options.others:
+        algorithms = list_other_algorithms(lecture)
+    else:
+        algorithms = list_student_algorithms(lecture)
+        solutions += sorted(INDEPENDENT_SOLUTIONS.rglob(reference.name))
+    if options.algorithm:
+        algorithms = [name for name in algorithms if name in options.algorithm]
+
+    configs: list[RunConfig] = []
+    for solution in solutions:
+        configs.extend(generate_configs(lecture, solution.parent, algorithms))
+    return configs
 
 
-def _row(config: RunConfig, runs: int, seed: int) -> list[str]:
-    began = time.process_time()
-    answer = stress(models_of(config), seed=seed, runs=runs, effort=0)
-    tally, found = answer.tally, answer.found
-    unjudged = [name for name in config.promises if name not in tally.judged]
+def attack(config: RunConfig, runs: int, seed: int) -> AttackResult:
+    """Run `stress` on one algorithm, without shrinking what it finds."""
+    with Stopwatch() as stopwatch:
+        answer = stress(models_of(config), seed=seed, runs=runs, effort=0)
+    tally = answer.tally
+    failure = answer.found
+    unchecked_promises = [name for name in config.promises if name not in tally.judged]
     row = [
         f"{config.lecture} {config.algorithm}",
         Path(config.exercises).name,
         ", ".join(sorted(answer.models[0].faults)),
         f"{tally.runs:,}",
-        f"{time.process_time() - began:.0f} s",
-        f"ALARM: {found.signature[0]}" if found else "none",
-        ", ".join([*unjudged, *tally.todos]),
+        f"{stopwatch.seconds:.1f} s",
+        "none" if failure is None else f"ALARM: {failure.signature[0]}",
+        ", ".join([*unchecked_promises, *tally.todos]),
     ]
-    print(*row, sep=" | ", flush=True)
-    return row
+    return AttackResult(tally.runs, has_alarm=failure is not None, row=row)
+
+
+def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
+    parser = make_parser("false_alarms", __doc__)
+    parser.add_argument("--lecture", type=int, action="append", help="only this lecture")
+    parser.add_argument("--algorithm", action="append", help="only this algorithm")
+    parser.add_argument(
+        "--runs", type=parse_positive_integer, default=30, help="runs per algorithm (30)"
+    )
+    parser.add_argument("--seed", type=int, default=1, help="seed of the search (1)")
+    parser.add_argument(
+        "--others",
+        action="store_true",
+        help="attack the reference solutions' remaining algorithms, which are no task",
+    )
+    return parser.parse_args(arguments)
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Attack the right solutions, and print a row for each."""
-    parser = argparse.ArgumentParser(description="false alarms of stress")
-    parser.add_argument("--lecture", type=int, action="append")
-    parser.add_argument("--algorithm", action="append")
-    parser.add_argument("--runs", type=int, default=2000)
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--others", action="store_true")
-    options = parser.parse_args(arguments)
-    rows = []
+    """Attack the correct solutions, and print a row for each algorithm."""
+    options = _parse_options(arguments)
+    results = []
     for lecture in options.lecture or list_lectures_with_suites():
         prepare_data(lecture)
-        rows += [
-            _row(config, options.runs, options.seed)
-            for config in right_solutions(lecture, options.others)
-            if config.algorithm in (options.algorithm or [config.algorithm])
-        ]
-    heads = ("algorithm", "file", "faults", "runs", "time", "alarm", "never judged")
-    report("False alarms of stress", heads, rows)
+        for config in choose_configs(lecture, options):
+            result = attack(config, options.runs, options.seed)
+            print(" | ".join(result.row), flush=True)
+            results.append(result)
+    print_table("False alarms of stress", HEADERS, [result.row for result in results])
+    alarm_count = sum(result.has_alarm for result in results)
+    run_count = sum(result.runs for result in results)
+    print_result(f"{alarm_count} in {run_count:,} runs of {len(results)} implementations")
 
 
 if __name__ == "__main__":
-    import sys
-
-    main(sys.argv[1:])
+    run_main(main)

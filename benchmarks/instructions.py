@@ -2,8 +2,8 @@
 
     python3 benchmarks instructions
 
-Valgrind counts the instructions for a short and a long run of the exchange in `throughput`. The
-difference is the cost of the extra messages.
+Valgrind counts the instructions of a short and a long run of the exchange in `throughput`. The
+difference is the cost of the extra messages, without that of starting Python.
 """
 
 from __future__ import annotations
@@ -11,60 +11,60 @@ from __future__ import annotations
 import os
 import re
 import shutil
-import subprocess
 import sys
 
-from benchmarks.measuring import ROOT, report
+from benchmarks.exchange import EMULATORS
+from benchmarks.installations import CURRENT, TimedProcess, build_call_arguments
+from benchmarks.paths import ROOT
+from benchmarks.tables import print_result, print_table
+from benchmarks.throughput import run_in_simpy, run_on_greenlets
 
 DEVICES = 100
-FEW, MORE = 3_000, 9_000
-COUNTED = ("valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null")
+SHORT_RUN_MESSAGES = 3_000
+LONG_RUN_MESSAGES = 9_000
+SIMULATORS = {"framework": run_on_greenlets, "SimPy": run_in_simpy}
+VALGRIND = ("valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null")
 
 
-def exchange(who: str, network: str, messages: int) -> None:
-    """Exchange messages by one of our emulators, or by SimPy."""
-    from benchmarks.throughput import NETWORKS, ours, with_simpy
-
-    emulator, delay = NETWORKS[network]
-    made = (
-        ours(emulator, DEVICES, messages) if who == "ours" else with_simpy(DEVICES, delay, messages)
-    )
-    made()
-
-
-def counted(*arguments: object) -> int:
-    """Return the instructions of a process that calls `exchange` with these arguments."""
-    done = subprocess.run(
-        [*COUNTED, sys.executable, "-m", "benchmarks.instructions", *map(str, arguments)],
-        cwd=ROOT,
-        env={**os.environ, "PYTHONHASHSEED": "0"},
-        stderr=subprocess.PIPE,
-        text=True,
-        check=True,
-    )
-    found = re.search(r"I +refs: +([\d,]+)", done.stderr)
-    assert found is not None, done.stderr
-    return int(found[1].replace(",", ""))
+def count_instructions(simulator: str, network_type: str, messages: int) -> int:
+    """Return the instructions of a Python process that runs the exchange in a simulator."""
+    arguments = build_call_arguments(SIMULATORS[simulator], network_type, DEVICES, messages)
+    environment = {**os.environ, "PYTHONHASHSEED": "0"}
+    process = TimedProcess([*VALGRIND, sys.executable, *arguments], ROOT, environment)
+    summary = process.wait().check().stderr
+    match = re.search(r"I +refs: +([\d,]+)", summary)
+    assert match is not None, summary
+    return int(match[1].replace(",", ""))
 
 
-def of_a_message(who: str, network: str) -> float:
-    """Return the instructions of one message."""
-    few, more = (counted(who, network, messages) for messages in (FEW, MORE))
-    return (more - few) / (MORE - FEW)
+def count_instructions_per_message(simulator: str, network_type: str) -> float:
+    """Return the instructions that each additional message costs in a simulator."""
+    short_run = count_instructions(simulator, network_type, SHORT_RUN_MESSAGES)
+    long_run = count_instructions(simulator, network_type, LONG_RUN_MESSAGES)
+    return (long_run - short_run) / (LONG_RUN_MESSAGES - SHORT_RUN_MESSAGES)
 
 
 def main() -> None:
-    """Measure and print."""
+    """Print the instructions per message in both types of network."""
     if shutil.which("valgrind") is None:
-        print("\nThe instructions of a message are counted by valgrind: install it first.")
+        print("\nCounting instructions needs the program valgrind.")
         return
+    CURRENT.write_bytecode()
+    # The first process caches bytecode, which would make the short run look more expensive.
+    CURRENT.read_output(*build_call_arguments(run_on_greenlets, "async", DEVICES, DEVICES))
+
     rows = []
-    for network in ("async", "sync"):
-        mine, other = (of_a_message(who, network) for who in ("ours", "SimPy"))
-        name = f"{network}, {DEVICES} devices"
-        rows.append([name, f"{mine:,.0f}", f"{other:,.0f}", f"{other / mine:.2f}"])
-    report("Instructions of a message", ["", "ours", "SimPy", "SimPy / ours"], rows)
+    results = []
+    for network_type in EMULATORS:
+        in_framework = count_instructions_per_message("framework", network_type)
+        in_simpy = count_instructions_per_message("SimPy", network_type)
+        ratio = in_simpy / in_framework
+        rows.append([network_type, f"{in_framework:,.0f}", f"{in_simpy:,.0f}", f"{ratio:.2f}"])
+        results.append(f"{network_type} {in_framework:,.0f} (SimPy: {in_simpy:,.0f})")
+    headers = ["network", "framework", "SimPy", "SimPy / framework"]
+    print_table(f"Instructions per message, with {DEVICES} devices", headers, rows)
+    print_result(", ".join(results))
 
 
 if __name__ == "__main__":
-    exchange(sys.argv[1], sys.argv[2], int(sys.argv[3]))
+    main()

@@ -1,68 +1,60 @@
-"""A jump to the end of a long run in the window, and single steps, side by side with a release.
+"""A jump to the end of a long run in the window, and single steps, compared with a release.
 
-    python -m benchmarks.jump [--messages N] [--runs N]
-
-Both sides run `benchmarks/timed_window.py`. A figure is the processor time of all threads, from the
-request until the window is painted. The sides take turns instead of sharing a core, because the
-release paints at intervals of real time, and so would do more work on half a core.
+Both versions run `timed_window`. A figure is the CPU time of all threads, from the request until
+the window is painted. The versions take turns instead of sharing a core, because the release paints
+at intervals of wall-clock time, and so would do more work on half a core.
 """
 
 from __future__ import annotations
 
-import argparse
 import json
 import math
-import sys
-import tempfile
 from collections.abc import Sequence
-from pathlib import Path
 
-from benchmarks.measuring import ROOT, report
-from benchmarks.release import RELEASE, Side, unpack_release
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.installations import CURRENT, RELEASE, Installation, install_release
+from benchmarks.tables import print_table
 
-MESSAGES = 20_000
-GOALS = {"jump to the end": "0.5", "step forward": "1", "step back": "1"}
-"""The most processor time of each move, as a share of that of the release."""
-_TIMED_WINDOW = ROOT / "benchmarks" / "timed_window.py"
+MOVES = ("jump to the end", "step forward", "step back")
 
 
-def time_window(side: Side, messages: int) -> dict[str, float]:
-    """Open a window with the framework of a side, and return the seconds of each move."""
-    # Run as a file, the script would import benchmarks/lectures.py instead of the lectures.
-    source = _TIMED_WINDOW.read_text(encoding="utf-8")
-    seconds: dict[str, float] = json.loads(side.python("-c", source, messages))
-    return seconds
-
-
-def measure(sides: Sequence[Side], messages: int, runs: int) -> list[dict[str, float]]:
-    """Let the sides take turns. Return for each side the best seconds of each move."""
-    best = [dict.fromkeys(GOALS, math.inf) for _ in sides]
-    for _ in range(runs):
-        for side, best_of_side in zip(sides, best, strict=True):
-            for move, seconds in time_window(side, messages).items():
-                best_of_side[move] = min(best_of_side[move], seconds)
+def measure_moves(
+    installations: Sequence[Installation], messages: int, turns: int
+) -> dict[Installation, dict[str, float]]:
+    """Let the installations take turns, and return the best seconds of each move in each."""
+    best = {installation: dict.fromkeys(MOVES, math.inf) for installation in installations}
+    for _ in range(turns):
+        for installation, best_seconds in best.items():
+            output = installation.read_output("-m", "benchmarks.timed_window", messages)
+            for move, seconds in json.loads(output).items():
+                best_seconds[move] = min(best_seconds[move], seconds)
     return best
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Measure and print."""
-    parser = argparse.ArgumentParser(description="a jump in the window, beside a release")
-    parser.add_argument("--messages", type=int, default=MESSAGES)
-    parser.add_argument("--runs", type=int, default=3)
+    """Print the time of each move in the release and in this version."""
+    parser = make_parser("jump", __doc__)
+    parser.add_argument(
+        "--messages", type=parse_positive_integer, default=20_000, help="length of the run (20000)"
+    )
+    parser.add_argument(
+        "--runs", type=parse_positive_integer, default=3, help="turns of each version (3)"
+    )
     options = parser.parse_args(arguments)
-    with tempfile.TemporaryDirectory() as name:
-        scratch = Path(name)
-        if not unpack_release(scratch / RELEASE):
+    CURRENT.write_bytecode()
+    with install_release() as release:
+        if release is None:
             return
-        sides = [Side(scratch / RELEASE, scratch), Side(ROOT, scratch)]
-        then, now = measure(sides, options.messages, options.runs)
-    rows = [
-        [move, f"{then[move]:.3f} s", f"{now[move]:.3f} s", f"{now[move] / then[move]:.2f}", goal]
-        for move, goal in GOALS.items()
-    ]
-    title = f"Processor time of the window, in a run of {options.messages:,} messages"
-    report(title, ["", RELEASE, "today", "ratio", "goal"], rows)
+        best_seconds = measure_moves([release, CURRENT], options.messages, options.runs)
+
+    rows = []
+    for move in MOVES:
+        before = best_seconds[release][move]
+        now = best_seconds[CURRENT][move]
+        rows.append([move, f"{before:.3f} s", f"{now:.3f} s", f"{now / before:.2f}"])
+    title = f"CPU time of the window, in a run of {options.messages:,} messages"
+    print_table(title, ["move", RELEASE, CURRENT.name, "ratio"], rows)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    run_main(main)

@@ -1,249 +1,227 @@
-"""How often the fit names the correct growth rate of a synthetic program.
-
-    python3 -m benchmarks.laws [SEED]
+"""How often the curve fitting of `sweep` names the correct growth rate of a synthetic program.
 
 The rows marked "held out" use programs and noise that the thresholds were not tuned on.
 """
 
 from __future__ import annotations
 
-import math
-import sys
-import time
-from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
-from functools import cache
-from typing import Any, NamedTuple
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import TypeVar
 
 import numpy as np
+from numpy.random import Generator
 
-from benchmarks.measuring import report
+from benchmarks.command_line import make_parser, run_main
+from benchmarks.measuring import Stopwatch
+from benchmarks.synthetic_costs import (
+    BASIC_COSTS,
+    COMMON_NOISE_MODELS,
+    COSTS_WITHOUT_KNOWN_RATE,
+    HELD_OUT_COSTS,
+    HELD_OUT_NOISE_MODELS,
+    SMALL_LEADING_TERM_COSTS,
+    TEXTBOOK_COSTS,
+    CostFunction,
+    NoiseModel,
+    add_no_noise,
+    add_outliers,
+    add_rounding_noise,
+)
+from benchmarks.tables import print_table
 from emulators.experiments.fit import GrowthFit, fit_growth_rate
-from emulators.experiments.growth_curves import Array
 
-Cost = Callable[[int], float]
-Noise = Callable[[np.random.Generator, Array, float], Array]
-"""Gives the values of one seed at all sizes, from their means and the relative noise."""
+T = TypeVar("T")
 
-
-def harmonic(n: int) -> float:
-    """Return the nth harmonic number."""
-    return sum(1 / i for i in range(1, n + 1))
-
-
-def depth(n: int, base: int = 2) -> int:
-    """Return the logarithm, rounded up."""
-    return math.ceil(math.log(n, base) - 1e-9)
-
-
-@cache
-def grid(n: int) -> float:
-    """Return three times the mean size of a row and a column, with n devices in a square grid."""
-    rows, columns = np.divmod(np.arange(n), math.ceil(math.sqrt(n)))
-    return 3 * float(np.mean(np.bincount(rows)[rows] + np.bincount(columns)[columns] - 1))
-
-
-PLAIN: dict[str, tuple[str, Cost]] = {
-    "7": ("constant", lambda n: 7),
-    "3 log n": ("logarithmic", lambda n: 3 * math.log2(n)),
-    "4√n": ("square root", lambda n: 4 * math.sqrt(n)),
-    "2n": ("linear", lambda n: 2 * n),
-    "n log n": ("n log n", lambda n: n * math.log2(n)),
-    "n²": ("quadratic", lambda n: n * n),
-}
-TEXTBOOK: dict[str, tuple[str, Cost]] = {
-    "n·Hₙ": ("n log n", lambda n: n * harmonic(n)),
-    "log n!": ("n log n", lambda n: math.lgamma(n + 1) / math.log(2)),
-    "n(n - 1)/2": ("quadratic", lambda n: n * (n - 1) / 2),
-    "(n - 1)⌈log n⌉": ("n log n", lambda n: (n - 1) * depth(n)),
-    "sum of depths": ("n log n", lambda n: sum(i.bit_length() - 1 for i in range(1, n + 1))),
-    "Hₙ": ("logarithmic", harmonic),
-    "⌈log n⌉": ("logarithmic", depth),
-    "2n - 2": ("linear", lambda n: 2 * n - 2),
-    "grid quorum": ("square root", grid),
-    "6√n - 3": ("square root", lambda n: 6 * math.sqrt(n) - 3),
-}
-HIDDEN: dict[str, tuple[str, Cost]] = {
-    "1000 + n": ("linear", lambda n: 1000 + n),
-    "n + n²/100": ("quadratic", lambda n: n + n * n / 100),
-    "100 + log n": ("logarithmic", lambda n: 100 + math.log2(n)),
-}
-LAWLESS: dict[str, tuple[str, Cost]] = {
-    "n^1.5": ("", lambda n: n**1.5),
-    "n³": ("", lambda n: n**3),
-    "2ⁿ": ("", lambda n: 2.0**n),
-    "n² log n": ("", lambda n: n * n * math.log2(n)),
-    "1/n": ("", lambda n: 1 / n),
-    "1 - 1/n": ("", lambda n: 1 - 1 / n),
-    "min(n, 12)": ("", lambda n: min(n, 12)),
-    "n mod 5": ("", lambda n: n % 5),
-    "a jump": ("", lambda n: 10 if n < 14 else 30),
-}
-ASIDE: dict[str, tuple[str, Cost]] = {
-    "40": ("constant", lambda n: 40),
-    "2⌈log₃ n⌉ + 1": ("logarithmic", lambda n: 2 * depth(n, 3) + 1),
-    "mean depth": ("logarithmic", lambda n: sum(i.bit_length() for i in range(1, n + 1)) / n),
-    "√(πn/2) + 2/3": ("square root", lambda n: math.sqrt(math.pi * n / 2) + 2 / 3),
-    "⌈√(2n)⌉": ("square root", lambda n: math.ceil(math.sqrt(2 * n))),
-    "3n + 2⌈log n⌉": ("linear", lambda n: 3 * n + 2 * depth(n)),
-    "⌊2n/3⌋ + 1": ("linear", lambda n: 2 * n // 3 + 1),
-    "quicksort": ("n log n", lambda n: 2 * (n + 1) * harmonic(n) - 4 * n),
-    "merge sort": ("n log n", lambda n: n * depth(n) - 2 ** depth(n) + 1),
-    "⌊n²/4⌋ + 3n": ("quadratic", lambda n: n * n // 4 + 3 * n),
-    "n²(n - 1)": ("", lambda n: n * n * (n - 1)),
-    "1.3ⁿ": ("", lambda n: 1.3**n),
-    "n/(n + 4)": ("", lambda n: n / (n + 4)),
-}
-
-
-def walk(draws: np.random.Generator, means: Array, share: float) -> Array:
-    """Return sums of the same draws: a random walk, with the share as its noise in the middle."""
-    steps = np.abs(np.diff(means, prepend=0))
-    errors = np.cumsum(draws.normal(0, np.sqrt(steps)))
-    return means + errors * float(share * np.median(means) / np.sqrt(np.median(np.cumsum(steps))))
-
-
-def poisson(draws: np.random.Generator, means: Array, share: float) -> Array:
-    """Return counts, in such a unit that the share is their noise in the middle."""
-    unit = np.median(means) * share**2
-    return draws.poisson(np.minimum(means / unit, 1e15)).astype(float) * float(unit)
-
-
-def drift(draws: np.random.Generator, means: Array, share: float) -> Array:
-    """Return values with a factor that changes slowly from size to size."""
-    errors = [draws.normal()]
-    while len(errors) < len(means):
-        errors.append(0.8 * errors[-1] + 0.6 * draws.normal())
-    return means * (1 + share * np.array(errors))
-
-
-NOISES: dict[str, Noise] = {
-    "factor": lambda d, m, s: m * d.normal(1, s, len(m)),
-    "added": lambda d, m, s: m + d.normal(0, s * np.median(m), len(m)),
-    "Poisson": poisson,
-    "binomial": lambda d, m, s: m * d.binomial(round(s**-2), 0.5, len(m)) * 2 / round(s**-2),
-    "geometric": lambda d, m, s: m * (1 + s * (d.geometric(0.2, len(m)) - 5) / 4.5),
-    "walk": walk,
-    "same factor": lambda d, m, s: m * (d.normal(1, s) + d.normal(0, s / 4, len(m))),
-    "same offset": lambda d, m, s: m + s * np.median(m) * (d.normal() + d.normal(0, 0.25, len(m))),
-}
-OUTLIERS: dict[str, Noise] = {
-    "outliers": lambda d, m, s: m * d.normal(1, s, len(m)) * (1 + 9 * (d.random(len(m)) < 0.01))
-}
-WHOLE: dict[str, Noise] = {"rounded": lambda d, m, s: np.round(m + d.normal(0, 0.5, len(m)))}
-NOISES_ASIDE: dict[str, Noise] = {
-    "log-normal": lambda d, m, s: m * d.lognormal(0, s, len(m)),
-    "Student": lambda d, m, s: m * (1 + s * d.standard_t(3, len(m)) / 1.7),
-    "drift": drift,
-}
-NO_NOISE: dict[str, Noise] = {"none": lambda d, m, s: m}
-
-USUAL = (range(3, 31), [4, 8, 16, 32, 64, 128, 256])
-SCANT = (range(3, 11), range(17, 33), range(10, 41, 5), [3, 5, 8, 12, 20], [4, 16, 64], *USUAL)
-
-
-class Group(NamedTuple):
-    """A row of the table: each trial draws one of everything."""
-
-    programs: dict[str, tuple[str, Cost]]
-    noises: dict[str, Noise]
-    trials: int
-    shares: Sequence[float] = (0.05, 0.1, 0.2)
-    seeds: Sequence[int] = (10, 20)
-    sizes: Sequence[Sequence[int]] = USUAL
-
-
-KNOWN = PLAIN | TEXTBOOK
-GROUPS = {
-    "with a rate, no noise": Group(KNOWN | HIDDEN, NO_NOISE, 100, seeds=[1, 3]),
-    "the six, 5 % noise": Group(PLAIN, NOISES, 200, [0.05]),
-    "the six, 10 %": Group(PLAIN, NOISES, 200, [0.1]),
-    "the six, 20 %": Group(PLAIN, NOISES, 200, [0.2]),
-    "textbook costs, 5-20 %": Group(TEXTBOOK, NOISES, 200),
-    "10-60 %, 1-5 seeds, few sizes": Group(
-        KNOWN, NOISES, 300, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
-    ),
-    "2-10 %, 1-5 seeds": Group(KNOWN, NOISES, 200, (0.02, 0.05, 0.1), (1, 2, 3, 5)),
-    "whole numbers, 1-2 seeds, few sizes": Group(KNOWN, WHOLE, 200, seeds=(1, 2), sizes=SCANT),
-    "rare outliers": Group(KNOWN, OUTLIERS, 100),
-    "small leading term, 0.1-1 %": Group(HIDDEN, NOISES, 100, (0.001, 0.01)),
-    "small leading term, 5-20 %": Group(HIDDEN, NOISES, 100),
-    "without a rate, no noise": Group(LAWLESS, NO_NOISE, 50, seeds=[1, 3]),
-    "without a rate, 5-20 %": Group(LAWLESS, NOISES, 200),
-    "held out: no noise": Group(ASIDE, NO_NOISE, 100, seeds=[1, 3]),
-    "held out: 5-20 %": Group(ASIDE, NOISES_ASIDE, 200),
-    "held out: 10-60 %, 1-5 seeds, few sizes": Group(
-        ASIDE, NOISES_ASIDE, 200, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
-    ),
-}
 OUTCOMES = ("correct", "cannot tell", "none fits", "wrong")
+ADVICE_ROW = "the six, after following the advice to measure larger sizes"
+USUAL_SIZES = (range(3, 31), [4, 8, 16, 32, 64, 128, 256])
+MOSTLY_FEW_SIZES = (
+    range(3, 11),
+    range(17, 33),
+    range(10, 41, 5),
+    [3, 5, 8, 12, 20],
+    [4, 16, 64],
+    *USUAL_SIZES,
+)
+FEW_SEEDS = (1, 2, 3, 5)
+HIGH_NOISE_LEVELS = (0.1, 0.3, 0.6)
+COMMON_COSTS = BASIC_COSTS + TEXTBOOK_COSTS
 
 
-class Trial(NamedTuple):
-    """One measurement of a synthetic program."""
+@dataclass(frozen=True)
+class SyntheticSweep:
+    """A sweep of a synthetic program: a cost function, measured with noise at several sizes."""
 
-    program: str
-    noise: str
-    share: float
-    seeds: int
+    cost: CostFunction
+    noise_model: NoiseModel
+    noise_level: float
+    seed_count: int
     sizes: Sequence[int]
 
-    def fitted(self, group: Group, draws: np.random.Generator) -> GrowthFit:
-        """Measure and fit."""
-        means = np.array([group.programs[self.program][1](n) for n in self.sizes], dtype=float)
-        runs = [group.noises[self.noise](draws, means, self.share) for _ in range(self.seeds)]
-        return fit_growth_rate(self.sizes, np.array(runs).T.tolist())
+    def fit(self, rng: Generator) -> GrowthFit:
+        """Draw the noisy measurements, and fit a growth rate to them."""
+        costs = np.array([self.cost.evaluate(size) for size in self.sizes], dtype=float)
+        values_by_seed = [
+            self.noise_model(rng, costs, self.noise_level) for _ in range(self.seed_count)
+        ]
+        values_by_size = np.transpose(values_by_seed).tolist()
+        return fit_growth_rate(self.sizes, values_by_size)
+
+    def follow_advice(self, fit: GrowthFit) -> SyntheticSweep | None:
+        """Return this sweep stretched to the size that its fit advises, or None without advice."""
+        _, _, advised_size = fit.doubt.partition("measure up to ")
+        if not advised_size:
+            return None
+        spread = np.linspace if isinstance(self.sizes, range) else np.geomspace
+        sizes = spread(self.sizes[0], int(advised_size), len(self.sizes))
+        return replace(self, sizes=sorted({round(size) for size in sizes}))
 
 
-def trials(group: Group, draws: np.random.Generator) -> Iterator[Trial]:
-    """Yield the trials of a group."""
-    choices: list[Sequence[Any]] = [[*group.programs], [*group.noises]]
-    choices += [group.shares, group.seeds, group.sizes]
-    for _ in range(group.trials):
-        yield Trial(*(choice[int(draws.integers(len(choice)))] for choice in choices))
+@dataclass(frozen=True)
+class SweepGroup:
+    """A row of the table: `sweep_count` sweeps, each with one random item of every other field."""
+
+    costs: Sequence[CostFunction]
+    sweep_count: int
+    noise_models: Sequence[NoiseModel] = COMMON_NOISE_MODELS
+    noise_levels: Sequence[float] = (0.05, 0.1, 0.2)
+    seed_counts: Sequence[int] = (10, 20)
+    size_series: Sequence[Sequence[int]] = USUAL_SIZES
+
+    def draw_sweep(self, rng: Generator) -> SyntheticSweep:
+        """Return a random sweep from this group."""
+
+        def choose(items: Sequence[T]) -> T:
+            return items[int(rng.integers(len(items)))]
+
+        return SyntheticSweep(
+            cost=choose(self.costs),
+            noise_model=choose(self.noise_models),
+            noise_level=choose(self.noise_levels),
+            seed_count=choose(self.seed_counts),
+            sizes=choose(self.size_series),
+        )
 
 
-def outcome(found: GrowthFit, growth: str) -> str:
-    """Return the column in which an answer counts."""
-    if found.growth:
-        return "correct" if found.growth == growth else "wrong"
-    return "cannot tell" if found.doubt.startswith("cannot tell") else "none fits"
+def make_noiseless_group(costs: Sequence[CostFunction], sweep_count: int) -> SweepGroup:
+    """Return a group of sweeps that measure these costs exactly."""
+    return SweepGroup(costs, sweep_count, noise_models=[add_no_noise], seed_counts=(1, 3))
 
 
-def advised(trial: Trial, found: GrowthFit) -> Trial | None:
-    """Return the trial with as many sizes up to the advised one, if one is advised."""
-    _, advice, size = found.doubt.partition("measure up to ")
-    if not advice:
-        return None
-    spaced = np.linspace if isinstance(trial.sizes, range) else np.geomspace
-    sizes = spaced(trial.sizes[0], int(size), len(trial.sizes))
-    return trial._replace(sizes=sorted({round(size) for size in sizes}))
+GROUPS = {
+    "with a growth rate, no noise": make_noiseless_group(
+        COMMON_COSTS + SMALL_LEADING_TERM_COSTS, 100
+    ),
+    "the six growth rates, 5%": SweepGroup(BASIC_COSTS, 200, noise_levels=[0.05]),
+    "the six growth rates, 10%": SweepGroup(BASIC_COSTS, 200, noise_levels=[0.1]),
+    "the six growth rates, 20%": SweepGroup(BASIC_COSTS, 200, noise_levels=[0.2]),
+    "textbook costs, 5-20%": SweepGroup(TEXTBOOK_COSTS, 200),
+    "10-60%, 1-5 seeds, few sizes": SweepGroup(
+        COMMON_COSTS,
+        300,
+        noise_levels=HIGH_NOISE_LEVELS,
+        seed_counts=FEW_SEEDS,
+        size_series=MOSTLY_FEW_SIZES,
+    ),
+    "2-10%, 1-5 seeds": SweepGroup(
+        COMMON_COSTS, 200, noise_levels=(0.02, 0.05, 0.1), seed_counts=FEW_SEEDS
+    ),
+    "integers, 1-2 seeds, few sizes": SweepGroup(
+        COMMON_COSTS,
+        200,
+        noise_models=[add_rounding_noise],
+        seed_counts=(1, 2),
+        size_series=MOSTLY_FEW_SIZES,
+    ),
+    "rare outliers": SweepGroup(COMMON_COSTS, 100, noise_models=[add_outliers]),
+    "small leading term, 0.1-1%": SweepGroup(
+        SMALL_LEADING_TERM_COSTS, 100, noise_levels=(0.001, 0.01)
+    ),
+    "small leading term, 5-20%": SweepGroup(SMALL_LEADING_TERM_COSTS, 100),
+    "none of the six, no noise": make_noiseless_group(COSTS_WITHOUT_KNOWN_RATE, 50),
+    "none of the six, 5-20%": SweepGroup(COSTS_WITHOUT_KNOWN_RATE, 200),
+    "held out, no noise": make_noiseless_group(HELD_OUT_COSTS, 100),
+    "held out, 5-20%": SweepGroup(HELD_OUT_COSTS, 200, noise_models=HELD_OUT_NOISE_MODELS),
+    "held out, 10-60%, 1-5 seeds, few sizes": SweepGroup(
+        HELD_OUT_COSTS,
+        200,
+        noise_models=HELD_OUT_NOISE_MODELS,
+        noise_levels=HIGH_NOISE_LEVELS,
+        seed_counts=FEW_SEEDS,
+        size_series=MOSTLY_FEW_SIZES,
+    ),
+}
+"""The rows of the table. A group's position is part of its seed, so add new ones at the end."""
 
 
-def main(seed: int = 1) -> int:
-    """Print the table, and the programs that were named wrongly or denied their law."""
-    began = time.process_time()
-    counts = {name: Counter[str]() for name in (*GROUPS, "the six, after “measure up to”")}
-    *_, followed = counts.values()
-    wrong = Counter[str]()
-    for number, (name, group) in enumerate(GROUPS.items()):
-        draws = np.random.default_rng([seed, number])
-        for trial in trials(group, draws):
-            growth = group.programs[trial.program][0]
-            found = trial.fitted(group, draws)
-            counts[name][outcome(found, growth)] += 1
-            if outcome(found, growth) == "wrong" or (growth and not found.possible_growths):
-                wrong[f"{trial.program} as {found.growth or 'no growth rate'} ({name})"] += 1
-            if group.programs is PLAIN and (wider := advised(trial, found)):
-                followed[outcome(wider.fitted(group, draws), growth)] += 1
-    rows = [[name, *(str(count[each]) for each in OUTCOMES)] for name, count in counts.items()]
-    report("Growth rates", ["programs", *OUTCOMES], rows)
-    for case, count in wrong.items():
-        print(f"- {count} × {case}")
-    calls = sum(count.total() for count in counts.values())
-    print(f"\nA call takes {1000 * (time.process_time() - began) / calls:.0f} ms.")
-    return 0
+def classify_fit(fit: GrowthFit, cost: CostFunction) -> str:
+    """Return which of the `OUTCOMES` a fit has, given the cost function that was measured."""
+    if fit.growth:
+        return "correct" if fit.growth == cost.growth_rate else "wrong"
+    if fit.doubt.startswith("cannot tell"):
+        return "cannot tell"
+    return "none fits"
+
+
+def is_misleading(fit: GrowthFit, cost: CostFunction) -> bool:
+    """Return whether a fit names a wrong growth rate, or rules out all although one applies."""
+    if classify_fit(fit, cost) == "wrong":
+        return True
+    return bool(cost.growth_rate) and not fit.possible_growths
+
+
+class FitTally:
+    """Counts the outcomes of fits for each row of the table, and the misleading fits."""
+
+    def __init__(self) -> None:
+        self.outcomes_by_row: dict[str, Counter[str]] = defaultdict(Counter)
+        self.misleading_fits: Counter[str] = Counter()
+
+    def add_group(self, label: str, group: SweepGroup, rng: Generator) -> None:
+        """Draw and fit the sweeps of a group, and count them in the row with this label."""
+        for _ in range(group.sweep_count):
+            sweep = group.draw_sweep(rng)
+            fit = sweep.fit(rng)
+            self.outcomes_by_row[label][classify_fit(fit, sweep.cost)] += 1
+            if is_misleading(fit, sweep.cost):
+                answer = fit.growth or "no growth rate"
+                self.misleading_fits[f"{sweep.cost.name} as {answer} ({label})"] += 1
+            if group.costs is BASIC_COSTS:
+                self._add_advised_sweep(sweep, fit, rng)
+
+    def _add_advised_sweep(self, sweep: SyntheticSweep, fit: GrowthFit, rng: Generator) -> None:
+        """If a fit advises measuring larger sizes, do that, and count the new fit in its row."""
+        larger_sweep = sweep.follow_advice(fit)
+        if larger_sweep is not None:
+            outcome = classify_fit(larger_sweep.fit(rng), sweep.cost)
+            self.outcomes_by_row[ADVICE_ROW][outcome] += 1
+
+
+def main(arguments: Sequence[str] = ()) -> None:
+    """Print the outcomes for each group of sweeps, and list the misleading fits."""
+    parser = make_parser("laws", __doc__)
+    parser.add_argument("seed", nargs="?", type=int, default=1, help="seed of all draws (1)")
+    options = parser.parse_args(arguments)
+
+    tally = FitTally()
+    with Stopwatch() as stopwatch:
+        for position, (label, group) in enumerate(GROUPS.items()):
+            tally.add_group(label, group, np.random.default_rng([options.seed, position]))
+
+    rows = []
+    for label in [*GROUPS, ADVICE_ROW]:
+        counts = tally.outcomes_by_row[label]
+        count_cells = [str(counts[outcome]) for outcome in OUTCOMES]
+        rows.append([label, *count_cells])
+    print_table("Growth rates", ["programs", *OUTCOMES], rows)
+    print()
+    for description, count in tally.misleading_fits.items():
+        print(f"- {count} × {description}")
+    fit_count = sum(counts.total() for counts in tally.outcomes_by_row.values())
+    print(f"\nA fit takes {1e3 * stopwatch.seconds / fit_count:.0f} ms.")
 
 
 if __name__ == "__main__":
-    sys.exit(main(*map(int, sys.argv[1:])))
+    run_main(main)

@@ -1,108 +1,131 @@
-"""Events per second of every lecture's main algorithm, so that a slow one shows.
+"""Events per second in the main algorithm of each lecture, so that a slow one stands out.
 
     python3 benchmarks lectures
 
-Each runs with the reference solution where there is one, else with the template, in both network
-types, trace and statistics on. Runs with the seeds 1, 2, … follow each other until enough time has
-passed; loading the file and building the devices are not counted.
+Each algorithm comes from the reference solution, or from the template if there is none. It runs in
+both types of network, with a trace and statistics. Runs with the seeds 1, 2, … follow each other
+until enough time has passed. Loading the file and creating the devices are not timed.
 """
 
 from __future__ import annotations
 
 import contextlib
 import io
-import time
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import NamedTuple
+from statistics import median
 
-from benchmarks.measuring import ROOT, report
+from benchmarks.measuring import Stopwatch
+from benchmarks.paths import SOLUTIONS
+from benchmarks.tables import print_result, print_table
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.declaration import Lecture
-from emulators.inspection.device_classes import find_algorithms
+from emulators.course.roles import algorithms_and_parts, default_algorithm
 from emulators.runs.run import EXERCISES, RunConfig, prepared
 
-SOLUTIONS = ROOT / "tests" / "solutions"
-TYPES = ("sync", "async")
+NETWORK_TYPES = ("sync", "async")
 DEVICES = 10
-ENOUGH = 0.5
-"""Seconds of processor time for a row, at least."""
-_MOST_RUNS = 100
-_MAIN = {4: "RicartAgrawala", 5: "ISISMulticast", 6: "PAXOS"}
-"""Where a lecture has several algorithms: the one with the most to do."""
+MIN_SECONDS = 0.5
+"""An algorithm is run again until its runs have taken this much CPU time."""
+MAX_RUNS = 100
+_MAIN_ALGORITHMS = {
+    4: "RicartAgrawala",
+    5: "ISISMulticast",
+    6: "PAXOS",
+    17: "PrimaryBackup",
+    18: "Store",
+}
+"""The lectures in which another algorithm than the default one is the most representative."""
 
 
-class Pace(NamedTuple):
-    """What some runs of an algorithm came to."""
+@dataclass
+class RunTotals:
+    """The sums over several runs of an algorithm, and how the last of these runs ended."""
 
-    events: int
-    seconds: float
-    runs: int
-    ended: str
+    runs: int = 0
+    events: int = 0
+    seconds: float = 0.0
+    last_outcome: str = ""
 
     @property
-    def rate(self) -> float:
-        """Events per second."""
+    def events_per_second(self) -> float:
+        """The speed over all runs."""
         return self.events / self.seconds
 
 
-def exercises_of(lecture: Lecture) -> Path:
-    """Return the folder of the file that is measured."""
-    return SOLUTIONS if (SOLUTIONS / f"{lecture.file}.py").is_file() else EXERCISES
+def find_exercises_folder(lecture: Lecture) -> Path:
+    """Return the folder with a lecture's reference solution, or else the one with its template."""
+    has_solution = (SOLUTIONS / f"{lecture.file}.py").is_file()
+    return SOLUTIONS if has_solution else EXERCISES
 
 
-def main_algorithm(lecture: Lecture) -> str:
-    """Return the name of the class that is measured."""
-    if lecture.number in _MAIN:
-        return _MAIN[lecture.number]
-    known = lecture.fixed_size_algorithms or find_algorithms(
-        exercises_of(lecture) / f"{lecture.file}.py"
-    )
-    return known[0]
+def list_algorithms(lecture: Lecture) -> list[str]:
+    """Return the classes of a lecture that can be run. Roles and base classes are not included."""
+    file = find_exercises_folder(lecture) / f"{lecture.file}.py"
+    algorithms, _ = algorithms_and_parts(lecture, file)
+    return algorithms
 
 
-def pace(config: RunConfig, enough: float = ENOUGH) -> Pace:
-    """Run an algorithm with one seed after the other; return what it came to."""
-    events, seconds, runs, ended = 0, 0.0, 0, ""
-    while seconds < enough and runs < _MOST_RUNS:
-        runs += 1
-        one = _once(replace(config, seed=runs))
-        events, seconds, ended = events + one.events, seconds + one.seconds, one.ended
-    return Pace(events, seconds, runs, ended)
+def choose_main_algorithm(lecture: Lecture) -> str:
+    """Return the name of the algorithm that represents a lecture in the benchmarks."""
+    if lecture.number in _MAIN_ALGORITHMS:
+        return _MAIN_ALGORITHMS[lecture.number]
+    return default_algorithm(lecture, list_algorithms(lecture))
 
 
-def _once(config: RunConfig) -> Pace:
-    nowhere = io.StringIO()
+def measure_lecture(
+    lecture: Lecture, network_type: str, min_seconds: float = MIN_SECONDS
+) -> RunTotals:
+    """Run a lecture's main algorithm with one seed after another, and return the totals."""
+    algorithm = choose_main_algorithm(lecture)
+    folder = find_exercises_folder(lecture)
+    config = RunConfig(lecture.number, algorithm, network_type, DEVICES, exercises=folder)
+    totals = RunTotals()
+    for seed in range(1, MAX_RUNS + 1):
+        _add_run(replace(config, seed=seed), totals)
+        if totals.seconds >= min_seconds:
+            break
+    return totals
+
+
+def _add_run(config: RunConfig, totals: RunTotals) -> None:
+    """Perform one run without showing its output, and add it to the totals."""
+    discarded_output = io.StringIO()
     with (
-        contextlib.redirect_stdout(nowhere),
-        contextlib.redirect_stderr(nowhere),
-        prepared(config, quiet=True, trace=True) as made,
+        contextlib.redirect_stdout(discarded_output),
+        contextlib.redirect_stderr(discarded_output),
+        prepared(config, quiet=True, trace=True) as run,
+        Stopwatch() as stopwatch,
     ):
-        began = time.process_time()
-        result = made.go()
-        seconds = time.process_time() - began
-    assert made.trace is not None
-    return Pace(len(made.trace), seconds, 1, result.ended)
-
-
-def row(lecture: Lecture, enough: float = ENOUGH) -> list[str]:
-    """Measure one lecture."""
-    algorithm, exercises = main_algorithm(lecture), exercises_of(lecture)
-    cells = [str(lecture.number), algorithm, "solution" if exercises == SOLUTIONS else "template"]
-    for type_ in TYPES:
-        config = RunConfig(lecture.number, algorithm, type_, DEVICES, exercises=exercises)
-        took = pace(config, enough)
-        cells += [f"{took.rate:,.0f}", f"{took.events // took.runs:,}", took.ended]
-    return cells
+        result = run.go()
+    assert run.trace is not None
+    totals.runs += 1
+    totals.events += len(run.trace)
+    totals.seconds += stopwatch.seconds
+    totals.last_outcome = result.ended
 
 
 def main() -> None:
-    """Measure and print."""
-    heads = ["lecture", "algorithm", "file"]
-    for type_ in TYPES:
-        heads += [f"{type_}: events per second", "events of a run", "ended"]
-    rows = [row(lecture) for lecture in BUILTIN_COURSE.values() if lecture.file]
-    report(f"Lectures, {DEVICES} devices", heads, rows)
+    """Print the speed of each lecture in both types of network."""
+    lectures = [lecture for lecture in BUILTIN_COURSE.values() if lecture.file]
+    rows = []
+    rates = []
+    for lecture in lectures:
+        for network_type in NETWORK_TYPES:
+            totals = measure_lecture(lecture, network_type)
+            rates.append(totals.events_per_second)
+            rows.append(
+                [
+                    f"{lecture.number} {choose_main_algorithm(lecture)}",
+                    network_type,
+                    f"{totals.events_per_second:,.0f}",
+                    f"{totals.events // totals.runs:,}",
+                    totals.last_outcome,
+                ]
+            )
+    headers = ["algorithm", "network", "events per second", "events per run", "outcome"]
+    print_table(f"The lectures, with {DEVICES} devices", headers, rows)
+    print_result(f"median {median(rates):,.0f}, slowest {min(rates):,.0f}")
 
 
 if __name__ == "__main__":

@@ -1,79 +1,113 @@
-"""The linearizability checker on growing histories: seconds to a verdict, and to a conflict.
+"""How long the linearizability checker takes for histories of growing length.
 
     python3 benchmarks linearizable
 
-Clients work on a register whose operations take effect at a drawn moment between invocation and
-response; one write in twenty is never answered. A spoilt history has a result near its end that
-cannot be.
+Clients read and write one register. Each operation takes effect at a random time between its
+invocation and its response, and one write in twenty gets no response. Each history is checked as it
+is, and again with a stale read near its end.
 """
 
 from __future__ import annotations
 
 import random
-import time
+from typing import NamedTuple
 
-from benchmarks.measuring import report
+from benchmarks.measuring import Stopwatch
+from benchmarks.tables import print_table
 from emulators.properties.linearizability.checker import linearize
 from emulators.properties.linearizability.history import Operation
 
-CLIENTS = (5, 10)
-LENGTHS = (100, 300, 1_000, 3_000, 10_000)
-UNANSWERED = 0.05
+CLIENT_COUNTS = (5, 10)
+HISTORY_LENGTHS = (100, 300, 1_000, 3_000, 10_000)
+MAX_OPERATION_SECONDS = 3
+READ_PROBABILITY = 0.5
+PENDING_PROBABILITY = 0.05
+"""The probability that a write gets no response."""
+PENDING_EFFECT_PROBABILITY = 0.5
+"""The probability that a write without a response takes effect anyway."""
 
 
-def history(length: int, clients: int = 5, seed: int = 1) -> list[Operation]:
-    """Return a linearizable history of so many operations."""
-    dice = random.Random(seed)
-    moments = []
-    free = dict.fromkeys(range(clients), 0.0)
+class OperationTimes(NamedTuple):
+    """When an operation of a client takes effect, is invoked and returns."""
+
+    effect: float
+    start: float
+    end: float
+    client: int
+
+
+def _draw_operation_times(length: int, clients: int, rng: random.Random) -> list[OperationTimes]:
+    """Draw the times of `length` operations, and return them in the order of their effects."""
+    operations = []
+    idle_since = [0.0] * clients
     for _ in range(length):
-        client = min(free, key=lambda one: free[one])
-        start = free[client] + dice.random()
-        end = free[client] = start + 3 * dice.random()
-        moments.append((dice.uniform(start, end), start, end, client))
-    order = sorted(time for _, start, end, _ in moments for time in (start, end))
-    places = {time: place for place, time in enumerate(order, start=1)}
-    value, made = None, []
-    for number, (_, start, end, client) in enumerate(sorted(moments)):
-        if dice.random() < 0.5:
-            made.append(Operation(client, "read", None, value, places[start], places[end]))
+        client = idle_since.index(min(idle_since))
+        start = idle_since[client] + rng.random()
+        end = start + MAX_OPERATION_SECONDS * rng.random()
+        idle_since[client] = end
+        operations.append(OperationTimes(rng.uniform(start, end), start, end, client))
+    return sorted(operations)
+
+
+def generate_history(length: int, clients: int = 5, seed: int = 1) -> list[Operation]:
+    """Return a random linearizable history of a register, in which no value is written twice."""
+    rng = random.Random(seed)
+    timeline = _draw_operation_times(length, clients, rng)
+    # The checker wants the rank of each invocation and response, rather than its time.
+    instants = [times.start for times in timeline] + [times.end for times in timeline]
+    ranks = {instant: rank for rank, instant in enumerate(sorted(instants), start=1)}
+
+    register = None
+    history = []
+    for unique_value, times in enumerate(timeline):
+        start = ranks[times.start]
+        if rng.random() < READ_PROBABILITY:
+            history.append(Operation(times.client, "read", None, register, start, ranks[times.end]))
             continue
-        answered = dice.random() > UNANSWERED
-        if answered or dice.random() < 0.5:
-            value = number
-        ends = places[end] if answered else None
-        made.append(Operation(client, "write", number, None, places[start], ends))
-    return sorted(made, key=lambda one: one.start)
+        has_response = rng.random() > PENDING_PROBABILITY
+        if has_response or rng.random() < PENDING_EFFECT_PROBABILITY:
+            register = unique_value
+        end = ranks[times.end] if has_response else None
+        history.append(Operation(times.client, "write", unique_value, None, start, end))
+    return sorted(history, key=lambda operation: operation.start)
 
 
-def spoilt(operations: list[Operation]) -> list[Operation]:
-    """Return a history in which the last read names an early value, long overwritten."""
-    values = [one.argument for one in operations if one.name == "write" and one.end]
-    place = max(place for place, one in enumerate(operations) if one.name == "read")
-    changed = operations[place]._replace(result=values[len(values) // 10])
-    return [*operations[:place], changed, *operations[place + 1 :]]
+def make_last_read_stale(history: list[Operation]) -> list[Operation]:
+    """Return a copy of a history in which the last read returns a long overwritten value."""
+    written_values = [
+        operation.argument
+        for operation in history
+        if operation.name == "write" and operation.end is not None
+    ]
+    early_value = written_values[len(written_values) // 10]
+    last_read = max(index for index, operation in enumerate(history) if operation.name == "read")
+    stale_history = history.copy()
+    stale_history[last_read] = history[last_read]._replace(result=early_value)
+    return stale_history
 
 
-def seconds(operations: list[Operation], linearizable: bool) -> float:
-    """Return how long a verdict takes; it has to be the right one."""
-    began = time.process_time()
-    verdict = linearize(operations)
-    passed = time.process_time() - began
-    assert verdict.linearizable == linearizable, len(operations)
-    return passed
+def time_check(history: list[Operation], *, is_linearizable: bool) -> float:
+    """Return the CPU seconds that the checker takes. It must reach the expected verdict."""
+    with Stopwatch() as stopwatch:
+        verdict = linearize(history)
+    assert verdict.linearizable == is_linearizable, f"wrong verdict on {len(history)} operations"
+    return stopwatch.seconds
 
 
 def main() -> None:
-    """Print a table."""
+    """Print the checker's time for each number of clients and each length of history."""
     rows = []
-    for clients in CLIENTS:
-        for length in LENGTHS:
-            operations = history(length, clients)
-            good = seconds(operations, True)
-            bad = seconds(spoilt(operations), False)
-            rows.append([f"{length:,} by {clients} clients", f"{good:.3f}", f"{bad:.3f}"])
-    report(
-        "A register's history judged, seconds of processor time",
-        ["operations", "linearizable", "not, with its conflict"],
-        rows,
-    )
+    for clients in CLIENT_COUNTS:
+        for length in HISTORY_LENGTHS:
+            history = generate_history(length, clients)
+            valid_seconds = time_check(history, is_linearizable=True)
+            stale_seconds = time_check(make_last_read_stale(history), is_linearizable=False)
+            rows.append(
+                [str(clients), f"{length:,}", f"{valid_seconds:.3f}", f"{stale_seconds:.3f}"]
+            )
+    headers = ["clients", "operations", "linearizable", "with a stale read"]
+    print_table("CPU seconds to check the history of a register", headers, rows)
+
+
+if __name__ == "__main__":
+    main()

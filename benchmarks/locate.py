@@ -1,92 +1,98 @@
-"""How often does ``grade --locate`` name a line of a wrong program, and how often the right one?
+"""How often does `grade --locate` name a line of a wrong program, and how often a faulty one?
 
-    python3 benchmarks locate
-    python3 -m benchmarks.locate [--lecture N] [--sample N] [--seed S] [--only NAME,NAME]
-    python3 -m benchmarks.locate --folder FOLDER
-
-Programs that pass are left out.
+Programs that pass all cases are left out.
 """
 
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 import time
 from collections import defaultdict
 from collections.abc import Sequence
-from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.measuring import ROOT, report
-from benchmarks.wrong_programs import Program, choose_programs, format_share, make_parser
+from benchmarks.command_line import make_parser, run_main
+from benchmarks.installations import CURRENT, RUNNER
+from benchmarks.measuring import Stopwatch
+from benchmarks.tables import format_share, print_table
+from benchmarks.wrong_programs import WrongProgram, add_program_options, choose_programs
 from emulators.base.files import temporary_folder
 
-HEADS = ("programs", "failing", "a line is named", "it is a faulty one", "or next to one")
+
+class LocatedLines(NamedTuple):
+    """The lines that ``--locate`` named in a program, and the lines that really are faulty."""
+
+    named_lines: Sequence[int]
+    faulty_lines: Sequence[int]
+
+    def are_within(self, distance: int) -> bool:
+        """Return whether every named line is at most `distance` lines away from a faulty one."""
+        for named_line in self.named_lines:
+            nearest = min(abs(named_line - faulty_line) for faulty_line in self.faulty_lines)
+            if nearest > distance:
+                return False
+        return True
 
 
-class Measurement(NamedTuple):
-    """The lines that were named in a program."""
+def locate(program: WrongProgram) -> LocatedLines | None:
+    """Run `grade --locate` on a program, and print a line about it. Return None if it passes."""
+    with temporary_folder() as recordings, Stopwatch(time.perf_counter) as stopwatch:
+        options = ["--lecture", program.lecture, *program.grade_arguments, "--jobs=1"]
+        folders = ["--exercises", program.folder, "--record", recordings]
+        result = CURRENT.run(RUNNER, "grade", "--locate", "--json", *options, *folders)
+    if not result.stdout:
+        print(f"{program.name}: no report: {result.stderr.strip()}", flush=True)
+        return LocatedLines([], program.faulty_lines)
 
-    program: Program
-    named: Sequence[int]
-
-    def is_right(self, tolerance: int = 0) -> bool:
-        """Return whether lines were named, each at most so far from a faulty one."""
-        faulty = self.program.lines
-        distances = [min(abs(line - other) for other in faulty) for line in self.named]
-        return bool(distances) and max(distances) <= tolerance
-
-
-def measure(program: Program, scratch: Path) -> Measurement | None:
-    """Grade a program as a student would, and print the result. Return None if it passes."""
-    command = [sys.executable, str(ROOT / "exercise_runner.py"), "grade", "--locate", "--json"]
-    command += ["--lecture", str(program.lecture), "--exercises", str(program.folder.resolve())]
-    command += ["--jobs", "1", "--record", str(scratch / "runs"), *program.arguments]
-    began = time.monotonic()
-    done = subprocess.run(command, capture_output=True, encoding="utf-8", check=False, cwd=ROOT)
-    seconds = time.monotonic() - began
-    if not done.stdout:
-        print(f"{program.name}: no report: {done.stderr.strip()}", flush=True)
-        return Measurement(program, [])
-    result = json.loads(done.stdout)
-    search = result["locating"]
-    measurement = Measurement(program, [found["line"] for found in result["located"]])
+    report = json.loads(result.stdout)
+    search = report["locating"]
+    named_lines = [location["line"] for location in report["located"]]
     print(
-        f"{program.name}: named {list(measurement.named)}, faulty {list(program.lines)}; "
+        f"{program.name}: named {named_lines}, faulty {list(program.faulty_lines)}; "
         f"{search['ended']} after {search['tried']} of {search['changes']} changes, "
-        f"{seconds:.0f} s with grading",
+        f"{stopwatch.seconds:.0f} s with grading",
         flush=True,
     )
-    return None if search["ended"] == "nothing fails" else measurement
+    if search["ended"] == "nothing fails":
+        return None
+    return LocatedLines(named_lines, program.faulty_lines)
 
 
-def _row(kind: str, measurements: Sequence[Measurement]) -> list[str]:
-    named = [measurement for measurement in measurements if measurement.named]
-    right = sum(measurement.is_right() for measurement in named)
-    near = sum(measurement.is_right(tolerance=1) for measurement in named)
+def _summarize_results(results: Sequence[LocatedLines]) -> list[str]:
+    """Return three table cells: how often a line is named, is faulty, and is at most one off."""
+    answers = [result for result in results if result.named_lines]
+    exact_count = sum(answer.are_within(distance=0) for answer in answers)
+    close_count = sum(answer.are_within(distance=1) for answer in answers)
     return [
-        kind,
-        str(len(measurements)),
-        format_share(len(named), len(measurements)),
-        format_share(right, len(named)),
-        format_share(near, len(named)),
+        format_share(len(answers), len(results)),
+        format_share(exact_count, len(answers)),
+        format_share(close_count, len(answers)),
     ]
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Measure and print."""
-    options = make_parser("locate", __doc__).parse_args(arguments)
-    by_kind: dict[str, list[Measurement]] = defaultdict(list)
+    """Print the success of ``--locate``, by kind of program and in total. Raises `UsageError`."""
+    parser = make_parser("locate", __doc__)
+    add_program_options(parser)
+    options = parser.parse_args(arguments)
+
+    results_by_kind: dict[str, list[LocatedLines]] = defaultdict(list)
+    all_results = []
     with temporary_folder() as scratch:
-        for program in choose_programs(options, scratch):
-            if measurement := measure(program, scratch):
-                by_kind[program.kind].append(measurement)
-    rows = [_row(kind, measurements) for kind, measurements in by_kind.items()]
-    if len(rows) > 1:
-        rows.append(_row("all", [entry for group in by_kind.values() for entry in group]))
-    report("Lines found by experiment", HEADS, rows)
+        programs = choose_programs(options, scratch)
+        CURRENT.write_bytecode()
+        for program in programs:
+            result = locate(program)
+            if result is not None:
+                results_by_kind[program.kind].append(result)
+                all_results.append(result)
+    if len(results_by_kind) > 1:
+        results_by_kind["all"] = all_results
+
+    rows = [[kind, *_summarize_results(results)] for kind, results in results_by_kind.items()]
+    headers = ["programs", "a line is named", "it is a faulty one", "or next to one"]
+    print_table("Lines that --locate names", headers, rows)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    run_main(main)

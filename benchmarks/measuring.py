@@ -1,112 +1,73 @@
-"""How the benchmarks measure: candidates take turns, and the best processor time counts.
+"""Timing: the candidates of a comparison take turns, and the best result of each counts.
 
-They take turns because a machine's speed changes from second to second. The best run counts because
-noise only adds time. Processor time is used so that other programs do not affect the result.
+They take turns because a machine's speed changes from second to second. The best result counts
+because noise only adds time. The default clock is CPU time, so that other programs matter little.
+Work that waits for threads or other processes needs the wall clock, `time.perf_counter`.
 """
 
 from __future__ import annotations
 
 import gc
-import json
-import os
-import subprocess
-import sys
 import time
-from collections.abc import Callable, Mapping, Sequence
-from pathlib import Path
-from typing import NamedTuple
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import final
 
-ROOT = Path(__file__).resolve().parent.parent
+Clock = Callable[[], float]
+Workload = Callable[[], int]
+"""A function that does the work to be timed, and returns its size, such as a count of messages."""
 
-Candidate = Callable[[], int]
-"""Does the work and returns how many units it did."""
+
+@final
+class Stopwatch:
+    """A context manager that stores in `seconds` how long its block took."""
+
+    def __init__(self, clock: Clock = time.process_time) -> None:
+        self._clock = clock
+        self._start = 0.0
+        self.seconds = 0.0
+
+    def __enter__(self) -> Stopwatch:
+        self._start = self._clock()
+        return self
+
+    def __exit__(self, *exception_info: object) -> None:
+        self.seconds = self._clock() - self._start
 
 
-def rates(
-    candidates: Mapping[str, Candidate],
-    goes: int = 3,
-    clock: Callable[[], float] = time.process_time,
+def time_call(function: Callable[[], object], clock: Clock = time.process_time) -> float:
+    """Call a function, and return how many seconds it took."""
+    with Stopwatch(clock) as stopwatch:
+        function()
+    return stopwatch.seconds
+
+
+def take_turns(
+    candidates: Mapping[str, Callable[[], float]],
+    turns: int,
+    best: Callable[[list[float]], float],
 ) -> dict[str, float]:
-    """Return the units a second of each candidate, the best of `goes` rounds of turns.
+    """Call the candidates in rotation, `turns` times each, and return the best result of each.
 
-    What waits for the operating system (threads, disks) takes `time.perf_counter` as its clock.
+    `best` is `min` if the candidates return times, and `max` if they return rates.
     """
-    best = dict.fromkeys(candidates, 0.0)
-    for _ in range(goes):
+    results: dict[str, list[float]] = {name: [] for name in candidates}
+    for _ in range(turns):
         for name, candidate in candidates.items():
-            gc.collect()
-            began = clock()
-            units = candidate()
-            best[name] = max(best[name], units / (clock() - began))
-    return best
+            results[name].append(candidate())
+    return {name: best(values) for name, values in results.items()}
 
 
-def report(title: str, heads: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
-    """Print a Markdown table."""
-    print(f"\n### {title}\n")
-    print("| " + " | ".join(heads) + " |")
-    print("|" + "---|" * len(heads))
-    for row in rows:
-        print("| " + " | ".join(row) + " |")
-    sys.stdout.flush()
+def measure_rates(
+    workloads: Mapping[str, Workload], turns: int, clock: Clock = time.process_time
+) -> dict[str, float]:
+    """Let the workloads take turns, and return the best rate of each, in units per second."""
 
+    def measure_rate(workload: Workload) -> float:
+        gc.collect()  # A workload should not pay for the garbage of the previous one.
+        with Stopwatch(clock) as stopwatch:
+            units = workload()
+        return units / stopwatch.seconds
 
-def table(
-    title: str,
-    rows: Mapping[str, Mapping[str, float]],
-    base: str,
-    bars: Mapping[str, str] | None = None,
-) -> None:
-    """Print rates, the ratio of each column to the column `base`, and what that shall reach."""
-    columns = list(next(iter(rows.values())))
-    others = [column for column in columns if column != base]
-    report(
-        title,
-        ["", *columns, *(f"{column} / {base}" for column in others), *["goal"] * bool(bars)],
-        [
-            [
-                name,
-                *(f"{row[column]:,.0f}" for column in columns),
-                *(f"{row[column] / row[base]:.2f}" for column in others),
-                *([bars.get(name, "")] if bars else []),
-            ]
-            for name, row in rows.items()
-        ],
-    )
-
-
-class Measured(NamedTuple):
-    """What a process of its own came to: peak memory in bytes, processor seconds, its output."""
-
-    peak: int
-    seconds: float
-    output: str
-
-
-_PROBE = """
-import json, resource, subprocess, sys
-done = subprocess.run(sys.argv[1:])
-used = resource.getrusage(resource.RUSAGE_CHILDREN)
-print(json.dumps([used.ru_maxrss, used.ru_utime + used.ru_stime]))
-sys.exit(done.returncode)
-"""
-
-
-def in_process(module: str, *arguments: object) -> Measured:
-    """Run a module in a process of its own, so that its memory is its own too.
-
-    A small process stands between, because a new process inherits the peak of the one before it.
-    """
-    command = [sys.executable, "-m", module, *map(str, arguments)]
-    done = subprocess.run(
-        [sys.executable, "-I", "-S", "-c", _PROBE, *command],
-        cwd=ROOT,
-        env={**os.environ, "PYTHONHASHSEED": "0"},
-        stdout=subprocess.PIPE,
-        text=True,
-        check=True,
-    )
-    output, _, last = done.stdout.rstrip().rpartition("\n")
-    peak, seconds = json.loads(last)
-    unit = 1 if sys.platform == "darwin" else 1024
-    return Measured(peak * unit, seconds, output)
+    candidates = {name: partial(measure_rate, workload) for name, workload in workloads.items()}
+    return take_turns(candidates, turns, best=max)

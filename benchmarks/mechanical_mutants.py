@@ -1,193 +1,153 @@
-"""Mutants that nobody planted: how many mechanical changes of a reference does its suite catch?
+"""How many mechanical mutations of a reference solution does its suite catch?
 
-    python3 benchmarks mechanical_mutants
-    python3 -m benchmarks.mechanical_mutants --lecture 7 [--only ID,ID] [--seed S] [--sample N]
-    python3 -m benchmarks.mechanical_mutants --lecture 7 --write ID FOLDER
-
-A mutant is caught if it does not get all points, bonus included. Classes that no case judges are
-not changed. A model or a person reads the survivors, and says in data/survivors/lectureN.toml
-whether each really breaks a promise of the lecture or a demand of its text:
-
-    ["Bully.announce:boundary:1"]
-    breaks = false
-    why = "No device sends to itself."
+A mutant is caught if it loses any point, bonus points included. Code that no case depends on is not
+mutated. The labels in data/survivors/lectureN.toml say whether each survivor really breaks a
+requirement of the lecture; see mutant_grading.py. A survivor without a label counts as harmful.
 """
 
 from __future__ import annotations
 
 import argparse
-import contextlib
-import json
-import sys
-import tempfile
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from benchmarks.first_failure import Trial, first_failure, write_submission
-from benchmarks.measuring import ROOT, report
-from benchmarks.mutation import Change, changes, dependents, sample
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main, split_at_commas
+from benchmarks.mutant_grading import (
+    CAUGHT,
+    HARMFUL,
+    HARMLESS,
+    MUTANT_CATEGORIES,
+    UNLABELLED,
+    GradingTrial,
+    MutantGrader,
+    categorize_mutant,
+    grade_until_failure,
+    read_survivor_labels,
+    select_cases_worth_points,
+)
+from benchmarks.mutation import (
+    Mutation,
+    find_dependent_algorithms,
+    generate_mutations,
+    sample_mutations,
+)
+from benchmarks.paths import DATA
+from benchmarks.submissions import write_submission
+from benchmarks.tables import format_share, print_result, print_table
 from emulators.base.errors import UsageError
-from emulators.base.files import write_atomically
-from emulators.base.input_limits import read_text, read_toml
+from emulators.base.input_limits import read_text
 from emulators.course.catalog import current_course
-from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import prepare_data
-from emulators.grading.outcome import Outcome
-
-LABELS = ROOT / "benchmarks" / "data" / "survivors"
-FATES = ("caught", "harmless", "harmful", "unread")
-HEADS = ("lecture", "sample", *FATES, "harmful ones caught", "processor time")
 
 
-class Experience:
-    """What earlier trials say about the best order of cases, kept in the temporary folder."""
-
-    def __init__(self, lecture: int) -> None:
-        self._file = Path(tempfile.gettempdir(), f"mechanical-mutants-lecture{lecture}.json")
-        self._catchers: dict[str, str] = {}
-        self._seconds: dict[str, float] = {}
-        with contextlib.suppress(OSError, ValueError, TypeError):
-            self._catchers, self._seconds = map(dict, json.loads(self._file.read_bytes()))
-
-    def ordered(self, mutant: str, cases: Iterable[str]) -> list[str]:
-        """Return the case that caught a mutant last time, then those that catch most a second."""
-        catches, last = Counter(list(self._catchers.values())), self._catchers.get(mutant)
-        return sorted(
-            cases, key=lambda case: (case != last, self._seconds.get(case, 0) / (1 + catches[case]))
-        )
-
-    def learn(self, mutant: str, trial: Trial) -> None:
-        """Remember a trial."""
-        self._catchers[mutant] = trial.case
-        self._seconds.update(trial.passed)
-        with contextlib.suppress(OSError):
-            write_atomically(self._file, json.dumps([self._catchers, self._seconds]).encode())
-
-
-class Reference:
-    """The reference solution of a lecture, its mutants, and the cases that points depend on."""
+class ReferenceSolution:
+    """The reference solution of a lecture, with the mutations that can affect its points."""
 
     def __init__(self, lecture: int) -> None:
         self.lecture = lecture
-        self._cases = worth_points(load_cases(lecture))
         self._source = read_text(current_course().solution_path(lecture), "solution")
-        self._dependents = dependents(self._source, {case.algorithm for case in self._cases})
-        self._experience = Experience(lecture)
-        self.mutants = {
-            change.name: change
-            for change in changes(self._source)
-            if self._dependents[change.owner]
+        self._cases = select_cases_worth_points(load_cases(lecture))
+        self._grader = MutantGrader(lecture)
+        graded_algorithms = {case.algorithm for case in self._cases}
+        self._dependents = find_dependent_algorithms(self._source, graded_algorithms)
+        self.mutations = {
+            mutation.name: mutation
+            for mutation in generate_mutations(self._source)
+            if self._dependents[mutation.owner]
         }
 
-    def mutant(self, name: str) -> Change:
-        """Return the mutant with an ID. Raises `UsageError`."""
-        if name not in self.mutants:
+    def get_mutation(self, name: str) -> Mutation:
+        """Return the mutation with this name. Raises `UsageError` if there is none."""
+        if name not in self.mutations:
             raise UsageError(f"lecture {self.lecture} has no mutant {name!r}")
-        return self.mutants[name]
+        return self.mutations[name]
 
-    def trial(self, mutant: Change) -> Trial:
-        """Grade a mutant by the cases that can depend on its change."""
-        algorithms = self._dependents[mutant.owner]
-        cases = [case.name for case in self._cases if case.algorithm in algorithms]
-        ordered = self._experience.ordered(mutant.name, cases)
-        trial = first_failure(self.lecture, mutant.text, ordered)
-        self._experience.learn(mutant.name, trial)
-        return trial
+    def grade_mutation(self, mutation: Mutation) -> GradingTrial:
+        """Grade the mutated solution on the cases that the mutation can affect."""
+        algorithms = self._dependents[mutation.owner]
+        case_names = [case.name for case in self._cases if case.algorithm in algorithms]
+        return self._grader.grade(mutation.name, mutation.apply(), case_names)
 
-    def control(self, catchers: Collection[str]) -> Trial:
-        """Grade the reference by cases that caught a mutant. Raises `UsageError` if it fails."""
-        trial = first_failure(self.lecture, self._source, sorted(catchers))
-        if trial.case:
-            raise UsageError(f"the reference of lecture {self.lecture} does not pass {trial.case}")
-        return trial
+    def ensure_passes(self, case_names: Collection[str]) -> None:
+        """Raise `UsageError` unless the unchanged solution passes these cases."""
+        trial = grade_until_failure(self.lecture, self._source, sorted(case_names))
+        if trial.failed_case:
+            raise UsageError(
+                f"the reference solution of lecture {self.lecture} fails {trial.failed_case}"
+            )
 
 
-def worth_points(cases: Sequence[Case]) -> list[Case]:
-    """Return the cases that have points, and those that must pass before them."""
-    names = {case.name for case in cases if case.points}
-    for case in reversed(cases):  # what a case needs stands above it
-        if case.name in names:
-            names.update(filter(case.requires, case.needs))
-    return [case for case in cases if case.name in names]
-
-
-def labels(lecture: int) -> dict[str, bool]:
-    """Return for each survivor that was read whether it breaks a promise. Raises `UsageError`."""
-    return read_labels(LABELS / f"lecture{lecture}.toml")
-
-
-def read_labels(file: Path) -> dict[str, bool]:
-    """Return the labels in a file, which need not exist. Raises `UsageError`."""
-    table = read_toml(file, "labels") if file.is_file() else {}
-    for name, label in table.items():
-        match label:
-            case {"breaks": bool(), "why": str(why)} if why:
-                continue
-        raise UsageError(f'{file}: ["{name}"] needs breaks = true or false, and why = "…"')
-    return {name: label["breaks"] for name, label in table.items()}
-
-
-def fate(name: str, trial: Trial, breaks: Mapping[str, bool]) -> str:
-    """Return which of the `FATES` a mutant has."""
-    if trial.case:
-        return "caught"
-    if name not in breaks:
-        return "unread"
-    return "harmful" if breaks[name] else "harmless"
-
-
-def measure(reference: Reference, mutants: Sequence[Change], jobs: int) -> list[str]:
-    """Grade mutants and print what became of each; return the row of the lecture."""
+def grade_mutations(
+    reference: ReferenceSolution, mutations: Sequence[Mutation], jobs: int
+) -> Counter[str]:
+    """Grade the mutations, print a line for each, and count them by category."""
     lecture = reference.lecture
-    breaks = labels(lecture)
+    labels = read_survivor_labels(DATA / "survivors" / f"lecture{lecture}.toml")
     prepare_data(lecture)
-    print(f"\n### Lecture {lecture}: {len(mutants)} of {len(reference.mutants)} mutants\n")
-    fates: Counter[str] = Counter()
-    trials = []
+    print(f"\n### Lecture {lecture}: {len(mutations)} of {len(reference.mutations)} mutants\n")
+
+    counts: Counter[str] = Counter()
+    failed_cases = set()
     with ThreadPoolExecutor(jobs) as pool:
-        for mutant, trial in zip(mutants, pool.map(reference.trial, mutants), strict=True):
-            word = fate(mutant.name, trial, breaks)
-            print(f"{word:8}  {mutant.name}{_details(word, mutant, trial)}", flush=True)
-            fates[word] += 1
-            trials.append(trial)
-    trials.append(reference.control({trial.case for trial in trials if trial.case}))
-    breaking = len(mutants) - fates["harmless"]
-    return [
-        *map(str, (lecture, len(mutants), *(fates[word] for word in FATES))),
-        f"{100 * fates['caught'] // breaking} %" if breaking else "",
-        f"{sum(trial.seconds for trial in trials):.0f} s",
-    ]
+        trials = pool.map(reference.grade_mutation, mutations)
+        for mutation, trial in zip(mutations, trials, strict=True):
+            category = categorize_mutant(mutation.name, trial, labels)
+            counts[category] += 1
+            print(f"{category:10}  {mutation.name}  {trial.describe_failure()}", flush=True)
+            if category == CAUGHT:
+                failed_cases.add(trial.failed_case)
+            elif category in (HARMFUL, UNLABELLED):
+                print(mutation.format_diff(), end="\n\n")
+    # A case that fails for any program would seem to catch every mutant.
+    reference.ensure_passes(failed_cases)
+    return counts
 
 
-def _details(word: str, mutant: Change, trial: Trial) -> str:
-    if trial.case:
-        is_plain = trial.outcome == str(Outcome.FAILED)
-        return f"  by {trial.case}" + ("" if is_plain else f" ({trial.outcome})")
-    return "" if word == "harmless" else f"\n{mutant.diff}\n"
+def format_caught_share(counts: Counter[str]) -> str:
+    """Format the caught mutants as a share of all that are not labelled as harmless."""
+    return format_share(counts[CAUGHT], counts.total() - counts[HARMLESS])
 
 
-def _positive(text: str) -> int:
-    if not text.isdecimal() or int(text) < 1:
-        raise argparse.ArgumentTypeError(f"{text!r} is not a positive integer")
-    return int(text)
+def report_lectures(lectures: Sequence[int], options: argparse.Namespace) -> None:
+    """Grade the chosen mutations of each lecture, and print the counts. Raises `UsageError`."""
+    counts_by_lecture = {}
+    for lecture in lectures:
+        reference = ReferenceSolution(lecture)
+        if options.only:
+            mutations = [reference.get_mutation(name) for name in options.only]
+        else:
+            mutations = sample_mutations(reference.mutations.values(), options.sample, options.seed)
+        counts_by_lecture[str(lecture)] = grade_mutations(reference, mutations, options.jobs)
+    counts_by_lecture["all"] = sum(counts_by_lecture.values(), Counter())
+
+    rows = []
+    for label, counts in counts_by_lecture.items():
+        count_cells = [str(counts[category]) for category in MUTANT_CATEGORIES]
+        rows.append([label, *count_cells, format_caught_share(counts)])
+    print_table("Mechanical mutants", ["lecture", *MUTANT_CATEGORIES, "share caught"], rows)
+    print_result(format_caught_share(counts_by_lecture["all"]))
 
 
-def _options(arguments: Sequence[str]) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        "python3 -m benchmarks.mechanical_mutants",
-        description=__doc__,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
+def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
+    parser = make_parser("mechanical_mutants", __doc__)
     parser.add_argument("--lecture", type=int, help="only this lecture")
-    parser.add_argument("--only", metavar="ID,ID", help="these mutants, instead of a sample")
+    parser.add_argument(
+        "--only", type=split_at_commas, metavar="ID,ID", help="these mutants, instead of a sample"
+    )
     parser.add_argument("--seed", type=int, default=1, help="seed of the sample (1)")
-    parser.add_argument("--sample", type=_positive, default=30, help="mutants per lecture (30)")
-    parser.add_argument("--jobs", type=_positive, default=1, help="mutants at a time (1)")
-    parser.add_argument("--write", nargs=2, metavar=("ID", "FOLDER"), help="write a submission")
+    parser.add_argument(
+        "--sample", type=parse_positive_integer, default=5, help="mutants per lecture (5)"
+    )
+    parser.add_argument(
+        "--jobs", type=parse_positive_integer, default=1, help="mutants at a time (1)"
+    )
+    parser.add_argument(
+        "--write", nargs=2, metavar=("ID", "FOLDER"), help="only write this mutant as a submission"
+    )
     options = parser.parse_args(arguments)
     if options.lecture is None and (options.only or options.write):
         parser.error("--only and --write need --lecture")
@@ -195,31 +155,22 @@ def _options(arguments: Sequence[str]) -> argparse.Namespace:
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Measure and print, or write one mutant. Raises `UsageError`."""
-    options = _options(arguments)
+    """Grade a sample of mutants, or write one mutant to a folder. Raises `UsageError`."""
+    options = _parse_options(arguments)
     if options.write:
         name, folder = options.write
-        text = Reference(options.lecture).mutant(name).text
-        print(write_submission(options.lecture, text, Path(folder)))
-        return
-    solved = [
-        number
-        for number in list_lectures_with_suites()
-        if current_course().solution_path(number).is_file()
-    ]
-    rows = []
-    for reference in map(Reference, solved if options.lecture is None else [options.lecture]):
-        if options.only:
-            mutants = [reference.mutant(name) for name in options.only.split(",")]
-        else:
-            mutants = sample(reference.mutants.values(), options.sample, options.seed)
-        rows.append(measure(reference, mutants, options.jobs))
-    report("Mutants that nobody planted", HEADS, rows)
+        mutation = ReferenceSolution(options.lecture).get_mutation(name)
+        print(write_submission(options.lecture, mutation.apply(), Path(folder)))
+    elif options.lecture is not None:
+        report_lectures([options.lecture], options)
+    else:
+        lectures = [
+            lecture
+            for lecture in list_lectures_with_suites()
+            if current_course().solution_path(lecture).is_file()
+        ]
+        report_lectures(lectures, options)
 
 
 if __name__ == "__main__":
-    try:
-        main(sys.argv[1:])
-    except (UsageError, OSError) as error:
-        print(error, file=sys.stderr)
-        sys.exit(2)
+    run_main(main)

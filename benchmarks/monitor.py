@@ -3,10 +3,10 @@
     python3 benchmarks monitor
 
 Two processes run on this computer. In the baseline, a token of the same size goes back and forth
-between two PUB-SUB pairs of pyzmq, and each hop counts as an entry. The monitor is measured twice.
-When both processes execute tasks as fast as they can, the token moves, and each entry takes a
+over two PUB-SUB connections of pyzmq, and each hop counts as an entry. The monitor is measured
+twice. When both processes enter as fast as they can, the token moves, and each entry takes a
 request and an acknowledgment. When only one does, the token stays, and each entry waits until the
-other process has a copy.
+other process has a copy of the state.
 """
 
 from __future__ import annotations
@@ -15,114 +15,124 @@ import struct
 import subprocess
 import sys
 import time
-from typing import Any
+from collections.abc import Callable, Sequence
+from functools import partial
 
-from benchmarks.measuring import ROOT, report
+import zmq
+
+from benchmarks.installations import build_call_arguments
+from benchmarks.measuring import Stopwatch, take_turns
+from benchmarks.paths import ROOT
+from benchmarks.tables import print_result, print_table
 from docs.examples.monitor.starting import free_addresses
 from emulators.monitor import DistributedMonitor
 
 ENTRIES = 4_000
-GOES = 3
+TURNS = 3
+_BARE_TOKEN = bytes(20)
+"""As many bytes as the monitor's token has."""
+_CONNECT_POLL_MS = 10
+_DRAIN_TIMEOUT_MS = 200
+_ECHO_TIMEOUT_MS = 2_000
 
 
-class Counter:
-    """A shared number."""
+class SharedCounter:
+    """The state that the monitor protects."""
 
     def __init__(self) -> None:
         self.value = 0
 
     def serialize(self) -> bytes:
-        """Return four bytes."""
+        """Return the value as four bytes."""
         return struct.pack(">i", self.value)
 
     def deserialize(self, data: bytes) -> None:
-        """Become this number."""
+        """Restore the value from the result of `serialize`."""
         (self.value,) = struct.unpack(">i", data)
 
-    def add(self) -> None:
-        """Add one."""
+    def increment(self) -> None:
+        """Add one to the value."""
         self.value += 1
 
 
-def _monitor(index: int, addresses: list[str], entries: int) -> float:
-    """Execute tasks; return how many seconds that took, from the first entry of both on."""
-    with DistributedMonitor(Counter, index, addresses) as monitor:
-        monitor.execute(None, Counter.add)
-        monitor.execute(lambda counter: counter.value >= 2, lambda counter: None)
-        began = time.perf_counter()
-        for _ in range(entries):
-            monitor.execute(None, Counter.add)
-        elapsed = time.perf_counter() - began
-        sys.stdin.read()  # be there until the other process is ready too
-        return elapsed
+def enter_monitor(index: int, entries: int, *addresses: str) -> float:
+    """Enter the monitor repeatedly as process `index`, and return the seconds that this took."""
+    with DistributedMonitor(SharedCounter, index, list(addresses)) as monitor:
+        # The timing starts once every process has entered for the first time.
+        monitor.execute(None, SharedCounter.increment)
+        monitor.execute(lambda counter: counter.value >= len(addresses), lambda counter: None)
+        with Stopwatch(time.perf_counter) as stopwatch:
+            for _ in range(entries):
+                monitor.execute(None, SharedCounter.increment)
+        sys.stdin.read()  # Keep serving the other process until the parent closes this pipe.
+    return stopwatch.seconds
 
 
-def _bare(index: int, addresses: list[str], hops: int) -> float:
-    """Send the token to and fro; return how many seconds that took (of process 0)."""
-    import zmq
+def pass_bare_token(index: int, hops: int, *addresses: str) -> float:
+    """Pass a token back and forth as process 0 or 1. Return the seconds, or 0 in process 1."""
+    with zmq.Context() as context:
+        publisher = context.socket(zmq.PUB)
+        publisher.bind(f"tcp://{addresses[index]}")
+        subscriber = context.socket(zmq.SUB)
+        subscriber.subscribe(b"")
+        subscriber.connect(f"tcp://{addresses[1 - index]}")
+        with publisher, subscriber:
+            if index == 0:
+                return _time_round_trips(publisher, subscriber, hops)
+            while subscriber.poll(_ECHO_TIMEOUT_MS):
+                publisher.send(subscriber.recv())
+            return 0.0
 
-    context: Any = zmq.Context()
-    publisher, subscriber = context.socket(zmq.PUB), context.socket(zmq.SUB)
-    publisher.bind(f"tcp://{addresses[index]}")
-    subscriber.setsockopt(zmq.SUBSCRIBE, b"")
-    subscriber.connect(f"tcp://{addresses[1 - index]}")
-    if index == 1:  # sends everything back, until nothing comes any more
-        while subscriber.poll(2_000):
-            publisher.send(subscriber.recv())
-        context.destroy(linger=0)
-        return 0.0
-    while not subscriber.poll(10):  # until both are connected
+
+def _time_round_trips(
+    publisher: zmq.Socket[bytes], subscriber: zmq.Socket[bytes], round_trips: int
+) -> float:
+    """Send the token to a process that echoes it, and return the seconds of all round trips."""
+    # A publisher drops messages until its subscriber has connected, so probe until one comes back.
+    while not subscriber.poll(_CONNECT_POLL_MS):
         publisher.send(b"?")
-    while subscriber.poll(200):
+    while subscriber.poll(_DRAIN_TIMEOUT_MS):
         subscriber.recv()
-    token = struct.pack(">iiiii", 1, 0, 0, 0, 0)
-    began = time.perf_counter()
-    for _ in range(hops):
-        publisher.send(token)
-        subscriber.recv()
-    elapsed = time.perf_counter() - began
-    context.destroy(linger=1000)
-    return elapsed
+    with Stopwatch(time.perf_counter) as stopwatch:
+        for _ in range(round_trips):
+            publisher.send(_BARE_TOKEN)
+            subscriber.recv()
+    return stopwatch.seconds
 
 
-_PARTS = {"bare": _bare, "monitor": _monitor}
+def measure_entry_rate(participant: Callable[..., float], entry_counts: Sequence[int]) -> float:
+    """Run `participant` in one process for each count, and return their total entries per second.
 
-
-def rate(part: str, counts: tuple[int, int]) -> float:
-    """Run a part in two processes with so many entries each; return entries a second."""
-    addresses = free_addresses(2)
-    started = [
-        subprocess.Popen(
-            [sys.executable, "-m", "benchmarks.monitor", part, str(index), *addresses, str(count)],
-            cwd=ROOT,
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            text=True,
-        )
-        for index, count in enumerate(counts)
-    ]
-    seconds = [float(one.communicate()[0]) for one in started]
-    return sum(counts) / max(seconds)
+    `participant` is `enter_monitor` or `pass_bare_token`.
+    """
+    addresses = free_addresses(len(entry_counts))
+    processes = []
+    for index, entries in enumerate(entry_counts):
+        command = [sys.executable, *build_call_arguments(participant, index, entries, *addresses)]
+        process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        processes.append(process)
+    durations = []
+    for process in processes:
+        output, _ = process.communicate()
+        durations.append(float(output))
+    return sum(entry_counts) / max(durations)
 
 
 def main() -> None:
-    """Measure in turns, and print the best of each."""
-    best = {"bare": 0.0, "both": 0.0, "alone": 0.0}
+    """Print the entries per second of the monitor and of the baseline."""
     half = ENTRIES // 2
-    for _ in range(GOES):
-        best["bare"] = max(best["bare"], rate("bare", (half, half)))
-        best["both"] = max(best["both"], rate("monitor", (half, half)))
-        best["alone"] = max(best["alone"], rate("monitor", (ENTRIES, 0)))
-    rows = [
-        ["hops of a bare token", f"{best['bare']:,.0f}", "1.00"],
-        ["entries, the token moves", f"{best['both']:,.0f}"],
-        ["entries, the token stays", f"{best['alone']:,.0f}"],
-    ]
-    for row, name in zip(rows[1:], ("both", "alone"), strict=True):
-        row.append(f"{best[name] / best['bare']:.2f}")
-    report("Distributed monitor, two processes", ["what", "a second", "of bare"], rows)
+    candidates = {
+        "bare token": partial(measure_entry_rate, pass_bare_token, [half, half]),
+        "token moves": partial(measure_entry_rate, enter_monitor, [half, half]),
+        "token stays": partial(measure_entry_rate, enter_monitor, [ENTRIES, 0]),
+    }
+    rates = take_turns(candidates, TURNS, best=max)
+    ratios = {name: rate / rates["bare token"] for name, rate in rates.items()}
+    rows = [[name, f"{rates[name]:,.0f}", f"{ratios[name]:.2f}"] for name in rates]
+    headers = ["", "entries per second", "/ bare token"]
+    print_table("A distributed monitor with two processes", headers, rows)
+    print_result(f"{ratios['token moves']:.2f} ({rates['token moves']:,.0f} entries per second)")
 
 
 if __name__ == "__main__":
-    _, _part, _index, _first, _second, _count = sys.argv
-    print(_PARTS[_part](int(_index), [_first, _second], int(_count)))
+    main()

@@ -1,6 +1,7 @@
-"""Mechanical changes of a program: a comparison, a constant, an operator, something dropped.
+"""Mechanical mutations of a program, such as a flipped comparison or a deleted statement.
 
-They are some kinds of the edits that ``grade --locate`` tries, with names that stay the same.
+They are a subset of the edits that ``grade --locate`` tries. Each has a name that survives changes
+elsewhere in the program, so that files of labels can refer to it.
 """
 
 from __future__ import annotations
@@ -8,12 +9,12 @@ from __future__ import annotations
 import ast
 import difflib
 import hashlib
-from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from emulators.grading.locating.candidates import generate_edits
-from emulators.grading.locating.edits import Part
+from emulators.grading.locating.edits import Edit, Part
 from emulators.grading.locating.syntax import (
     ASSIGNMENTS,
     DEFINITIONS,
@@ -21,106 +22,157 @@ from emulators.grading.locating.syntax import (
     walk_editable_nodes,
 )
 
-_KINDS = {
-    *("boundary", "comparison", "arithmetic", "and-or", "constant", "min-max"),
-    *("no-statement", "always", "never", "no-not", "no-operand"),
+_EDIT_KINDS = {
+    "always",
+    "and-or",
+    "arithmetic",
+    "boundary",
+    "comparison",
+    "constant",
+    "min-max",
+    "never",
+    "no-not",
+    "no-operand",
+    "no-statement",
 }
-"""Each replaces one part with another. More kinds would change every sample."""
+"""Kinds of edits that replace exactly one node. Adding a kind would change every sample."""
+_MODULE_CODE = "<module>"
+"""Stands for the top-level statements that define no name, and run when the module is loaded."""
 
 
 @dataclass(frozen=True)
-class Change:
-    """One change of a source text.
-
-    `name` is as ``Class.method:boundary:2``, the second change of that kind in that method. `owner`
-    is the class, function or constant of the module in which it lies.
-    """
+class Mutation:
+    """The replacement of one syntax node in a program."""
 
     name: str
+    """For example, ``Bully.run:boundary:2`` is the second mutation of that kind in that method."""
     owner: str
+    """The top-level class, function or constant that contains the node."""
     source: str = field(repr=False)
-    old: Part = field(repr=False)
-    new: Part = field(repr=False)
+    old_node: Part = field(repr=False)
+    new_node: Part = field(repr=False)
 
-    @property
-    def text(self) -> str:
-        """The source text with this change."""
-        words = ast.unparse(self.new)
-        plain = self._with(words)
-        if isinstance(self.new, ast.stmt):
-            return plain
-        enclosed = self._with(f"({words})")
-        try:
-            return plain if _meaning(plain) == _meaning(enclosed) else enclosed
-        except SyntaxError:
-            return enclosed
+    def apply(self) -> str:
+        """Return the mutated source. A new expression is parenthesized only if it has to be."""
+        code = ast.unparse(self.new_node)
+        bare_source = self._replace_old_node(code)
+        if isinstance(self.new_node, ast.stmt):
+            return bare_source
+        parenthesized_source = self._replace_old_node(f"({code})")
+        if _have_same_syntax_tree(bare_source, parenthesized_source):
+            return bare_source
+        return parenthesized_source
 
-    @property
-    def diff(self) -> str:
-        """The changed lines, with two lines before and after."""
-        lines = difflib.unified_diff(self.source.split("\n"), self.text.split("\n"), n=2)
-        return "\n".join(line.rstrip() for line in list(lines)[2:])
+    def format_diff(self) -> str:
+        """Return the mutation as a unified diff, with two lines of context and no file names."""
+        diff = difflib.unified_diff(self.source.split("\n"), self.apply().split("\n"), n=2)
+        _old_file_header, _new_file_header, *lines = diff
+        return "\n".join(line.rstrip() for line in lines)
 
-    def _with(self, words: str) -> str:
-        lines = self.source.encode().splitlines(keepends=True)  # columns count bytes
-        last = self.old.end_lineno or self.old.lineno
-        before = [*lines[: self.old.lineno - 1], lines[self.old.lineno - 1][: self.old.col_offset]]
-        after = [lines[last - 1][self.old.end_col_offset :], *lines[last:]]
-        return b"".join([*before, words.encode(), *after]).decode()
+    def _replace_old_node(self, code: str) -> str:
+        """Return the source with `code` in the place of the old node."""
+        node = self.old_node
+        assert node.end_lineno is not None
+        assert node.end_col_offset is not None
+        # The columns of a syntax node count bytes, not characters.
+        content = self.source.encode()
+        line_lengths = [len(line) for line in content.splitlines(keepends=True)]
+        start = sum(line_lengths[: node.lineno - 1]) + node.col_offset
+        end = sum(line_lengths[: node.end_lineno - 1]) + node.end_col_offset
+        return content[:start].decode() + code + content[end:].decode()
 
 
-def changes(source: str) -> Iterator[Change]:
-    """Return all changes of a source text."""
+def _have_same_syntax_tree(first_source: str, second_source: str) -> bool:
+    """Return whether two programs are both valid, and differ only in their formatting."""
+    try:
+        return ast.dump(ast.parse(first_source)) == ast.dump(ast.parse(second_source))
+    except SyntaxError:
+        return False
+
+
+def generate_mutations(source: str) -> Iterator[Mutation]:
+    """Yield all mutations of a program's top-level classes, functions and constants."""
     counts: Counter[str] = Counter()
     for statement in ast.parse(source).body:
-        for owner in list_defined_names(statement)[:1]:
-            outer = () if isinstance(statement, DEFINITIONS) else (owner,)
-            for scope, node in walk_editable_nodes(statement, outer):
-                for edit in generate_edits(node):
-                    old, new = edit.old[0], edit.new[0]
-                    # Without its definition, a name cannot even be used.
-                    if edit.kind in _KINDS and old is not statement:
-                        place = f"{'.'.join(scope)}:{edit.kind}"
-                        counts[place] += 1
-                        yield Change(f"{place}:{counts[place]}", owner, source, old, new)
+        defined_names = list_defined_names(statement)
+        if not defined_names:
+            continue
+        owner = defined_names[0]
+        for scope, edit in _generate_scoped_edits(statement, owner):
+            prefix = f"{scope}:{edit.kind}"
+            counts[prefix] += 1
+            yield Mutation(f"{prefix}:{counts[prefix]}", owner, source, edit.old[0], edit.new[0])
 
 
-def sample(among: Iterable[Change], size: int, seed: int) -> list[Change]:
-    """Return a random sample, which stays nearly the same when changes are added or taken away."""
+def _generate_scoped_edits(statement: ast.stmt, owner: str) -> Iterator[tuple[str, Edit]]:
+    """Yield the edits of the statement that defines `owner`, each with its dotted scope."""
+    # A class or a function opens a scope with its own name, but an assignment does not.
+    outer_scope = () if isinstance(statement, DEFINITIONS) else (owner,)
+    for scope, node in walk_editable_nodes(statement, outer_scope):
+        for edit in generate_edits(node):
+            # Deleting a whole definition would just raise a NameError.
+            is_whole_statement = edit.old[0] is statement
+            if edit.kind in _EDIT_KINDS and not is_whole_statement:
+                yield ".".join(scope), edit
 
-    def rank(change: Change) -> bytes:
-        return hashlib.sha256(f"{seed} {change.name}".encode()).digest()
 
-    return sorted(among, key=rank)[:size]
+def sample_mutations(mutations: Iterable[Mutation], size: int, seed: int) -> list[Mutation]:
+    """Return a random sample that barely changes when mutations are added or removed.
 
-
-def dependents(source: str, algorithms: Collection[str]) -> dict[str, set[str]]:
-    """Return for each name that a module defines the algorithms that can depend on it.
-
-    Constants can be read from outside. So all depend on them, unless only other classes use them.
+    With the same seed, a smaller sample is the beginning of a larger one.
     """
-    body = ast.parse(source).body
-    uses: dict[str, set[str]] = {}
-    for statement in body:
-        names = {node.id for node in ast.walk(statement) if isinstance(node, ast.Name)}
-        for name in list_defined_names(statement) or [
-            ""
-        ]:  # "": what is done when the module is loaded
-            uses.setdefault(name, set()).update(names - {name})
-    reached = {algorithm: _reached({algorithm, ""}, uses) for algorithm in algorithms}
-    found = {name: {user for user in algorithms if name in reached[user]} for name in uses}
-    used = set().union(*uses.values())
-    for statement in body:
-        for name in list_defined_names(statement) if isinstance(statement, ASSIGNMENTS) else ():
-            if found[name] or name not in used:
-                found[name] = set(algorithms)
-    return found
+
+    def hash_name(mutation: Mutation) -> bytes:
+        return hashlib.sha256(f"{seed} {mutation.name}".encode()).digest()
+
+    return sorted(mutations, key=hash_name)[:size]
 
 
-def _reached(names: set[str], uses: dict[str, set[str]]) -> set[str]:
-    more = names.union(*(uses.get(name, ()) for name in names))
-    return names if more == names else _reached(more, uses)
+def find_dependent_algorithms(source: str, algorithms: Collection[str]) -> dict[str, set[str]]:
+    """Map each top-level name of a program to those of the algorithms that may depend on it."""
+    statements = ast.parse(source).body
+    references = _map_references(statements)
+    dependents: dict[str, set[str]] = {name: set() for name in references}
+    for algorithm in algorithms:
+        reachable_names = _find_reachable_names({algorithm, _MODULE_CODE}, references)
+        for name in reachable_names & dependents.keys():
+            dependents[name].add(algorithm)
+
+    # A suite can read a constant while it tests any algorithm. So all of them depend on it, unless
+    # the only code that uses it is code that none of them reaches.
+    referenced_names = set().union(*references.values())
+    for constant in _list_constants(statements):
+        if dependents[constant] or constant not in referenced_names:
+            dependents[constant] = set(algorithms)
+    return dependents
 
 
-def _meaning(source: str) -> str:
-    return ast.dump(ast.parse(source))
+def _map_references(statements: Iterable[ast.stmt]) -> dict[str, set[str]]:
+    """Map each name that the statements define to the other names that its definition mentions."""
+    references: dict[str, set[str]] = defaultdict(set)
+    for statement in statements:
+        mentioned_names = {node.id for node in ast.walk(statement) if isinstance(node, ast.Name)}
+        defined_names = list_defined_names(statement) or [_MODULE_CODE]
+        for name in defined_names:
+            references[name] |= mentioned_names - {name}
+    return dict(references)
+
+
+def _find_reachable_names(roots: set[str], references: Mapping[str, set[str]]) -> set[str]:
+    """Return the roots, and all names that they refer to directly or indirectly."""
+    reachable_names = set(roots)
+    pending_names = list(roots)
+    while pending_names:
+        new_names = references.get(pending_names.pop(), set()) - reachable_names
+        reachable_names |= new_names
+        pending_names.extend(new_names)
+    return reachable_names
+
+
+def _list_constants(statements: Iterable[ast.stmt]) -> list[str]:
+    """Return the names that the assignments among these statements define."""
+    names: list[str] = []
+    for statement in statements:
+        if isinstance(statement, ASSIGNMENTS):
+            names.extend(list_defined_names(statement))
+    return names

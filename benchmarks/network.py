@@ -1,28 +1,27 @@
-"""What a hostile network costs: messages per second without one, and with more and more of it.
+"""What network faults cost: messages per second without them, with loss, and with several kinds.
 
     python3 benchmarks network
 
-The exchange is that of `throughput`, with isolation and trace on. Over a network that loses, a
-device waits a few rounds for a message and then goes on without it. The last table is one run of
-1,000 devices over the shipped scenario `lossy`.
+The devices form the same ring as in `throughput`, but do not wait for a message that may be lost.
+The second table is one run of 1,000 devices in the bundled scenario `lossy`.
 """
 
 from __future__ import annotations
 
-import time
+from functools import partial
 
-from benchmarks.measuring import Candidate, rates, report, table
-from benchmarks.throughput import Ping
-from emulators.AsyncEmulator import AsyncEmulator
-from emulators.Device import Device
+from benchmarks.exchange import EMULATORS, Exchanger, Ping, build_exchange
+from benchmarks.measuring import measure_rates, time_call
+from benchmarks.tables import print_rates, print_table
 from emulators.events.model import Trace
 from emulators.scenarios.network import Network
-from emulators.simulation.simulation import Simulation
-from emulators.SyncEmulator import SyncEmulator
 
+DEVICE_COUNTS = (10, 100)
 MESSAGES = 40_000
+TURNS = 5
+LARGE_RUN_DEVICES = 1_000
 NETWORKS: dict[str, Network | None] = {
-    "none": None,
+    "no faults": None,
     "loss": Network.parse({"loss": 0.05}),
     "loss, duplicates, latency": Network.parse(
         {"loss": 0.05, "duplicate": 0.05, "latency": "1r:2r"}
@@ -30,71 +29,70 @@ NETWORKS: dict[str, Network | None] = {
 }
 
 
-class Exchanger(Device):
-    """Sends to the next device in each round, and takes what has come."""
+class LossTolerantExchanger(Exchanger):
+    """Sends a message to the next device in each round, and receives whatever has arrived."""
 
-    turns = 1
+    messages_to_send = 50
 
     def run(self) -> None:
-        """Exchange messages."""
+        """Send `messages_to_send` messages, one per round."""
         neighbor = (self.index + 1) % self.number_of_devices
-        for _ in range(self.turns):
-            self.medium.send(Ping(self.index, neighbor, True))
+        for _ in range(self.messages_to_send):
+            self.medium.send(Ping(self.index, neighbor))
             self.medium.wait_for_next_round()
             while self.medium.receive() is not None:
                 pass
 
 
-def exchange(
-    emulator: type[Simulation], devices: int, network: Network | None, messages: int = MESSAGES
-) -> Candidate:
-    """Return the exchange over a network, with a trace in memory."""
-
-    def candidate() -> int:
-        kind = type("Kind", (Exchanger,), {"turns": messages // devices})
-        made = emulator(
-            devices,
-            kind,
-            seed=1,
-            quiet=True,
-            observers=[Trace()],
-            statistics=False,
-            network=network,
-        )
-        made.run()
-        return messages // devices * devices
-
-    return candidate
+def run_exchange(network_type: str, devices: int, network: Network | None, messages: int) -> int:
+    """Run the exchange over a network, with a trace, and return the number of messages sent."""
+    simulation = build_exchange(
+        network_type,
+        devices,
+        messages,
+        LossTolerantExchanger,
+        seed=1,
+        observers=[Trace()],
+        network=network,
+    )
+    simulation.run()
+    return messages
 
 
-def large() -> None:
-    """Run 1,000 devices over a lossy network, and print what came of it."""
+def report_rates() -> None:
+    """Print the messages per second over each of the `NETWORKS`."""
+    rates = {}
+    for network_type in EMULATORS:
+        for devices in DEVICE_COUNTS:
+            workloads = {
+                name: partial(run_exchange, network_type, devices, network, MESSAGES)
+                for name, network in NETWORKS.items()
+            }
+            rates[f"{network_type}, {devices} devices"] = measure_rates(workloads, TURNS)
+    print_rates("Messages per second with network faults", rates, baseline="no faults")
+
+
+def report_large_run() -> None:
+    """Print the message counts and the CPU time of a large run over a lossy network."""
     rows = []
-    for emulator in (SyncEmulator, AsyncEmulator):
-        kind = type("Kind", (Exchanger,), {"turns": 50})
-        made = emulator(1000, kind, seed=1, quiet=True, network=Network.load("lossy"))
-        began = time.process_time()
-        made.run()
-        passed = time.process_time() - began
-        counted = made.statistics
-        numbers = (counted.sent, counted.lost, counted.duplicated, counted.received)
-        rows.append([emulator.name, *(f"{number:,}" for number in numbers), f"{passed:.2f} s"])
-    heads = ["1,000 devices, lossy", "sent", "lost", "duplicated", "received", "processor time"]
-    report("A large run over a lossy network", heads, rows)
+    for network_type, emulator in EMULATORS.items():
+        network = Network.load("lossy")
+        simulation = emulator(
+            LARGE_RUN_DEVICES, LossTolerantExchanger, seed=1, quiet=True, network=network
+        )
+        seconds = time_call(simulation.run)
+        statistics = simulation.statistics
+        counts = (statistics.sent, statistics.lost, statistics.duplicated, statistics.received)
+        count_cells = [f"{count:,}" for count in counts]
+        rows.append([network_type, *count_cells, f"{seconds:.2f} s"])
+    headers = ["network", "sent", "lost", "duplicated", "received", "CPU time"]
+    print_table(f"{LARGE_RUN_DEVICES:,} devices in the scenario lossy", headers, rows)
 
 
 def main() -> None:
-    """Measure and print."""
-    rows = {
-        f"{emulator.name}, {devices} devices": rates(
-            {name: exchange(emulator, devices, network) for name, network in NETWORKS.items()},
-            goes=5,
-        )
-        for emulator in (SyncEmulator, AsyncEmulator)
-        for devices in (10, 100)
-    }
-    table("Messages per second over a hostile network", rows, "none", dict.fromkeys(rows, "0.5"))
-    large()
+    """Print both tables."""
+    report_rates()
+    report_large_run()
 
 
 if __name__ == "__main__":

@@ -1,136 +1,122 @@
-"""Recording a run to disk: what it costs, and that its memory does not grow with the run.
+"""What it costs to record a run to disk, in time and in memory.
 
     python3 benchmarks recording
 
-The run is the exchange of throughput.py: a message is two events, a round or a wait a decision.
-The cost is a share of the run with recording; the in-memory trace is off in both unless named.
-Memory is the peak of a process of its own, at two lengths of the same run.
+The run is the exchange of `throughput`, in which each message causes two events. The memory is the
+peak of a separate process, for two lengths of the run. It should not grow with the length.
 """
 
 from __future__ import annotations
 
-import sys
-import tempfile
-from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
-from benchmarks.measuring import Candidate, in_process, rates, report
-from benchmarks.throughput import Exchanger
-from emulators.AsyncEmulator import AsyncEmulator
+from benchmarks.exchange import EMULATORS, build_exchange, run_to_completion
+from benchmarks.installations import CURRENT, build_call_arguments
+from benchmarks.measuring import measure_rates
+from benchmarks.tables import print_result, print_table
+from emulators.base.files import temporary_folder
 from emulators.events.model import Trace
 from emulators.events.recorder import Recorder
 from emulators.events.recording import RecordingHeader
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler
-from emulators.simulation.simulation import Simulation
-from emulators.SyncEmulator import SyncEmulator
 
-EMULATORS: dict[str, type[Simulation]] = {"async": AsyncEmulator, "sync": SyncEmulator}
 DEVICES = 100
-LENGTHS = (100_000, 1_000_000)
-MOST_COST = 0.30
-MOST_GROWTH = 10
-"""Megabytes that ten times as many events may add: less than 12 bytes for each."""
+TIMED_MESSAGES = 100_000
+SHORT_RUN_MESSAGES = 50_000
+LONG_RUN_MESSAGES = 500_000
+TURNS = 5
 
 
-def run(type_: str, events: int, file: Path | None = None, trace: bool = False) -> int:
-    """Run the exchange, about `events` events long; record it where a file is named.
+def run_unrecorded(network_type: str, messages: int, *, has_trace: bool = False) -> int:
+    """Run the exchange without recording it, and return the number of messages."""
+    observers = [Trace()] if has_trace else []
+    simulation = build_exchange(network_type, DEVICES, messages, seed=1, observers=observers)
+    run_to_completion(simulation)
+    return messages
 
-    Return the number of its messages.
-    """
-    turns = events // 2 // DEVICES
-    kind = type("Kind", (Exchanger,), {"turns": turns})
-    observers: list[object] = [Trace()] if trace else []
-    if file is None:
-        _go(type_, kind, Scheduler(Seeded(1)), observers)
-        return turns * DEVICES
+
+def run_recorded(
+    network_type: str, messages: int, path: Path | str, *, has_trace: bool = False
+) -> int:
+    """Run the exchange, record it to a file, and return the number of messages."""
     decisions = Recording(Seeded(1))
-    with file.open("wb") as opened:
-        header = RecordingHeader(0, "Exchanger", type_, DEVICES, 1, "")
-        recorder = Recorder(opened, header, decisions)
-        made = _go(type_, kind, Scheduler(decisions), [recorder, *observers])
-        recorder.close("done", made.scheduler.now)
-    return turns * DEVICES
-
-
-def _go(
-    type_: str, kind: type[Exchanger], scheduler: Scheduler, observers: Sequence[object]
-) -> Simulation:
-    made = EMULATORS[type_](
-        DEVICES, kind, scheduler=scheduler, quiet=True, observers=observers, statistics=False
+    scheduler = Scheduler(decisions)
+    header = RecordingHeader(
+        lecture=0, algorithm="Exchanger", type=network_type, devices=DEVICES, seed=1, program=""
     )
-    made.run()
-    assert made.all_terminated
-    return made
+    with open(path, "wb") as file:
+        recorder = Recorder(file, header, decisions)
+        observers = [recorder, Trace()] if has_trace else [recorder]
+        simulation = build_exchange(
+            network_type, DEVICES, messages, scheduler=scheduler, observers=observers
+        )
+        run_to_completion(simulation)
+        recorder.close("done", scheduler.now)
+    return messages
 
 
-def costs(type_: str, events: int, file: Path, goes: int = 5) -> dict[str, float]:
-    """Return the messages per second of a run: plain, with a trace, recorded, with both."""
+def compare_rates(
+    network_type: str, messages: int, path: Path, *, has_trace: bool, turns: int = TURNS
+) -> dict[str, float]:
+    """Return the messages per second of an ``unrecorded`` and of a ``recorded`` run."""
+    workloads = {
+        "unrecorded": partial(run_unrecorded, network_type, messages, has_trace=has_trace),
+        "recorded": partial(run_recorded, network_type, messages, path, has_trace=has_trace),
+    }
+    return measure_rates(workloads, turns)
 
-    def candidate(record: bool, trace: bool) -> Candidate:
-        return lambda: run(type_, events, file if record else None, trace)
 
-    return rates(
-        {
-            "plain": candidate(False, False),
-            "recorded": candidate(True, False),
-            "with trace": candidate(False, True),
-            "with trace, recorded": candidate(True, True),
-        },
-        goes,
-    )
+def report_time(path: Path) -> float:
+    """Print the share of a run's time that recording takes, and return the largest share."""
+    rows = []
+    shares = []
+    for network_type in EMULATORS:
+        for has_trace in (False, True):
+            rates = compare_rates(network_type, TIMED_MESSAGES, path, has_trace=has_trace)
+            share = 1 - rates["recorded"] / rates["unrecorded"]
+            shares.append(share)
+            label = f"{network_type}, with a trace" if has_trace else network_type
+            rate_cells = [f"{rate:,.0f}" for rate in rates.values()]
+            rows.append([label, *rate_cells, f"{share:.0%}"])
+    headers = ["run", "unrecorded", "recorded", "share of the time spent on recording"]
+    print_table("Messages per second", headers, rows)
+    return max(shares)
+
+
+def measure_megabytes(network_type: str, messages: int, path: Path) -> float:
+    """Record the exchange in a new process, and return its peak memory in megabytes."""
+    arguments = build_call_arguments(run_recorded, network_type, messages, str(path))
+    result, peak_bytes = CURRENT.measure_memory(*arguments)
+    result.check()
+    return peak_bytes / 1e6
+
+
+def report_memory(path: Path) -> float:
+    """Print the memory for recording a short and a long run. Return the largest growth in MB."""
+    rows = []
+    growths = []
+    for network_type in EMULATORS:
+        short_run = measure_megabytes(network_type, SHORT_RUN_MESSAGES, path)
+        long_run = measure_megabytes(network_type, LONG_RUN_MESSAGES, path)
+        growth = long_run - short_run
+        growths.append(growth)
+        rows.append([network_type, f"{short_run:.1f}", f"{long_run:.1f}", f"{growth:+.1f}"])
+    lengths = [f"{SHORT_RUN_MESSAGES:,} messages", f"{LONG_RUN_MESSAGES:,} messages"]
+    print_table("Peak memory of a recorded run, in MB", ["network", *lengths, "growth"], rows)
+    return max(growths)
 
 
 def main() -> None:
-    """Measure and print."""
-    with tempfile.TemporaryDirectory() as folder:
-        file = Path(folder) / "run"
-        rows = []
-        for type_ in EMULATORS:
-            best = costs(type_, 200_000, file)
-            for base in ("plain", "with trace"):
-                both = "recorded" if base == "plain" else "with trace, recorded"
-                rows.append(
-                    [
-                        f"{type_}, {base}",
-                        f"{best[base]:,.0f}",
-                        f"{best[both]:,.0f}",
-                        f"{1 - best[both] / best[base]:.0%}",
-                        f"{MOST_COST:.0%}",
-                        f"{best[base] / best[both] - 1:.0%}",
-                    ]
-                )
-        report(
-            "Recording: what it costs",
-            [
-                "run",
-                "messages per second",
-                "recorded",
-                "share of the recorded run",
-                "goal",
-                "more than without",
-            ],
-            rows,
-        )
-        rows = []
-        for type_ in EMULATORS:
-            peaks = [
-                in_process("benchmarks.recording", type_, events, file).peak for events in LENGTHS
-            ]
-            rows.append(
-                [
-                    type_,
-                    *(f"{peak / 1e6:.1f} MB" for peak in peaks),
-                    f"{(peaks[1] - peaks[0]) / 1e6:+.1f} MB",
-                    f"{MOST_GROWTH:+} MB",
-                ]
-            )
-        report(
-            "Recording: peak memory",
-            ["network", *(f"{events:,} events" for events in LENGTHS), "growth", "goal"],
-            rows,
-        )
+    """Print the time and the memory that recording takes."""
+    CURRENT.write_bytecode()
+    with temporary_folder() as folder:
+        path = folder / "run.jsonl"
+        share = report_time(path)
+        growth = report_memory(path)
+    print_result(f"up to {share:.0%}; {growth:.1f} MB")
 
 
 if __name__ == "__main__":
-    run(sys.argv[1], int(sys.argv[2]), Path(sys.argv[3]))
+    main()

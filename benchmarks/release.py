@@ -1,158 +1,120 @@
-"""What people wait for, side by side with a release: `stress` on Raft, and `grade`.
+"""The commands that people wait for, `stress` and `grade`, compared with the latest release.
 
-    python -m benchmarks.release [--only stress|grade] [--runs N] [--lecture N]
-
-The release comes out of the history of this repository. Both sides attack the same files; each
-grades its own references with its own suites. They work at the same time on one core, so that a
-machine whose speed drifts slows both alike. Both have their bytecode, as an installed program has.
+The release comes from the history of this repository. Both versions attack the same Raft files, and
+each grades its own reference solutions with its own suites. They run at the same time on one core,
+so that a machine whose speed drifts slows both alike.
 """
 
 from __future__ import annotations
 
-import argparse
-import io
-import os
-import subprocess
-import sys
-import tempfile
-import zipfile
 from collections.abc import Sequence
 from pathlib import Path
+from typing import NamedTuple
 
-from benchmarks.measuring import ROOT, report
-from emulators.course.catalog import BUILTIN_COURSE
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.installations import CURRENT, RELEASE, RUNNER, Installation, install_release
+from benchmarks.submissions import replace_once, write_submission
+from benchmarks.tables import print_table
+from emulators.base.files import temporary_folder
+from emulators.grading.cases.suite_files import list_lectures_with_suites
 
-RELEASE = "7d95332b"
-DATA = ROOT / "benchmarks" / "data"
-_REFERENCE = "tests/solutions/exercise18.py"
-_WAITS = "            self.handle(self.medium.wait_for_message())\n"
-_POLLS = """\
+RAFT_LECTURE = 18
+WARM_UP_LECTURE = 7
+"""The lecture with the shortest suite."""
+_WAITING_CODE = "            self.handle(self.medium.wait_for_message())\n"
+_POLLING_CODE = """\
             for message in self.medium.receive_all():
                 self.handle(message)
             time.sleep(0.02)
 """
-RAFTS = {
-    "waits for messages": (_REFERENCE, {}),
-    "polls every 20 ms": (_REFERENCE, {_WAITS: _POLLS, "import random": "import random, time"}),
-    "polls every 50 ms, with an outbox": ("tests/framework/grading/strangers/exercise18.py", {}),
-}
-"""By how a server gets its messages: a file of the release, and the texts to replace in it."""
-GOALS = {"all": "1.2"}
-"""The most processor time of `grade`, as a share of that of the release."""
 
 
-class Side:
-    """The framework in a folder. Its bytecode goes to the folder `scratch`."""
+class CommandSeconds(NamedTuple):
+    """The CPU time of the same command in the release and in this version."""
 
-    def __init__(self, root: Path, scratch: Path) -> None:
-        self.root, self._scratch = root, scratch
-
-    def start(
-        self, *arguments: object, output: int = subprocess.DEVNULL, errors: int | None = None
-    ) -> subprocess.Popen[str]:
-        """Start Python in the folder."""
-        own = {"PYTHONPATH": str(self.root), "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": ""}
-        return subprocess.Popen(
-            [sys.executable, *map(str, arguments)],
-            cwd=self.root,
-            env={**os.environ, **own, "PYTHONPYCACHEPREFIX": str(self._scratch / "bytecode")},
-            stdout=output,
-            stderr=errors,
-            text=True,
-        )
-
-    def python(self, *arguments: object) -> str:
-        """Run Python in the folder; return what it prints."""
-        process = self.start(*arguments, output=subprocess.PIPE)
-        printed, _ = process.communicate()
-        if process.returncode:
-            raise subprocess.CalledProcessError(process.returncode, process.args)
-        return printed
-
-    def seconds(self, *arguments: object) -> float:
-        """Run Python in the folder; return its processor time, with that of its workers."""
-        return seconds_of(self.start(*arguments))
+    release: float
+    current: float
 
 
-def seconds_of(process: subprocess.Popen[str]) -> float:
-    """Wait for a process, and return its processor time. Raises an error if it fails."""
-    _, status, used = os.wait4(process.pid, 0)
-    process.returncode = os.waitstatus_to_exitcode(status)
-    if process.returncode:
-        raise subprocess.CalledProcessError(process.returncode, process.args)
-    return used.ru_utime + used.ru_stime
+def run_side_by_side(release: Installation, *command: object) -> CommandSeconds:
+    """Run a command in the release and in this version at once, on one core if possible."""
+    release_process = release.start(RUNNER, *command, "--jobs", 1)
+    current_process = CURRENT.start(RUNNER, *command, "--jobs", 1)
+    release_process.pin_to_last_core()
+    current_process.pin_to_last_core()
+    release_result = release_process.wait()
+    current_result = current_process.wait()
+    return CommandSeconds(release_result.check().seconds, current_result.check().seconds)
 
 
-def side_by_side(sides: Sequence[Side], *command: object) -> list[float]:
-    """Do a command on all sides at once, on one core if possible; return their processor times."""
-    processes = [side.start("exercise_runner.py", *command, "--jobs", 1) for side in sides]
-    if sys.platform == "linux":
-        for process in processes:
-            os.sched_setaffinity(process.pid, {max(os.sched_getaffinity(0))})
-    return [*map(seconds_of, processes)]
+def read_raft_variants(root: Path) -> dict[str, str]:
+    """Return three Raft implementations from a source tree, by how their servers get messages."""
+    reference = (root / "tests/solutions/exercise18.py").read_text(encoding="utf-8")
+    polling_reference = replace_once(reference, _WAITING_CODE, _POLLING_CODE)
+    polling_reference = replace_once(polling_reference, "import random", "import random, time")
+    independent_file = root / "tests/framework/grading/strangers/exercise18.py"
+    return {
+        "waits for messages": reference,
+        "polls every 20 ms": polling_reference,
+        "polls every 50 ms, with an outbox": independent_file.read_text(encoding="utf-8"),
+    }
 
 
-def measure_stress(release: Side, today: Side, runs: int, folder: Path) -> None:
-    """Measure the whole command `stress` on each Raft, and print."""
-    command = "stress", "--lecture", 18, "--algorithm", "Recovery", "--exercises", folder
+def compare_stress(release: Installation, runs: int) -> None:
+    """Print the runs per second of the whole command `stress`, for each Raft implementation."""
     rows = []
-    for name, (file, changes) in RAFTS.items():
-        text = (release.root / file).read_text(encoding="utf-8")
-        for old, new in changes.items():
-            assert text.count(old) == 1, old
-            text = text.replace(old, new)
-        (folder / "exercise18.py").write_text(text, encoding="utf-8")
-        side_by_side((release, today), *command, "--runs", 2)
-        then, now = side_by_side((release, today), *command, "--runs", runs)
-        rows.append([name, f"{runs / then:.1f}", f"{runs / now:.1f}", f"{then / now:.2f}"])
-    report("Runs of stress per second", ["a Raft that", RELEASE, "today", "ratio"], rows)
+    with temporary_folder() as folder:
+        options = ["--lecture", RAFT_LECTURE, "--algorithm", "Recovery", "--exercises", folder]
+        for name, source in read_raft_variants(release.root).items():
+            write_submission(RAFT_LECTURE, source, folder)
+            run_side_by_side(release, "stress", *options, "--runs", 2)  # warms up the caches
+            seconds = run_side_by_side(release, "stress", *options, "--runs", runs)
+            rates = [f"{runs / seconds.release:.1f}", f"{runs / seconds.current:.1f}"]
+            rows.append([name, *rates, f"{seconds.release / seconds.current:.2f}"])
+    print_table("Runs of stress per second", ["a Raft that", RELEASE, CURRENT.name, "ratio"], rows)
 
 
-def measure_grade(release: Side, today: Side, lectures: Sequence[int]) -> None:
-    """Measure `grade` on the references of some lectures, and print."""
-    command = "grade", "--exercises", "tests/solutions", "--lecture"
-    side_by_side((release, today), *command, 7)  # the shortest suite
-    times = {f"lecture {n}": side_by_side((release, today), *command, n) for n in lectures}
-    times["all"] = [*map(sum, zip(*times.values(), strict=True))]
-    rows = [
-        [name, f"{then:.1f} s", f"{now:.1f} s", f"{now / then:.2f}", GOALS.get(name, "")]
-        for name, (then, now) in times.items()
-    ]
-    report("Processor time of grade", ["", RELEASE, "today", "ratio", "goal"], rows)
+def compare_grade(release: Installation, lectures: Sequence[int]) -> None:
+    """Print the CPU time of `grade` on the reference solutions of these lectures."""
 
+    def grade(lecture: int) -> CommandSeconds:
+        options = ["--lecture", lecture, "--exercises", "tests/solutions"]
+        return run_side_by_side(release, "grade", *options)
 
-def unpack_release(folder: Path, release: str = RELEASE) -> bool:
-    """Write the files of a release into a folder, or say why not; return whether it is there."""
-    archive = subprocess.run(
-        ["git", "archive", "--format=zip", release], cwd=ROOT, capture_output=True, check=False
+    grade(WARM_UP_LECTURE)
+    times = {str(lecture): grade(lecture) for lecture in lectures}
+    times["all"] = CommandSeconds(
+        release=sum(seconds.release for seconds in times.values()),
+        current=sum(seconds.current for seconds in times.values()),
     )
-    if archive.returncode:
-        print(f"\nThe release {release} is not here: clone the repository with its history.")
-        return False
-    zipfile.ZipFile(io.BytesIO(archive.stdout)).extractall(folder)
-    return True
+    rows = []
+    for label, seconds in times.items():
+        ratio = seconds.current / seconds.release
+        rows.append([label, f"{seconds.release:.1f} s", f"{seconds.current:.1f} s", f"{ratio:.2f}"])
+    print_table("CPU time of grade", ["lecture", RELEASE, CURRENT.name, "ratio"], rows)
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Measure and print."""
-    graded = [number for number in BUILTIN_COURSE if BUILTIN_COURSE.suite_path(number).is_file()]
-    parser = argparse.ArgumentParser(description="stress and grade, side by side with a release")
-    parser.add_argument("--only", choices=["stress", "grade"])
-    parser.add_argument("--runs", type=int, default=300)
-    parser.add_argument("--lecture", type=int, action="append", choices=graded)
+    """Print the comparisons that the arguments ask for. Raises `UsageError`."""
+    graded_lectures = list_lectures_with_suites()
+    parser = make_parser("release", __doc__)
+    parser.add_argument("--only", choices=["stress", "grade"], help="only this command")
+    parser.add_argument(
+        "--runs", type=parse_positive_integer, default=300, help="runs of stress (300)"
+    )
+    parser.add_argument(
+        "--lecture", type=int, action="append", choices=graded_lectures, help="grade only this one"
+    )
     options = parser.parse_args(arguments)
-    with tempfile.TemporaryDirectory() as name:
-        scratch = Path(name)
-        if not unpack_release(scratch / RELEASE):
+    CURRENT.write_bytecode()
+    with install_release() as release:
+        if release is None:
             return
-        release, today = Side(scratch / RELEASE, scratch), Side(ROOT, scratch)
-        for side in (release, today):
-            side.seconds("-m", "compileall", "-q", "emulators", "lectures", "tests/lectures")
         if options.only != "grade":
-            measure_stress(release, today, options.runs, scratch)
+            compare_stress(release, options.runs)
         if options.only != "stress":
-            measure_grade(release, today, options.lecture or graded)
+            compare_grade(release, options.lecture or graded_lectures)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    run_main(main)

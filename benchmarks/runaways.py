@@ -1,33 +1,25 @@
-"""How long a beginner's endless loop or flood takes to grade, compared with the reference solution.
+"""How long it takes to grade a beginner's endless loop or flood, compared with a correct solution.
 
-    python3 benchmarks runaways
-    python3 -m benchmarks.runaways --whole          # whole lectures, instead of one algorithm
-    python3 -m benchmarks.runaways --today NAME …   # some programs, and not with the release
-
-The programs are in `data/runaways.toml`. This version and the release each run `grade --jobs 1` on
-a program and on the reference solution, with their bytecode, as an installed program has it. The
-figures are ratios of processor time.
+The programs are in data/runaways.toml. This version and the latest release each run `grade --jobs
+1` on a program and on the reference solution. The figures are ratios of CPU time.
 """
 
 from __future__ import annotations
 
-import argparse
+import contextlib
 import json
-import os
-import subprocess
-import sys
-import tempfile
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.measuring import ROOT, report
-from benchmarks.release import DATA, RELEASE, Side, unpack_release
+from benchmarks.command_line import make_parser, run_main
+from benchmarks.installations import CURRENT, RUNNER, Installation, install_release
+from benchmarks.paths import DATA, SOLUTIONS
+from benchmarks.submissions import replace_once, write_submission
+from benchmarks.tables import print_table
+from emulators.base.files import temporary_folder
 from emulators.base.input_limits import read_toml
-
-GOAL = 3
-SOLUTIONS = ROOT / "tests" / "solutions"
 
 
 class Runaway(NamedTuple):
@@ -39,96 +31,90 @@ class Runaway(NamedTuple):
     new: str
 
     def write(self, folder: Path) -> None:
-        """Write the program into a new folder."""
-        name = f"exercise{self.lecture}.py"
-        text = (SOLUTIONS / name).read_text(encoding="utf-8")
-        assert text.count(self.old) == 1, self.old
-        folder.mkdir()
-        (folder / name).write_text(text.replace(self.old, self.new), encoding="utf-8")
+        """Write the program into a folder, as a submission. Raises `UsageError`."""
+        reference = (SOLUTIONS / f"exercise{self.lecture}.py").read_text(encoding="utf-8")
+        write_submission(self.lecture, replace_once(reference, self.old, self.new), folder)
 
 
-class Grade(NamedTuple):
-    """The processor time that `grade` has taken, and the outcome of each case."""
+class TimedGrade(NamedTuple):
+    """The CPU time that `grade` took, and the outcome of each case."""
 
     seconds: float
     outcomes: list[str]
 
 
-def runaways() -> dict[str, Runaway]:
-    """Return the programs by their names."""
+def load_runaways() -> dict[str, Runaway]:
+    """Return the programs of data/runaways.toml by name."""
     entries = read_toml(DATA / "runaways.toml", "file of programs")
     return {name: Runaway(**entry) for name, entry in entries.items()}
 
 
-def grade(side: Side, folder: Path, options: Sequence[object]) -> Grade:
-    """Grade the program in a folder."""
-    with tempfile.TemporaryDirectory() as recordings:
-        command = ["grade", *options, "--exercises", folder, "--record", recordings]
-        command += ["--jobs", 1, "--json"]
-        process = side.start(
-            "exercise_runner.py", *command, output=subprocess.PIPE, errors=subprocess.DEVNULL
-        )
-        assert process.stdout is not None
-        with process.stdout:
-            printed = process.stdout.read()
-        _, status, used = os.wait4(process.pid, 0)
-        process.returncode = os.waitstatus_to_exitcode(status)
-    outcomes = [case["outcome"] for case in json.loads(printed)["cases"]]
-    return Grade(used.ru_utime + used.ru_stime, outcomes)
+def grade(installation: Installation, folder: Path, *options: str) -> TimedGrade:
+    """Run `grade` with these options on the submission in a folder."""
+    with temporary_folder() as recordings:
+        folders = ["--exercises", folder, "--record", recordings]
+        result = installation.run(RUNNER, "grade", *options, *folders, "--jobs=1", "--json")
+    cases = json.loads(result.stdout)["cases"]
+    return TimedGrade(result.seconds, [case["outcome"] for case in cases])
 
 
 @cache
-def reference_seconds(side: Side, options: tuple[object, ...]) -> float:
-    """Return the processor time of grading the reference solution."""
-    return grade(side, SOLUTIONS, options).seconds
+def time_reference(installation: Installation, *options: str) -> float:
+    """Return the CPU time of `grade` with these options on the reference solution."""
+    return grade(installation, SOLUTIONS, *options).seconds
 
 
-def measure(
-    sides: dict[str, Side], programs: dict[str, Runaway], is_whole: bool, scratch: Path
+def measure_runaway(installation: Installation, runaway: Runaway, *, whole: bool) -> list[str]:
+    """Grade a program, and return two table cells: its relative time, and its passed cases.
+
+    With `whole`, all algorithms of the lecture are graded, and not just the faulty one.
+    """
+    options = [f"--lecture={runaway.lecture}"]
+    if not whole:
+        options.append(f"--algorithm={runaway.algorithm}")
+    with temporary_folder() as folder:
+        runaway.write(folder)
+        seconds, outcomes = grade(installation, folder, *options)
+    ratio = seconds / time_reference(installation, *options)
+    return [f"{ratio:.1f} ({seconds:.1f} s)", f"{outcomes.count('passed')} of {len(outcomes)}"]
+
+
+def report_runaways(
+    installations: Sequence[Installation], runaways: Mapping[str, Runaway], *, whole: bool
 ) -> None:
-    """Grade the programs on each side, and print."""
+    """Print a table with a row for each program, and two columns for each installation."""
+    headers = ["program", "lecture"]
+    for installation in installations:
+        headers += [installation.name, "cases passed"]
     rows = []
-    for name, program in programs.items():
-        program.write(scratch / name)
-        options: tuple[object, ...] = ("--lecture", program.lecture)
-        if not is_whole:
-            options += ("--algorithm", program.algorithm)
-        row = [name.replace("_", " "), str(program.lecture)]
-        for side in sides.values():
-            result = grade(side, scratch / name, options)
-            ratio = result.seconds / reference_seconds(side, options)
-            passed = result.outcomes.count("passed")
-            row += [f"{ratio:.1f} ({result.seconds:.1f} s)", f"{passed} of {len(result.outcomes)}"]
+    for name, runaway in runaways.items():
+        row = [name.replace("_", " "), str(runaway.lecture)]
+        for installation in installations:
+            row += measure_runaway(installation, runaway, whole=whole)
         rows.append(row)
-    heads = [head for name in sides for head in (name, "cases passed")]
-    title = f"Time of grade / time for the reference solution (goal: {GOAL})"
-    report(title, ["program", "lecture", *heads], rows)
+    print_table("CPU time of grade / time for the reference solution", headers, rows)
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Measure and print."""
-    programs = runaways()
-    parser = argparse.ArgumentParser(description="grade on endless loops and floods")
-    parser.add_argument("names", nargs="*", metavar="NAME")
-    parser.add_argument("--whole", action="store_true")
-    parser.add_argument("--today", action="store_true")
+    """Grade the programs that the arguments name, or all of them. Raises `UsageError`."""
+    runaways = load_runaways()
+    parser = make_parser("runaways", __doc__)
+    parser.add_argument("names", nargs="*", metavar="NAME", help="only these programs")
+    parser.add_argument("--whole", action="store_true", help="grade all algorithms of a lecture")
+    parser.add_argument("--today", action="store_true", help="leave out the release")
     options = parser.parse_args(arguments)
     for name in options.names:
-        if name not in programs:
-            parser.error(f"no program {name!r}; there are {', '.join(programs)}")
+        if name not in runaways:
+            parser.error(f"no program {name!r}; there are {', '.join(runaways)}")
+    if options.names:
+        runaways = {name: runaways[name] for name in options.names}
 
-    with tempfile.TemporaryDirectory() as folder:
-        scratch = Path(folder)
-        sides = {"today": Side(ROOT, scratch)}
-        if not options.today and unpack_release(scratch / RELEASE):
-            sides = {RELEASE: Side(scratch / RELEASE, scratch), **sides}
-        # A program that fails at once makes Python write the bytecode of all that a report needs.
-        programs["endless_recursion"].write(scratch / "warm-up")
-        for side in sides.values():
-            grade(side, scratch / "warm-up", ("--lecture", 3, "--algorithm", "VectorClocks"))
-        chosen = {name: programs[name] for name in options.names or programs}
-        measure(sides, chosen, options.whole, scratch)
+    CURRENT.write_bytecode()
+    optional_release = contextlib.nullcontext() if options.today else install_release()
+    with optional_release as release:
+        installations = [CURRENT] if release is None else [release, CURRENT]
+        report_runaways(installations, runaways, whole=options.whole)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    run_main(main)

@@ -1,113 +1,97 @@
-"""Many devices: memory of 100,000 of them, and what a message costs as their number grows.
+"""The memory of 100,000 devices, and how the time per message grows with the number of devices.
 
     python3 benchmarks scale
 
-A device of the large run greets its neighbor in each round and reads what has arrived. Memory is
-the peak of a process of its own. The cost of a message is that of throughput.py's exchange.
+For the memory, each device sends to its neighbor in each of three rounds, in a separate process.
+The time per message is that of the exchange in `throughput`, without creating the devices.
 """
 
 from __future__ import annotations
 
 import gc
-import sys
-import time
-from collections.abc import Sequence
+from functools import partial
 
-from benchmarks.measuring import in_process, report
-from benchmarks.throughput import Exchanger, Ping
-from emulators.AsyncEmulator import AsyncEmulator
+from benchmarks.exchange import EMULATORS, Ping, build_exchange, run_to_completion
+from benchmarks.installations import CURRENT, build_call_arguments
+from benchmarks.measuring import Stopwatch, take_turns
+from benchmarks.tables import print_table
 from emulators.Device import Device
 from emulators.events.model import Trace
-from emulators.simulation.simulation import Simulation
-from emulators.SyncEmulator import SyncEmulator
 
-EMULATORS: dict[str, type[Simulation]] = {"sync": SyncEmulator, "async": AsyncEmulator}
-MANY = 100_000
+DEVICES_FOR_MEMORY = 100_000
 ROUNDS = 3
-MOST_MEMORY = 1.2
-"""Gigabytes (10^9 bytes)."""
-FEW, MORE = 10, 10_000
-MOST_RATIO = 3.0
+FEW_DEVICES = 10
+MANY_DEVICES = 10_000
+MESSAGES = 300_000
+TURNS = 5
 
 
 class Greeter(Device):
-    """Greets the next device in each of three rounds, and counts greetings."""
+    """Greets the next device in each round, and counts the greetings that it receives."""
 
     def run(self) -> None:
-        """Greet and read."""
+        """Send and receive for `ROUNDS` rounds."""
         self.greetings = 0
+        neighbor = (self.index + 1) % self.number_of_devices
         for _ in range(ROUNDS):
-            self.medium.send(Ping(self.index, (self.index + 1) % self.number_of_devices, True))
+            self.medium.send(Ping(self.index, neighbor))
             self.medium.wait_for_next_round()
             self.greetings += len(self.medium.receive_all())
 
     def print_result(self) -> None:
-        """Say nothing."""
+        """Print nothing."""
 
 
-def crowd(type_: str, devices: int) -> Simulation:
-    """Run that many devices for three rounds."""
-    emulator = EMULATORS[type_](devices, Greeter, seed=1, quiet=True)
-    emulator.run()
-    assert emulator.all_terminated
-    return emulator
+def run_greeters(network_type: str, devices: int) -> None:
+    """Run this many `Greeter` devices to the end."""
+    simulation = EMULATORS[network_type](devices, Greeter, seed=1, quiet=True)
+    run_to_completion(simulation)
 
 
-def costs(type_: str, numbers: Sequence[int], messages: int, goes: int = 5) -> list[float]:
-    """Return the seconds a message takes in exchanges among so many devices, once built."""
-    best = [float("inf")] * len(numbers)
-    for _ in range(goes):
-        for place, devices in enumerate(numbers):
-            kind = type("Kind", (Exchanger,), {"turns": messages // devices})
-            options = {"seed": 1, "quiet": True, "observers": [Trace()], "statistics": False}
-            made = EMULATORS[type_](devices, kind, **options)  # type: ignore[arg-type]
-            gc.collect()
-            began = time.process_time()
-            made.run()
-            spent = time.process_time() - began
-            best[place] = min(best[place], spent / (messages // devices * devices))
-            assert made.all_terminated
-            del made
-    return best
+def time_one_message(network_type: str, devices: int) -> float:
+    """Run the exchange among this many devices, and return the CPU seconds per message."""
+    simulation = build_exchange(network_type, devices, MESSAGES, seed=1, observers=[Trace()])
+    gc.collect()
+    with Stopwatch() as stopwatch:
+        run_to_completion(simulation)
+    return stopwatch.seconds / MESSAGES
+
+
+def report_memory() -> None:
+    """Print the peak memory and the CPU time of a very large run."""
+    rows = []
+    for network_type in EMULATORS:
+        arguments = build_call_arguments(run_greeters, network_type, DEVICES_FOR_MEMORY)
+        result, peak_bytes = CURRENT.measure_memory(*arguments)
+        result.check()
+        total = f"{peak_bytes / 1e9:.2f} GB"
+        per_device = f"{peak_bytes / DEVICES_FOR_MEMORY / 1e3:.1f} kB"
+        rows.append([network_type, total, per_device, f"{result.seconds:.1f} s"])
+    headers = ["network", "peak memory", "per device", "CPU time"]
+    print_table(f"{DEVICES_FOR_MEMORY:,} devices for {ROUNDS} rounds", headers, rows)
+
+
+def report_time_per_message() -> None:
+    """Print the CPU time per message among few and among many devices."""
+    rows = []
+    for network_type in EMULATORS:
+        candidates = {
+            "few": partial(time_one_message, network_type, FEW_DEVICES),
+            "many": partial(time_one_message, network_type, MANY_DEVICES),
+        }
+        seconds = take_turns(candidates, TURNS, best=min)
+        times = [f"{value * 1e6:.2f} µs" for value in seconds.values()]
+        rows.append([network_type, *times, f"{seconds['many'] / seconds['few']:.2f}"])
+    headers = ["network", f"{FEW_DEVICES} devices", f"{MANY_DEVICES:,} devices", "ratio"]
+    print_table("CPU time per message", headers, rows)
 
 
 def main() -> None:
-    """Measure and print."""
-    rows = []
-    for type_ in EMULATORS:
-        measured = in_process("benchmarks.scale", type_, MANY)
-        rows.append(
-            [
-                type_,
-                f"{measured.peak / 1e9:.2f} GB",
-                f"{MOST_MEMORY} GB",
-                f"{measured.peak / MANY / 1000:.1f} kB",
-                f"{measured.seconds:.1f} s",
-            ]
-        )
-    report(
-        f"{MANY:,} devices, {ROUNDS} rounds, one process",
-        ["network", "peak memory", "goal", "for each device", "processor time"],
-        rows,
-    )
-    rows = []
-    for type_ in EMULATORS:
-        few, more = costs(type_, (FEW, MORE), 300_000)
-        rows.append(
-            [
-                type_,
-                f"{few * 1e6:.2f} µs",
-                f"{more * 1e6:.2f} µs",
-                f"{more / few:.2f}",
-                f"{MOST_RATIO:.0f}",
-            ]
-        )
-    report(
-        "The cost of a message",
-        ["network", f"{FEW} devices", f"{MORE:,} devices", "ratio", "goal"],
-        rows,
-    )
+    """Print the memory and the time per message."""
+    CURRENT.write_bytecode()
+    report_memory()
+    report_time_per_message()
 
 
 if __name__ == "__main__":
-    crowd(sys.argv[1], int(sys.argv[2]))
+    main()

@@ -1,29 +1,25 @@
-"""How many messages the run has that a failed case records.
+"""How many messages there are in the run that the report of a failed case shows.
 
-    python3 benchmarks short_runs
-    python3 -m benchmarks.short_runs 13 18 --each 5 --seed 2 --list
-    python3 -m benchmarks.short_runs --solutions benchmarks/data/other_styles
-
-Some mutants of each lecture are drawn. Each is tested by the first case of its `caught_by`, as
-`grade` does it. The messages are counted in the recording: those that are received, as reports
-count them, and those that are sent.
+A few mutants are drawn for each lecture. Each is graded on the first case that is meant to catch
+it, and the messages in that case's recording are counted.
 """
 
 from __future__ import annotations
 
 import argparse
 import random
-import time
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
 from statistics import median
-from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from benchmarks.measuring import report
-from benchmarks.wrong_programs import program_of
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.measuring import Stopwatch
+from benchmarks.tables import format_share, print_table
+from benchmarks.wrong_programs import find_solution
+from emulators.base.files import temporary_folder
 from emulators.events.recording_reader import Recorded
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
@@ -31,95 +27,105 @@ from emulators.grading.mutants import Mutant, load_mutants
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
 
-BAR = 40
-EACH = 3
+SHORT_RUN_MESSAGES = 40
+"""A run counts as short if it has at most this many messages."""
 
 
-class Shown(NamedTuple):
-    """The messages that are `received` and `sent` in a recording, and the time of its case."""
+class CounterexampleSize(NamedTuple):
+    """The messages in the recording of a failed case, and the CPU time of grading that case."""
 
-    lecture: int
     received: int
     sent: int
     seconds: float
 
 
-def shown_for(mutant: Mutant, folder: Path, is_listed: bool) -> Shown | None:
-    """Test a mutant that is in a folder; return None if its report has no recording."""
-    (case,) = (case for case in load_cases(mutant.lecture) if case.name == mutant.caught_by[0])
-    began = time.process_time()
-    verdict = grade_case(
-        case, Submission(mutant.lecture, folder, out=folder, pages=False, traces=False)
-    )
-    seconds = time.process_time() - began
-    if verdict.evidence is None or verdict.evidence.recording is None:
+def measure_counterexample(
+    mutant: Mutant, folder: Path, *, verbose: bool
+) -> CounterexampleSize | None:
+    """Grade a mutant that has been written to a folder. Return None if nothing is recorded."""
+    cases = {case.name: case for case in load_cases(mutant.lecture)}
+    with Stopwatch() as stopwatch:
+        submission = Submission(mutant.lecture, folder, out=folder, pages=False, traces=False)
+        verdict = grade_case(cases[mutant.caught_by[0]], submission)
+    evidence = verdict.evidence
+    if evidence is None or evidence.recording is None:
         print(f"{mutant}: {verdict.outcome} without a recording")
         return None
-    with closing(Recorded(verdict.evidence.recording)) as recorded:
-        events = Counter(line.e for line in recorded.lines())
-    if is_listed:
-        figures = f"{events['receive']} received, {events['send']} sent, {seconds:.1f} s"
-        happened = verdict.happened.partition("\n")[0]
-        print(f"{mutant}: {figures}\n    {verdict.evidence.run}\n    {happened}", flush=True)
-    return Shown(mutant.lecture, events["receive"], events["send"], seconds)
+
+    with closing(Recorded(evidence.recording)) as recording:
+        event_counts = Counter(line.e for line in recording.lines())
+    size = CounterexampleSize(event_counts["receive"], event_counts["send"], stopwatch.seconds)
+    if verbose:
+        headline, _, _ = verdict.happened.partition("\n")
+        print(f"{mutant}: {size.received} received, {size.sent} sent, {size.seconds:.1f} s")
+        print(f"    {evidence.run}\n    {headline}", flush=True)
+    return size
 
 
-def drawn(lecture: int, solutions: Path | None, each: int, seed: int) -> list[Mutant]:
-    """Return so many mutants of a lecture, or all that it has."""
-    pool = list(load_mutants(lecture, solutions))
-    random.Random(f"{seed} {lecture}").shuffle(pool)
-    return pool[:each]
+def measure_lecture(lecture: int, options: argparse.Namespace) -> list[CounterexampleSize]:
+    """Draw a sample of a lecture's mutants, and return the sizes of their counterexamples."""
+    mutants = list(load_mutants(lecture, options.solutions))
+    random.Random(f"{options.seed} {lecture}").shuffle(mutants)
+    solution = find_solution(lecture, options.solutions)
+    sizes = []
+    for mutant in mutants[: options.each]:
+        with temporary_folder() as folder:
+            mutant.write(folder, solution=solution)
+            size = measure_counterexample(mutant, folder, verbose=options.list)
+        if size is not None:
+            sizes.append(size)
+    return sizes
 
 
-def rows(runs: Sequence[Shown]) -> Iterator[list[str]]:
-    """Return a line of the table for each lecture, and one for all."""
-    groups = {str(run.lecture): [one for one in runs if one.lecture == run.lecture] for run in runs}
-    for name, group in {**groups, "all": runs}.items():
-        received = [run.received for run in group]
-        yield [
-            name,
-            f"{sum(count <= BAR for count in received)} of {len(group)}",
-            f"{median(received):g}",
-            f"{max(received):,}",
-            f"{sum(run.sent <= BAR for run in group)} of {len(group)}",
-            f"{sum(run.seconds for run in group):.1f} s",
-        ]
-
-
-def main(
-    numbers: Sequence[int] = (),
-    solutions: Path | None = None,
-    each: int = EACH,
-    seed: int = 1,
-    is_listed: bool = False,
-) -> None:
-    """Measure and print."""
-    runs = []
-    with TemporaryDirectory() as scratch:
-        for lecture in numbers or list_lectures_with_suites():
-            for mutant in drawn(lecture, solutions, each, seed):
-                program = program_of(mutant, Path(scratch), solutions)
-                if run := shown_for(mutant, program.folder, is_listed):
-                    runs.append(run)
-    heads = [
-        "lecture",
-        f"at most {BAR} received",
-        "median",
-        "most",
-        f"at most {BAR} sent",
-        "the cases take",
+def _summarize_sizes(sizes: Sequence[CounterexampleSize]) -> list[str]:
+    """Return the table cells for a group of counterexamples."""
+    short_by_received = sum(size.received <= SHORT_RUN_MESSAGES for size in sizes)
+    short_by_sent = sum(size.sent <= SHORT_RUN_MESSAGES for size in sizes)
+    return [
+        format_share(short_by_received, len(sizes)),
+        f"{median(size.received for size in sizes):g}",
+        f"{max(size.received for size in sizes):,}",
+        format_share(short_by_sent, len(sizes)),
+        f"{sum(size.seconds for size in sizes):.1f} s",
     ]
-    report("Messages of the run that a failed case records", heads, [*rows(runs)] if runs else [])
+
+
+def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
+    parser = make_parser("short_runs", __doc__)
+    parser.add_argument("lectures", type=int, nargs="*", help="only these lectures")
+    parser.add_argument(
+        "--solutions", type=Path, metavar="DIR", help="the mutants of these solutions instead"
+    )
+    parser.add_argument(
+        "--each", type=parse_positive_integer, default=3, help="mutants per lecture (3)"
+    )
+    parser.add_argument("--seed", type=int, default=1, help="seed of the sample (1)")
+    parser.add_argument("--list", action="store_true", help="print each mutant")
+    return parser.parse_args(arguments)
+
+
+def main(arguments: Sequence[str] = ()) -> None:
+    """Print the sizes of counterexamples, by lecture and in total. Raises `UsageError`."""
+    options = _parse_options(arguments)
+    rows = []
+    all_sizes = []
+    for lecture in options.lectures or list_lectures_with_suites():
+        sizes = measure_lecture(lecture, options)
+        if sizes:
+            rows.append([str(lecture), *_summarize_sizes(sizes)])
+            all_sizes.extend(sizes)
+    if all_sizes:
+        rows.append(["all", *_summarize_sizes(all_sizes)])
+    headers = [
+        "lecture",
+        f"at most {SHORT_RUN_MESSAGES} received",
+        "median",
+        "maximum",
+        f"at most {SHORT_RUN_MESSAGES} sent",
+        "CPU time",
+    ]
+    print_table("Messages in the run that a failed case shows", headers, rows)
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("lectures", type=int, nargs="*")
-    parser.add_argument(
-        "--solutions", type=Path, metavar="DIR", help="solutions to use instead of the references"
-    )
-    parser.add_argument("--each", type=int, default=EACH, help="mutants of each lecture")
-    parser.add_argument("--seed", type=int, default=1, help="seed of the sample")
-    parser.add_argument("--list", action="store_true", help="print each mutant")
-    options = parser.parse_args()
-    main(options.lectures, options.solutions, options.each, options.seed, options.list)
+    run_main(main)

@@ -1,64 +1,76 @@
-"""The first visit of the web site, side by side with the site of a release.
+"""How long a student waits, and how much is downloaded, on the first visit to the course's website.
 
-    python3 benchmarks site
-    python3 -m benchmarks.site EARLIER TODAY    two folders that `site` has written
-
-It needs Chromium, and `npm ci` in site/. site.mjs serves the sites and visits them in turns. Times
-are real ones, from the request for the page; a ratio is the median of turns that follow each other.
+This needs Chromium, and `npm ci` in site/. The script site.mjs serves the website on the loopback
+interface and visits it. Times are wall-clock times from the request for the page, and each figure
+is the median of several visits.
 """
 
 from __future__ import annotations
 
 import json
 import subprocess
-import sys
-import tempfile
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from statistics import median
 
-from benchmarks.measuring import ROOT, report
-from benchmarks.release import unpack_release
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.installations import CURRENT, RUNNER
+from benchmarks.paths import ROOT
+from benchmarks.tables import print_result, print_table
+from emulators.base.files import temporary_folder
 
-RELEASE = "791e26b"
-TURNS = 5
-TIMES = {"text": "1 s", "picture": "1 s", "editor": "", "Python": "ratio 1"}
-"""What a student waits for, with its bar."""
-SIZES = ("until Python", "until stored")
+SLOW_NETWORK = "10 Mbit/s, 20 ms"
+"""The name of a network in site.mjs."""
 
-
-def compare(earlier: Path, today: Path) -> None:
-    """Visit two sites in turns, and print a table for each network."""
-    command = ["node", *map(str, (Path(__file__).with_suffix(".mjs"), TURNS, earlier, today))]
-    networks = json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout)
-    for network, sides in networks.items():
-        rows = []
-        for name in (*TIMES, *SIZES):
-            unit, divisor = ("s", 1e3) if name in TIMES else ("MB", 1e6)
-            before, now = ([visit[name] / divisor for visit in side] for side in sides)
-            ratio = median(new / old for old, new in zip(before, now, strict=True))
-            values = [f"{median(side):.2f} {unit}" for side in (before, now)]
-            rows.append([name, *values, f"{ratio:.2f}", TIMES.get(name, "")])
-        report(f"First visit: {network}", ["", "earlier", "today", "ratio", "goal"], rows)
+Visit = Mapping[str, float]
+"""The seconds until each part of the page was ready, and the megabytes that were downloaded."""
 
 
-def main() -> None:
-    """Measure and print."""
+def visit_site(folder: Path, visits: int) -> dict[str, Visit]:
+    """Visit the website in a folder repeatedly, and return the median figures for each network."""
+    script = ROOT / "benchmarks" / "site.mjs"
+    output = subprocess.check_output(["node", str(script), str(visits), str(folder)])
+    visits_by_network = json.loads(output)
+    return {network: _take_medians(results) for network, results in visits_by_network.items()}
+
+
+def _take_medians(visits: Sequence[Visit]) -> Visit:
+    return {name: median(visit[name] for visit in visits) for name in visits[0]}
+
+
+def report_visits(figures_by_network: Mapping[str, Visit]) -> None:
+    """Print a table with a column for each network, and the result for the slow one."""
+    slow_visit = figures_by_network[SLOW_NETWORK]
+    rows = []
+    for name in slow_visit:
+        cells = [f"{figures[name]:.2f}" for figures in figures_by_network.values()]
+        rows.append([name, *cells])
+    print_table("The first visit to the website", ["", *figures_by_network], rows)
+
+    content_seconds = max(slow_visit["text, s"], slow_visit["diagram, s"])
+    python_seconds = slow_visit["Python, s"]
+    megabytes = slow_visit["until Python is ready, MB"]
+    print_result(f"{content_seconds:.1f} s; {python_seconds:.0f} s and {megabytes:.1f} MB")
+
+
+def main(arguments: Sequence[str] = ()) -> None:
+    """Build the website unless a folder is given, visit it, and print the figures."""
+    parser = make_parser("site", __doc__)
+    parser.add_argument("folder", nargs="?", type=Path, help="a website that `site` has written")
+    parser.add_argument(
+        "--visits", type=parse_positive_integer, default=3, help="visits over each network (3)"
+    )
+    options = parser.parse_args(arguments)
     if not (ROOT / "site" / "node_modules").is_dir():
-        print("\nThe benchmark of the site needs its packages: run `npm ci` in site/.")
+        print("\nThe benchmark of the website needs its packages: run `npm ci` in site/.")
         return
-    with tempfile.TemporaryDirectory() as name:
-        scratch = Path(name)
-        if not unpack_release(scratch / RELEASE, RELEASE):
-            return
-        sites = {scratch / RELEASE: scratch / "earlier", ROOT: scratch / "today"}
-        for root, site in sites.items():
-            command = [sys.executable, "exercise_runner.py", "site", str(site)]
-            subprocess.run(command, cwd=root, stdout=subprocess.DEVNULL, check=True)
-        compare(*sites.values())
+    with temporary_folder() as scratch:
+        folder = options.folder
+        if folder is None:
+            folder = scratch / "site"
+            CURRENT.read_output(RUNNER, "site", folder)
+        report_visits(visit_site(folder, options.visits))
 
 
 if __name__ == "__main__":
-    if sys.argv[1:]:
-        compare(*map(Path, sys.argv[1:]))
-    else:
-        main()
+    run_main(main)

@@ -1,33 +1,30 @@
-"""`explore` beside the model checker SPIN, from the source of the same Paxos to the answer.
+"""`explore` compared with the model checker SPIN, from the source of the same Paxos to the answer.
 
-    python3 -m benchmarks.spin [--turns N]
-
-Both tools check agreement on the twins in benchmarks/data/spin/. This needs `spin` and `gcc`. The
-candidates take turns, and the best processor time of each counts. The framework has its bytecode,
-as an installed program has. SPIN compiles a verifier for each model, and the best level of
-optimization depends on the size of the search, so it gets three.
+Both tools check agreement on the equivalent models in data/spin/. This needs `spin` and `gcc`. SPIN
+compiles a verifier for each model, and the best level of optimization depends on the size of the
+search, so three levels are tried.
 """
 
 from __future__ import annotations
 
-import argparse
 import re
 import shutil
-import subprocess
-import sys
-import tempfile
-import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.measuring import ROOT, report
-from benchmarks.release import Side, seconds_of
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.installations import CURRENT, RUNNER, ProcessResult, TimedProcess
+from benchmarks.measuring import Stopwatch
+from benchmarks.paths import DATA
+from benchmarks.tables import print_table
+from emulators.base.files import temporary_folder
 from emulators.explore.answer import HOLDS, ExploreAnswer
 from emulators.explore.run_search import explore
 from emulators.runs.config import RunConfig
 
-MODELS = ROOT / "benchmarks" / "data" / "spin"
+PYTHON_MODEL = DATA / "spin" / "paxos.py"
+PROMELA_MODEL = DATA / "spin" / "paxos.pml"
 PROPOSERS = 2
 ACCEPTOR_COUNTS = (3, 4)
 OPTIMIZATIONS = ("-O0", "-O1", "-O2")
@@ -35,10 +32,18 @@ COMPILER_FLAGS = ("-DSAFETY", "-DNOFAIR", "-DNOBOUNDCHECK", "-DNOREDUCE")
 """These omit what the check does not need. A model with one process has no order to reduce."""
 VERIFIER_FLAGS = ("-E", "-n", "-w20")
 """Devices may wait forever, unreached code is not listed, and the hash table fits the model."""
+COMPARISONS = (
+    ("explore", "SPIN -O2"),
+    ("explore", "SPIN at its best level"),
+    ("explore --strategy bfs", "SPIN at its best level"),
+    ("explore", "SPIN -O2, search alone"),
+    ("search without reductions", "SPIN -O2, search alone"),
+)
+"""The pairs of candidates whose ratio is printed."""
 
 
 class SpinRun(NamedTuple):
-    """How many states SPIN has stored, and its processor seconds."""
+    """The number of states that SPIN stored, and its CPU time with and without compiling."""
 
     states: int
     total_seconds: float
@@ -46,32 +51,29 @@ class SpinRun(NamedTuple):
 
 
 def is_installed() -> bool:
-    """Return whether SPIN is there, with the compiler that it calls."""
+    """Return whether SPIN and the compiler that it needs are installed."""
     return all(shutil.which(program) for program in ("spin", "gcc"))
 
 
 def run_spin(acceptors: int, optimization: str, folder: Path) -> SpinRun:
-    """Generate, compile and run the verifier in `folder`. Agreement must hold."""
-    shutil.copy(MODELS / "paxos.pml", folder)
-    log = folder / "output.txt"
+    """Generate, compile and run SPIN's verifier in a folder. Agreement must hold."""
 
-    def run(*command: str | Path) -> float:
-        with log.open("wb") as output:
-            return seconds_of(subprocess.Popen(command, cwd=folder, stdout=output, text=True))
+    def run(*command: str | Path) -> ProcessResult:
+        return TimedProcess(command, folder).wait().check()
 
-    generation_seconds = run("spin", f"-DACCEPTORS={acceptors}", "-a", "paxos.pml")
-    compilation_seconds = run("gcc", optimization, *COMPILER_FLAGS, "pan.c", "-o", "pan")
-    search_seconds = run(folder / "pan", *VERIFIER_FLAGS)
+    shutil.copy(PROMELA_MODEL, folder)
+    generation = run("spin", f"-DACCEPTORS={acceptors}", "-a", PROMELA_MODEL.name)
+    compilation = run("gcc", optimization, *COMPILER_FLAGS, "pan.c", "-o", "pan")
+    search = run(folder / "pan", *VERIFIER_FLAGS)
     # The verifier's exit status is 0 even if an assertion fails.
-    summary = log.read_text(encoding="utf-8")
-    stored = re.search(r"errors: 0\s+(\d+) states, stored", summary)
-    assert stored is not None, summary
-    total_seconds = generation_seconds + compilation_seconds + search_seconds
-    return SpinRun(int(stored[1]), total_seconds, search_seconds)
+    match = re.search(r"errors: 0\s+(?P<states>\d+) states, stored", search.stdout)
+    assert match is not None, search.stdout
+    total_seconds = generation.seconds + compilation.seconds + search.seconds
+    return SpinRun(int(match["states"]), total_seconds, search.seconds)
 
 
-def agreement(acceptors: int) -> str:
-    """Return the condition that paxos.pml asserts, as a check for `explore`."""
+def format_agreement_check(acceptors: int) -> str:
+    """Return the condition that the Promela model asserts, as a check for `explore`."""
     majority = acceptors // 2 + 1
     return (
         f"devices[0].accepts < {majority} or devices[1].accepts < {majority} "
@@ -81,82 +83,86 @@ def agreement(acceptors: int) -> str:
 
 def search_without_reductions(acceptors: int) -> ExploreAnswer:
     """Visit the same states as SPIN, in this process. Agreement must hold."""
-    config = RunConfig(
-        0, "Paxos", "async", PROPOSERS + acceptors, exercises=MODELS / "paxos.py", fifo=True
-    )
-    answer = explore(config, checks=(agreement(acceptors),), strategy="bfs", reduced=False)
+    devices = PROPOSERS + acceptors
+    config = RunConfig(0, "Paxos", "async", devices, exercises=PYTHON_MODEL, fifo=True)
+    checks = (format_agreement_check(acceptors),)
+    answer = explore(config, checks=checks, strategy="bfs", reduced=False)
     assert answer.verdict == HOLDS, answer
     return answer
 
 
-def time_command(framework: Side, acceptors: int, *options: str) -> float:
-    """Return the processor seconds of the whole command `explore`."""
-    return framework.seconds(
-        *("exercise_runner.py", "explore", "--file", MODELS / "paxos.py", "--algorithm", "Paxos"),
-        *("--type", "async", "--fifo", "--devices", PROPOSERS + acceptors),
-        *("--check", agreement(acceptors), *options),
+def time_explore_command(acceptors: int, *options: str) -> float:
+    """Return the CPU seconds of the whole command `explore`, with these additional options."""
+    return CURRENT.measure_seconds(
+        RUNNER,
+        "explore",
+        f"--file={PYTHON_MODEL}",
+        "--algorithm=Paxos",
+        "--type=async",
+        "--fifo",
+        f"--devices={PROPOSERS + acceptors}",
+        f"--check={format_agreement_check(acceptors)}",
+        *options,
     )
 
 
-def measure_turn(framework: Side, acceptors: int, folder: Path) -> dict[str, float]:
-    """Run each candidate once, and return the processor seconds by name."""
+def time_candidates(acceptors: int) -> dict[str, float]:
+    """Run each candidate once, and return the CPU seconds by name."""
     seconds = {
-        "explore": time_command(framework, acceptors),
-        "explore --strategy bfs": time_command(framework, acceptors, "--strategy", "bfs"),
+        "explore": time_explore_command(acceptors),
+        "explore --strategy bfs": time_explore_command(acceptors, "--strategy=bfs"),
     }
-    start = time.process_time()
-    states = search_without_reductions(acceptors).states
-    seconds["search without reductions"] = time.process_time() - start
+    with Stopwatch() as stopwatch:
+        states = search_without_reductions(acceptors).states
+    seconds["search without reductions"] = stopwatch.seconds
     for optimization in OPTIMIZATIONS:
-        spin = run_spin(acceptors, optimization, folder)
+        with temporary_folder() as folder:
+            spin = run_spin(acceptors, optimization, folder)
         assert spin.states == states, f"SPIN has {spin.states} states, and explore has {states}"
         seconds[f"SPIN {optimization}"] = spin.total_seconds
         seconds[f"SPIN {optimization}, search alone"] = spin.search_seconds
     return seconds
 
 
-def measure(framework: Side, acceptors: int, turns: int, folder: Path) -> dict[str, float]:
-    """Return the best processor seconds of each candidate."""
-    all_turns = [measure_turn(framework, acceptors, folder) for _ in range(turns)]
-    best = {name: min(turn[name] for turn in all_turns) for name in all_turns[0]}
-    best["SPIN at its best level"] = min(best[f"SPIN {level}"] for level in OPTIMIZATIONS)
-    return best
+def find_best_times(acceptors: int, turns: int) -> dict[str, float]:
+    """Let the candidates take turns, and return the best CPU seconds of each by name."""
+    results = [time_candidates(acceptors) for _ in range(turns)]
+    best_seconds = {name: min(result[name] for result in results) for name in results[0]}
+    best_seconds["SPIN at its best level"] = min(
+        best_seconds[f"SPIN {optimization}"] for optimization in OPTIMIZATIONS
+    )
+    return best_seconds
 
 
-COMPARISONS = (
-    ("explore", "SPIN -O2"),
-    ("explore", "SPIN at its best level"),
-    ("explore --strategy bfs", "SPIN at its best level"),
-    ("explore", "SPIN -O2, search alone"),
-    ("search without reductions", "SPIN -O2, search alone"),
-)
+def print_comparison(columns: Sequence[Mapping[str, float]]) -> None:
+    """Print the times and their ratios. There is a column for each of the `ACCEPTOR_COUNTS`."""
+    column_headers = [f"{count} acceptors" for count in ACCEPTOR_COUNTS]
+    time_rows = []
+    for name in columns[0]:
+        cells = [f"{seconds[name]:.2f} s" for seconds in columns]
+        time_rows.append([name, *cells])
+    print_table("CPU time to check Paxos", ["", *column_headers], time_rows)
+
+    ratio_rows = []
+    for candidate, baseline in COMPARISONS:
+        cells = [f"{seconds[candidate] / seconds[baseline]:.2f}" for seconds in columns]
+        ratio_rows.append([f"{candidate} / {baseline}", *cells])
+    print_table("Ratios", ["", *column_headers], ratio_rows)
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Measure and print."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--turns", type=int, default=3, help="how often each candidate runs")
-    turns = parser.parse_args(arguments).turns
-    if turns < 1:
-        parser.error("--turns must be at least 1")
+    """Time both tools on both sizes of the model, and print the comparison."""
+    parser = make_parser("spin", __doc__)
+    parser.add_argument(
+        "--turns", type=parse_positive_integer, default=3, help="runs of each candidate (3)"
+    )
+    options = parser.parse_args(arguments)
     if not is_installed():
         print("\nThe comparison with SPIN needs the programs spin and gcc.")
         return
-    with tempfile.TemporaryDirectory() as name:
-        folder = Path(name)
-        framework = Side(ROOT, folder)
-        time_command(framework, min(ACCEPTOR_COUNTS))  # writes the bytecode
-        columns = [measure(framework, count, turns, folder) for count in ACCEPTOR_COUNTS]
-
-    heads = ["", *(f"{count} acceptors" for count in ACCEPTOR_COUNTS)]
-    times = [[name, *(f"{column[name]:.2f} s" for column in columns)] for name in columns[0]]
-    report("Paxos in explore and in SPIN: processor time", heads, times)
-    ratios = [
-        [f"{ours} / {theirs}", *(f"{column[ours] / column[theirs]:.2f}" for column in columns)]
-        for ours, theirs in COMPARISONS
-    ]
-    report("Ratios (goal for the first: below 1)", heads, ratios)
+    CURRENT.write_bytecode()
+    print_comparison([find_best_times(count, options.turns) for count in ACCEPTOR_COUNTS])
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    run_main(main)

@@ -1,95 +1,73 @@
-"""How long commands take to start, against a Python that does nothing.
+"""How long short commands take, compared with a Python that does nothing.
 
     python3 benchmarks start
 
-Wall time, the best of many starts in turns: noise only ever adds. Which heavy modules a command
-imports is asked of the command itself.
+The figures are wall-clock times. The table also lists the slow imports that each command triggers.
 """
 
 from __future__ import annotations
 
-import subprocess
-import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from functools import partial
 
-from benchmarks.measuring import ROOT, report
+from benchmarks.installations import CURRENT, RUNNER
+from benchmarks.measuring import Stopwatch, take_turns
+from benchmarks.tables import print_result, print_table
 
-Command = Sequence[str]
-
-RUNNER = "exercise_runner.py"
-PING_PONG = (RUNNER, "--lecture", "0", "--algorithm", "PingPong", "--seed", "1", "--quiet")
-COMMANDS: dict[str, Command] = {
-    "bare Python": ("-c", "pass"),
-    "argparse, json, random": ("-c", "import argparse, json, random"),
-    "--list": (RUNNER, "--list"),
-    "--list --lecture 4": (RUNNER, "--list", "--lecture", "4"),
-    "--help": (RUNNER, "--help"),
-    "a run of PingPong": PING_PONG,
+TURNS = 30
+BASELINE = "bare Python"
+SHORT_RUN = "a run of PingPong"
+COMMANDS = {
+    BASELINE: ["-c", "pass"],
+    "argparse, json, random": ["-c", "import argparse, json, random"],
+    "--list": [RUNNER, "--list"],
+    "--list --lecture 4": [RUNNER, "--list", "--lecture", "4"],
+    "--help": [RUNNER, "--help"],
+    SHORT_RUN: [RUNNER, "--lecture", "0", "--algorithm", "PingPong", "--seed", "1", "--quiet"],
 }
-BARS = {"--list": "3 times the line above", "a run of PingPong": "11"}
-HEAVY = ("PyQt6", "msgspec", "greenlet", "cryptography", "pytest", "tqdm", "pynput", "asyncio")
-
-_PROBE = """
-import runpy, sys
-sys.argv[:] = sys.argv[1:]
-try:
-    runpy.run_path(sys.argv[0], run_name="__main__")
-except SystemExit:
-    pass
-print("\\n" + " ".join(name for name in sys.modules if "." not in name))
-"""
-
-
-def starts(commands: Mapping[str, Command], goes: int = 30) -> dict[str, float]:
-    """Return the seconds of each command, the best of `goes` rounds of turns."""
-    best = dict.fromkeys(commands, float("inf"))
-    for _ in range(goes):
-        for name, command in commands.items():
-            began = time.perf_counter()
-            _run(command)
-            best[name] = min(best[name], time.perf_counter() - began)
-    return best
+"""The arguments for Python, by the label of their row."""
+SLOW_IMPORTS = {
+    "PyQt6",
+    "asyncio",
+    "cryptography",
+    "greenlet",
+    "msgspec",
+    "pynput",
+    "pytest",
+    "tqdm",
+}
 
 
-def _run(command: Command) -> str:
-    done = subprocess.run(
-        [sys.executable, *command],
-        cwd=ROOT,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.DEVNULL,
-        text=True,
-        check=True,
-    )
-    return done.stdout
+def time_command(arguments: Sequence[str]) -> float:
+    """Run Python with these arguments, and return the wall-clock seconds."""
+    with Stopwatch(time.perf_counter) as stopwatch:
+        CURRENT.run(*arguments).check()
+    return stopwatch.seconds
 
 
-def imported(command: Command) -> list[str]:
-    """Return which heavy modules a command imports."""
-    if not command[0].endswith(".py"):
-        return []
-    names = _run(["-c", _PROBE, *command]).splitlines()[-1].split()
-    return [name for name in HEAVY if name in names]
+def list_slow_imports(arguments: Sequence[str]) -> list[str]:
+    """Return those of the `SLOW_IMPORTS` that Python imports when it runs with these arguments."""
+    log = CURRENT.run("-X", "importtime", *arguments).check().stderr
+    # Each line of this log ends with the name of a module.
+    return sorted(SLOW_IMPORTS.intersection(log.split()))
 
 
 def main() -> None:
-    """Measure and print."""
-    best = starts(COMMANDS)
-    base = next(iter(COMMANDS))
-    report(
-        "Starts",
-        ["command", "time", f"/ {base}", "goal", "heavy modules imported"],
-        [
-            [
-                name,
-                f"{seconds * 1e3:.1f} ms",
-                f"{seconds / best[base]:.2f}",
-                BARS.get(name, ""),
-                ", ".join(imported(COMMANDS[name])) or "none",
-            ]
-            for name, seconds in best.items()
-        ],
-    )
+    """Print the time of each command."""
+    CURRENT.write_bytecode()
+    candidates = {name: partial(time_command, arguments) for name, arguments in COMMANDS.items()}
+    best_seconds = take_turns(candidates, TURNS, best=min)
+    ratios = {name: seconds / best_seconds[BASELINE] for name, seconds in best_seconds.items()}
+
+    rows = []
+    for name, arguments in COMMANDS.items():
+        slow_imports = ", ".join(list_slow_imports(arguments))
+        rows.append(
+            [name, f"{best_seconds[name] * 1e3:.1f} ms", f"{ratios[name]:.2f}", slow_imports]
+        )
+    print_table("Short commands", ["command", "time", f"/ {BASELINE}", "slow imports"], rows)
+    print_result(f"{ratios[SHORT_RUN]:.1f} ({best_seconds[SHORT_RUN] * 1e3:.0f} ms)")
 
 
 if __name__ == "__main__":

@@ -1,125 +1,167 @@
-"""From saving a file to its first verdict in the start window, beside `grade` of the same file."""
+"""The time from saving a file to the first verdict in the start window, compared with `grade`.
+
+    python3 benchmarks start_window
+
+For each of three lectures, the reference solution and one mutant are saved with a comment added.
+The times are wall-clock times.
+"""
 
 from __future__ import annotations
 
-import os
-import statistics
-import subprocess
-import sys
+import shutil
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
+from statistics import median
 
 import psutil
-from PyQt6.QtTest import QTest
+from PyQt6.QtCore import QEventLoop, QTimer
 
-from benchmarks.measuring import ROOT, report
+from benchmarks.installations import CURRENT, RUNNER
+from benchmarks.measuring import Stopwatch
+from benchmarks.offscreen import offscreen_application
+from benchmarks.tables import print_table
 from emulators.base.files import temporary_folder
 from emulators.course.catalog import current_course
 from emulators.grading.mutants import load_mutants
-from emulators.window.app import destroy_windows, get_application
 from emulators.window.start.start_window import StartWindow
-from emulators.window.start.student_work import list_case_names
-from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
+from emulators.window.start.student_work import StudentWork, list_case_names
 
-WRONG = {1: "stops_one_short", 12: "reply_is_not_passed_on", 18: "vote_counted_twice"}
+MUTANTS = {1: "stops_one_short", 12: "reply_is_not_passed_on", 18: "vote_counted_twice"}
+"""The lectures to measure, each with the name of one of its mutants."""
 TURNS = 3
-ENOUGH = 15
-"""Seconds of `grade` after which it is not repeated."""
+MAX_GRADE_SECONDS = 15
+"""Once `grade` has taken this long for a file, it is not repeated."""
+_POLL_MS = 2
+_IDLE_MS = 500
 
 
-def grade(lecture: int, folder: Path) -> float:
-    """Return the real seconds of the fastest of some calls of `grade`."""
-    command = [sys.executable, str(ROOT / "exercise_runner.py"), "grade", "--lecture", str(lecture)]
-    times: list[float] = []
-    while len(times) < TURNS and sum(times) < ENOUGH:
-        began = time.perf_counter()
-        subprocess.run([*command, "--exercises", "."], cwd=folder, capture_output=True, check=False)
-        times.append(time.perf_counter() - began)
-    return min(times)
+def time_grade(lecture: int, folder: Path) -> float:
+    """Return the shortest wall-clock time of `grade` for the submission in a folder."""
+    options = ["--lecture", lecture, "--exercises", folder, "--record", folder / "recordings"]
+    durations: list[float] = []
+    while len(durations) < TURNS and sum(durations) < MAX_GRADE_SECONDS:
+        with Stopwatch(time.perf_counter) as stopwatch:
+            CURRENT.run(RUNNER, "grade", *options)
+        durations.append(stopwatch.seconds)
+    return min(durations)
 
 
-def wait(condition: Callable[[], object]) -> None:
-    """Let the window work until something holds."""
+def _process_events_for(milliseconds: int) -> None:
+    loop = QEventLoop()
+    QTimer.singleShot(milliseconds, loop.quit)
+    loop.exec()
+
+
+def _wait_until(condition: Callable[[], object]) -> None:
     while not condition():
-        QTest.qWait(2)
+        _process_events_for(_POLL_MS)
 
 
-def think() -> None:
-    """Wait as a student does between two saves: until the window's processes are idle."""
-    before, now = None, 0.0
-    while now != before:
-        QTest.qWait(500)
-        before, now = (
-            now,
-            sum(sum(child.cpu_times()[:2]) for child in psutil.Process().children(True)),
-        )
+def _sum_cpu_seconds_of_children() -> float:
+    total = 0.0
+    for child in psutil.Process().children(recursive=True):
+        times = child.cpu_times()
+        total += times.user + times.system
+    return total
 
 
-def first_verdict(window: StartWindow, until: Callable[[], object] = lambda: True) -> float:
-    """Save the file with one more line; return the real seconds until a check has a verdict.
+def _wait_until_children_are_idle() -> None:
+    """Wait until the window's processes stop using CPU time, as they do while a student thinks."""
+    previous_seconds = 0.0
+    while True:
+        _process_events_for(_IDLE_MS)
+        seconds = _sum_cpu_seconds_of_children()
+        if seconds == previous_seconds:
+            return
+        previous_seconds = seconds
 
-    The check goes on `until` something holds.
+
+def time_first_verdict(window: StartWindow, *, until_task_fails: bool = False) -> float:
+    """Edit and save the window's file, and return the wall-clock seconds until the first verdict.
+
+    The check is then stopped. With `until_task_fails`, it first runs until the task has failed.
     """
-    work, checker = window.work, window.checker
-    assert work is not None
-    think()
-    before = work.origins.copy()
-    began = time.perf_counter()
-    work.file.write_bytes(work.file.read_bytes() + b"# edited\n")
-    wait(lambda: checker.provisional_passes or work.origins != before)
-    seconds = time.perf_counter() - began
-    wait(until)
-    checker.stop()
-    return seconds
-
-
-def rows(window: StartWindow, lecture: int, folder: Path) -> Iterator[list[str]]:
-    """Return the figures of a right solution in its first and its slowest task, and a wrong one."""
-    solution = current_course().solution_path(lecture)
-    mutant = next(known for known in load_mutants(lecture) if known.name == WRONG[lecture])
-    folder.mkdir()
-    (folder / solution.name).write_bytes(solution.read_bytes())
-    window.set_file(folder / solution.name)
     work = window.work
     assert work is not None
+    _wait_until_children_are_idle()
+    # A new result of a case changes its entry in `origins`.
+    previous_origins = work.origins.copy()
+    with Stopwatch(time.perf_counter) as stopwatch:
+        work.file.write_bytes(work.file.read_bytes() + b"# edited\n")
+        _wait_until(lambda: window.checker.provisional_passes or work.origins != previous_origins)
+    if until_task_fails:
+        _wait_until(lambda: work.get_task_state(work.task) == "failed")
+    window.checker.stop()
+    return stopwatch.seconds
 
-    def row(what: str, seconds: float, of_grade: float) -> list[str]:
-        figures = f"{seconds:.2f} s", f"{of_grade:.1f} s", f"{seconds / of_grade:.2f}"
-        return [str(lecture), what, *figures]
 
-    of_tasks = []
+def _open_submission(window: StartWindow, lecture: int, folder: Path) -> StudentWork:
+    """Open a lecture's exercise file from a folder, and return the window's model of that file."""
+    window.set_file(folder / current_course().solution_path(lecture).name)
+    assert window.work is not None
+    return window.work
+
+
+def time_reference(window: StartWindow, lecture: int, folder: Path) -> dict[str, float]:
+    """Put the reference solution into a new folder. Return the seconds to a verdict, by label."""
+    folder.mkdir()
+    shutil.copy(current_course().solution_path(lecture), folder)
+    work = _open_submission(window, lecture, folder)
+    graded_tasks = [index for index, task in enumerate(work.outline.tasks) if task.cases]
+
+    window.choose_task(graded_tasks[0])
+    first_task_seconds = median(time_first_verdict(window) for _ in range(TURNS))
+    slowest_seconds = first_task_seconds
+    for index in graded_tasks[1:]:
+        window.choose_task(index)
+        slowest_seconds = max(slowest_seconds, time_first_verdict(window))
+    return {"correct, first task": first_task_seconds, "correct, slowest task": slowest_seconds}
+
+
+def time_mutant(window: StartWindow, lecture: int, folder: Path) -> dict[str, float]:
+    """Put the lecture's mutant into a new folder. Return the seconds to a verdict, by label."""
+    mutants = {mutant.name: mutant for mutant in load_mutants(lecture)}
+    mutant = mutants[MUTANTS[lecture]]
+    mutant.write(folder)
+    work = _open_submission(window, lecture, folder)
     for index, task in enumerate(work.outline.tasks):
-        if task.cases:
+        if mutant.caught_by[0] in list_case_names(task):
             window.choose_task(index)
-            turns = 1 if of_tasks else TURNS
-            of_tasks.append(statistics.median(first_verdict(window) for _ in range(turns)))
-    of_grade = grade(lecture, folder)
-    yield row("right, first task", of_tasks[0], of_grade)
-    yield row("right, slowest task", max(of_tasks), of_grade)
-    folder = mutant.write(folder / "wrong")
-    window.set_file(folder / solution.name)
-    tasks = window.work.outline.tasks
-    window.choose_task(
-        next(at for at, one in enumerate(tasks) if mutant.caught_by[0] in list_case_names(one))
-    )
-    new = first_verdict(window, lambda: window.work.get_task_state(window.work.task) == "failed")
-    again = statistics.median(first_verdict(window) for _ in range(TURNS))
-    of_grade = grade(lecture, folder)
-    yield row("wrong, first save", new, of_grade)
-    yield row("wrong, later saves", again, of_grade)
+            break
+
+    # The first check has to reach the failure, so that the later ones can benefit from knowing it.
+    first_seconds = time_first_verdict(window, until_task_fails=True)
+    later_seconds = median(time_first_verdict(window) for _ in range(TURNS))
+    return {"wrong, first save": first_seconds, "wrong, later saves": later_seconds}
+
+
+def measure_lecture(window: StartWindow, lecture: int, scratch: Path) -> list[list[str]]:
+    """Return the table rows for the reference solution and the mutant of a lecture."""
+    rows = []
+    for name, time_submission in [("reference", time_reference), ("mutant", time_mutant)]:
+        folder = scratch / f"{name}{lecture}"
+        verdict_seconds = time_submission(window, lecture, folder)
+        grade_seconds = time_grade(lecture, folder)
+        for label, seconds in verdict_seconds.items():
+            times = [f"{seconds:.2f} s", f"{grade_seconds:.1f} s"]
+            rows.append([str(lecture), label, *times, f"{seconds / grade_seconds:.2f}"])
+    return rows
 
 
 def main() -> None:
-    """Print the table."""
-    os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
-    get_application()
-    with temporary_folder() as folder:
-        os.environ[SETTINGS_VARIABLE] = str(folder / "settings.ini")
+    """Print the times for each lecture."""
+    CURRENT.write_bytecode()
+    rows = []
+    with offscreen_application(), temporary_folder() as scratch:
         window = StartWindow()
         window.show()
-        found = [row for number in WRONG for row in rows(window, number, folder / str(number))]
+        for lecture in MUTANTS:
+            rows.extend(measure_lecture(window, lecture, scratch))
         window.close()
-        destroy_windows()
-    heads = "lecture", "solution", "first verdict", "grade", "ratio (goal: 0.33)"
-    report("From saving to the first verdict", heads, found)
+    headers = ["lecture", "solution", "first verdict", "grade", "ratio"]
+    print_table("From saving to the first verdict", headers, rows)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,164 +1,144 @@
-"""Stepping: a step against a message of a plain run, a step back, the window, memory of an event.
+"""What stepping costs: a step forward, a step back, both in the window, and memory per event.
 
     python3 benchmarks stepping
 
-The run is Ricart and Agrawala's algorithm among 5 devices. A step in the window is measured from
-the request to the moment when all views are painted, on a screen that nobody sees.
+The run is Ricart and Agrawala's algorithm among five devices. A step forward is compared with an
+event of an ordinary run. A step back replays the run, so it is compared with the whole run so far.
+In the window, the wall-clock time counts, from the request until all views are painted.
 """
 
 from __future__ import annotations
 
-import os
 import time
 import tracemalloc
-from collections.abc import Callable
-from dataclasses import replace
-from pathlib import Path
-from tempfile import TemporaryDirectory
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from functools import partial
 
+from benchmarks.measuring import Stopwatch, take_turns, time_call
+from benchmarks.offscreen import offscreen_application, open_main_window, perform_request
+from benchmarks.tables import print_result, print_table
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.runs.stepping.stepper import Stepper
 
-EVENTS = 10_000
-STEPS = 30
+POSITION = 10_000
+"""The step at which a step back, the window and the memory are measured."""
+TIMED_STEPS = 2_000
+STEPS_IN_WINDOW = 30
+TURNS = 5
 
 
-def config(events: int) -> RunConfig:
-    """Return a run that goes on for more than so many events."""
+def make_config(network_type: str, messages: int) -> RunConfig:
+    """Return the configuration of a run that continues until it has sent this many messages."""
     return RunConfig(
-        4, "RicartAgrawala", "stepping", 5, seed=1, max_rounds=10 * events, max_messages=events
+        lecture=4,
+        algorithm="RicartAgrawala",
+        type=network_type,
+        devices=5,
+        seed=1,
+        max_rounds=10 * messages,
+        max_messages=messages,
     )
 
 
-def seconds(work: Callable[[], object], goes: int = 3) -> float:
-    """Return the least processor time that `work` takes."""
-    best = float("inf")
-    for _ in range(goes):
-        began = time.process_time()
-        work()
-        best = min(best, time.process_time() - began)
-    return best
+@contextmanager
+def open_stepper(config: RunConfig) -> Iterator[Stepper]:
+    """Yield a stepper at the start of a run, and close it afterward."""
+    _, stepper = in_steps(config)
+    with closing(stepper):
+        yield stepper
 
 
-def step(timing: str, events: int = 2_000) -> float:
-    """Return how many times as long a step takes as a message sent or received in a plain run."""
-    moved = replace(config(events), type=timing)
-    best = [float("inf"), float("inf")]
-    for _ in range(5):  # in turns
-        with prepared(moved, quiet=True, trace=True) as made:
-            began = time.process_time()
-            made.go()
-            elapsed = time.process_time() - began
-            assert made.trace is not None
-            best[0] = min(best[0], elapsed / sum(1 for _ in made.trace.of("send", "receive")))
-        stepper = in_steps(moved)[1]
-        began = time.process_time()
-        while stepper.position < events and stepper.step():
-            pass
-        best[1] = min(best[1], (time.process_time() - began) / stepper.position)
-        stepper.close()
-    return best[1] / best[0]
+def time_ordinary_event(config: RunConfig) -> float:
+    """Return the CPU seconds per send or receive event in a run without stepping."""
+    with prepared(config, quiet=True, trace=True) as run:
+        seconds = time_call(run.go)
+        assert run.trace is not None
+        events = list(run.trace.of("send", "receive"))
+    return seconds / len(events)
 
 
-def headless(events: int) -> float:
-    """Return the seconds of a plain sync run of about so many events, with its trace."""
-
-    def run() -> None:
-        plain = RunConfig(
-            4, "RicartAgrawala", "sync", 5, seed=1, max_rounds=10 * events, max_messages=events // 2
-        )
-        with prepared(plain, quiet=True, trace=True) as made:
-            made.go()
-
-    return seconds(run)
+def time_step_forward(config: RunConfig) -> float:
+    """Return the mean CPU seconds of the first `TIMED_STEPS` steps of a run."""
+    with open_stepper(config) as stepper:
+        with Stopwatch() as stopwatch:
+            while stepper.position < TIMED_STEPS and stepper.step():
+                pass
+        return stopwatch.seconds / stepper.position
 
 
-def walked(events: int) -> Stepper:
-    """Return a run that was walked to an event."""
-    stepper = in_steps(config(events))[1]
-    stepper.go_to(events)
-    return stepper
+def compare_step_with_event(network_type: str) -> float:
+    """Return the time of a step forward, as a multiple of that of an event in an ordinary run."""
+    config = make_config(network_type, TIMED_STEPS)
+    candidates = {
+        "event": partial(time_ordinary_event, config),
+        "step": partial(time_step_forward, config),
+    }
+    seconds = take_turns(candidates, TURNS, best=min)
+    return seconds["step"] / seconds["event"]
 
 
-def back(stepper: Stepper) -> float:
-    """Return the seconds of a step back."""
-
-    def there_and_back() -> None:
-        stepper.back()
-
-    return seconds(there_and_back)
-
-
-def memory(events: int) -> float:
-    """Return the bytes that an event takes in the memory of a run that is walked through."""
-    stepper = in_steps(config(events))[1]
-    stepper.go_to(events // 2)
-    tracemalloc.start()
-    before = tracemalloc.get_traced_memory()[0]
-    stepper.go_to(events)
-    grown = tracemalloc.get_traced_memory()[0] - before
-    tracemalloc.stop()
-    stepper.close()
-    return grown / (events - events // 2)
+def time_ordinary_run(events: int) -> float:
+    """Return the CPU seconds of a run of about this many events, including loading the program."""
+    config = make_config("sync", messages=events // 2)
+    with Stopwatch() as stopwatch, prepared(config, quiet=True, trace=True) as run:
+        run.go()
+    return stopwatch.seconds
 
 
-def in_window(events: int, steps: int = STEPS) -> tuple[float, float]:
-    """Return the real seconds of a step, and of a step back, in the window, all views painted."""
-    os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
-    from PyQt6.QtCore import QEventLoop
+def time_step_back(position: int) -> float:
+    """Return the CPU seconds of a step back from about this position."""
+    with open_stepper(make_config("stepping", position)) as stepper:
+        stepper.go_to(position)
+        return min(time_call(stepper.back) for _ in range(TURNS))
 
-    from emulators.window.app import destroy_windows, get_application
-    from emulators.window.main_window import MainWindow
-    from emulators.window.model.session import Session
 
-    with TemporaryDirectory() as folder:
-        os.environ["EMULATORS_SETTINGS"] = str(Path(folder) / "settings.ini")
-        made = get_application()
-        session = Session(config(events + steps), None, "light")
-        window = MainWindow(session)
-        window.show()
-        loop = QEventLoop()
-        positions: list[int] = []
-        session.moved.connect(lambda snapshot: positions.append(snapshot.position))
-        session.moved.connect(lambda snapshot: loop.quit())
-        session.start()
-        loop.exec()
-        session.request("go_to", events)
-        while positions[-1] < events:
-            loop.exec()
+def measure_bytes_per_step(position: int) -> float:
+    """Return the memory that each step adds, over the second half of the way to a position."""
+    halfway = position // 2
+    with open_stepper(make_config("stepping", position)) as stepper:
+        stepper.go_to(halfway)
+        tracemalloc.start()
+        stepper.go_to(position)
+        allocated_bytes, _ = tracemalloc.get_traced_memory()
+        tracemalloc.stop()
+    return allocated_bytes / (position - halfway)
 
-        def painted(move: Callable[[], object]) -> float:
-            began = time.perf_counter()
-            move()
-            loop.exec()
-            made.processEvents()
-            return time.perf_counter() - began
 
-        forwards = min(painted(session.step) for _ in range(steps))
-        backwards = min(painted(session.back) for _ in range(5))
-        window.hide()
-        session.close(5.0)
-        destroy_windows()
-    return forwards, backwards
+def time_steps_in_window(position: int) -> tuple[float, float]:
+    """Return the wall-clock seconds of a step forward and of a step back in the window."""
+    config = make_config("stepping", position + STEPS_IN_WINDOW)
+    with offscreen_application(), open_main_window(config) as window:
+        perform_request(window.session, "go_to", position)
+        step = partial(perform_request, window.session, "step")
+        back = partial(perform_request, window.session, "back")
+        forward_seconds = min(time_call(step, time.perf_counter) for _ in range(STEPS_IN_WINDOW))
+        backward_seconds = min(time_call(back, time.perf_counter) for _ in range(TURNS))
+    return forward_seconds, backward_seconds
 
 
 def main() -> None:
-    """Measure and print."""
-    stepper = walked(EVENTS)
-    plain, backwards = headless(EVENTS), back(stepper)
-    stepper.close()
-    print(f"\n### Stepping, at event {EVENTS:,}\n")
-    print("| | measured | bar |\n|---|---|---|")
-    print(f"| a run of so many events, headless | {plain * 1000:.0f} ms | |")
-    for timing in ("sync", "async"):
-        print(f"| a step, {timing} | {step(timing):.1f} times a message of a plain run | 3 times |")
-    ratio = backwards / plain
-    print(f"| a step back | {backwards * 1000:.0f} ms, {ratio:.2f} times the run | 1.5 times |")
-    forwards, step_back = in_window(EVENTS)
-    print(f"| a step in the window, painted | {forwards * 1000:.0f} ms | |")
-    times = f"{step_back * 1000:.0f} ms, {step_back / plain:.2f} times the run"
-    print(f"| a step back in the window, painted | {times} | 1.5 times |")
-    print(f"| memory of an event | {memory(EVENTS):.0f} bytes | |")
+    """Print the costs of stepping."""
+    sync_ratio = compare_step_with_event("sync")
+    async_ratio = compare_step_with_event("async")
+    run_seconds = min(time_ordinary_run(POSITION) for _ in range(TURNS))
+    back_seconds = time_step_back(POSITION)
+    window_step_seconds, window_back_seconds = time_steps_in_window(POSITION)
+
+    def compare_with_run(seconds: float) -> str:
+        return f"{seconds * 1e3:.0f} ms, {seconds / run_seconds:.2f} times the run"
+
+    rows = [
+        ["a step, sync", f"{sync_ratio:.1f} times an event of an ordinary run"],
+        ["a step, async", f"{async_ratio:.1f} times an event of an ordinary run"],
+        ["the run so far, without stepping", f"{run_seconds * 1e3:.0f} ms"],
+        ["a step back", compare_with_run(back_seconds)],
+        ["a step in the window", f"{window_step_seconds * 1e3:.0f} ms"],
+        ["a step back in the window", compare_with_run(window_back_seconds)],
+        ["memory per step", f"{measure_bytes_per_step(POSITION):.0f} bytes"],
+    ]
+    print_table(f"Stepping, at step {POSITION:,}", ["", "cost"], rows)
+    print_result(f"{max(sync_ratio, async_ratio):.1f}; {back_seconds / run_seconds:.1f}")
 
 
 if __name__ == "__main__":

@@ -1,19 +1,22 @@
-"""`stress` on a Raft with planted mistakes: the time to find and to shrink each counterexample.
+"""How long `stress` takes to find each mistake planted in Raft, and to shrink its counterexample.
 
-python -m benchmarks.stress_raft [--group classic|more] [--mistake NAME] [--seeds N]
+The implementation is data/raft.py, and the mistakes are in data/raft_bugs.toml. Each mistake is
+searched for with several seeds, in one process.
 """
 
 from __future__ import annotations
 
-import argparse
-import sys
-import tempfile
-import time
 from collections.abc import Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import mean
 
-from benchmarks.measuring import report
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.measuring import Stopwatch
+from benchmarks.paths import DATA
+from benchmarks.submissions import replace_once
+from benchmarks.tables import print_table
+from emulators.base.files import temporary_folder
 from emulators.base.input_limits import read_toml
 from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig
@@ -23,63 +26,107 @@ from emulators.stress.model import models_of
 from emulators.stress.search import stress
 from emulators.stress.series_runner import SeriesRunner
 
-DATA = Path(__file__).resolve().parent / "data"
 MISTAKES = read_toml(DATA / "raft_bugs.toml", "file of mistakes")
+"""By group and then by name, the `old` and the `new` text of each mistake."""
 FAULTS = ("loss", "duplicate", "delay", "partition", "restart")
-MOST_RUNS = 3_000
+SERVERS = (0, 1, 2)
+CLIENT_COUNT = 2
+MAX_RUNS = 3_000
+FIRST_SEED = 101
+HEADERS = ("mistake", "found", "runs", "CPU time", "messages", "after shrinking", "time to shrink")
 
 
-def raft_models(folder: Path, old: str = "", new: str = "") -> list[FailureModel]:
-    """Write Raft with one text replaced; return its models: three servers and two clients."""
-    text = (DATA / "raft.py").read_text(encoding="utf-8")
-    assert not old or text.count(old) == 1, old
+@dataclass
+class SearchTotals:
+    """The totals of the searches for one mistake, and the messages of each counterexample."""
+
+    searches: int = 0
+    runs: int = 0
+    search_seconds: float = 0.0
+    shrink_seconds: float = 0.0
+    original_lengths: list[int] = field(default_factory=list)
+    shrunk_lengths: list[int] = field(default_factory=list)
+
+    def format_cells(self) -> list[str]:
+        """Return the table cells. Runs and times are means per counterexample, if there is one."""
+        successes = len(self.shrunk_lengths)
+        success_cell = f"{successes} of {self.searches}"
+        if successes == 0:
+            return [success_cell, f"none in {self.runs:,}", f"{self.search_seconds:.0f} s"]
+        return [
+            success_cell,
+            f"{self.runs / successes:.0f}",
+            f"{self.search_seconds / successes:.1f} s",
+            f"{mean(self.original_lengths):.0f}",
+            f"{min(self.shrunk_lengths)} to {max(self.shrunk_lengths)}",
+            f"{self.shrink_seconds / successes:.0f} s",
+        ]
+
+
+def build_raft_models(folder: Path, old: str = "", new: str = "") -> list[FailureModel]:
+    """Write Raft into a folder, and return the failure models under which `stress` attacks it.
+
+    To plant a mistake, pass an `old` text and the `new` text that replaces it.
+    """
+    source = (DATA / "raft.py").read_text(encoding="utf-8")
+    if old:
+        source = replace_once(source, old, new)
     file = folder / "raft.py"
-    file.write_text(text.replace(old, new), encoding="utf-8")
+    file.write_text(source, encoding="utf-8")
     checks = ("linearizable", f"{DATA / 'raft_safety.py'}:RaftSafety")
     config = RunConfig(NO_LECTURE, "Raft", exercises=file, max_time=10, checks=checks)
-    return models_of(config, faults=FAULTS, victims=(0, 1, 2), devices=(5,))
+    devices = len(SERVERS) + CLIENT_COUNT
+    return models_of(config, faults=FAULTS, victims=SERVERS, devices=(devices,))
 
 
-def _row(name: str, mistake: dict[str, str], seeds: range) -> list[str]:
-    searching, shrinking, runs, before, after = 0.0, 0.0, 0, [], []
-    with tempfile.TemporaryDirectory() as folder:
-        models = raft_models(Path(folder), **mistake)
-        for seed in seeds:
-            began = time.process_time()
-            answer = stress(models, seed=seed, runs=MOST_RUNS, effort=0)
-            searching, runs = searching + time.process_time() - began, runs + answer.tally.runs
-            began = time.process_time()
-            if find := answer.found and shrink_failure(answer.found, SeriesRunner(models)):
-                shrinking += time.process_time() - began
-                before.append(find.original_size.messages)
-                after.append(find.run.size.messages)
-    if not after:
-        return [name, f"0 of {len(seeds)}", f"none in {runs:,}", f"{searching:.0f} s", "", "", ""]
-    return [
-        name,
-        f"{len(after)} of {len(seeds)}",
-        f"{runs / len(after):.0f}",
-        f"{searching / len(after):.1f} s",
-        f"{mean(before):.0f}",
-        f"{min(after)} to {max(after)}",
-        f"{shrinking / len(after):.0f} s",
-    ]
+def search_with_seeds(models: list[FailureModel], seeds: Sequence[int]) -> SearchTotals:
+    """Search for a counterexample with each seed, shrink it, and return the totals."""
+    totals = SearchTotals(searches=len(seeds))
+    for seed in seeds:
+        # `effort=0` turns off shrinking, so that it can be timed separately.
+        with Stopwatch() as search_stopwatch:
+            answer = stress(models, seed=seed, runs=MAX_RUNS, effort=0)
+        totals.search_seconds += search_stopwatch.seconds
+        totals.runs += answer.tally.runs
+        if answer.found is None:
+            continue
+        with Stopwatch() as shrink_stopwatch:
+            counterexample = shrink_failure(answer.found, SeriesRunner(models))
+        if counterexample is not None:
+            totals.shrink_seconds += shrink_stopwatch.seconds
+            totals.original_lengths.append(counterexample.original_size.messages)
+            totals.shrunk_lengths.append(counterexample.run.size.messages)
+    return totals
+
+
+def report_group(group: str, chosen_names: Sequence[str], seeds: Sequence[int]) -> None:
+    """Print a row for each chosen mistake of a group, or for all if none is chosen."""
+    rows = []
+    for name, mistake in MISTAKES[group].items():
+        if chosen_names and name not in chosen_names:
+            continue
+        with temporary_folder() as folder:
+            models = build_raft_models(folder, mistake["old"], mistake["new"])
+            totals = search_with_seeds(models, seeds)
+        rows.append([name, *totals.format_cells()])
+    if rows:
+        print_table(f"Mistakes in Raft ({group}): means per counterexample", HEADERS, rows)
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Search for each mistake with several seeds, in one process, and print a table."""
-    parser = argparse.ArgumentParser(description="stress on a Raft with planted mistakes")
-    parser.add_argument("--group", choices=[*MISTAKES])
-    parser.add_argument("--mistake", action="append")
-    parser.add_argument("--seeds", type=int, default=4)
+    """Print a table for each group of mistakes that the arguments select."""
+    parser = make_parser("stress_raft", __doc__)
+    parser.add_argument("--group", choices=list(MISTAKES), help="only this group of mistakes")
+    parser.add_argument("--mistake", action="append", default=[], help="only this mistake")
+    parser.add_argument(
+        "--seeds", type=parse_positive_integer, default=4, help="searches per mistake (4)"
+    )
     options = parser.parse_args(arguments)
-    seeds = range(101, 101 + options.seeds)
-    heads = ("mistake", "found", "runs", "time", "messages", "after shrinking", "time to shrink")
-    for group in [options.group] if options.group else MISTAKES:
-        chosen = [name for name in MISTAKES[group] if name in (options.mistake or [name])]
-        rows = [_row(name, MISTAKES[group][name], seeds) for name in chosen]
-        report(f"Mistakes in Raft ({group}): means per counterexample", heads, rows)
+    seeds = range(FIRST_SEED, FIRST_SEED + options.seeds)
+    groups = [options.group] if options.group else list(MISTAKES)
+    for group in groups:
+        report_group(group, options.mistake, seeds)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    run_main(main)

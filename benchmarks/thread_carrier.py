@@ -1,6 +1,7 @@
-"""A carrier on real threads, one of which runs at a time: what greenlets are measured against.
+"""A coroutine backend on real threads, as the baseline for the framework's greenlets.
 
-It uses `_thread`, because a run puts its own `threading` into the files around a device class.
+Only one thread runs at a time. This module uses `_thread`, because a simulation replaces
+`threading` with a stand-in in all modules that are in the same folder as a device class.
 """
 
 from __future__ import annotations
@@ -13,81 +14,84 @@ from emulators.kernel.coroutines import Killed
 
 
 class ThreadCoroutine:
-    """A function in a thread of its own; control is handed over with locks."""
+    """A function that runs in its own thread. Locks pass control between it and the scheduler."""
 
     def __init__(self, function: Callable[[], None], carrier: ThreadCarrier) -> None:
-        self._carrier = carrier
         self._function = function
-        self._turn = _thread.allocate_lock()
-        self._turn.acquire()
-        self._killed = False
-        self._ended = False
-        self._started = False
+        self._carrier = carrier
+        self._turn_lock = _thread.allocate_lock()
+        self._turn_lock.acquire()
+        self._has_started = False
+        self._has_ended = False
+        self._is_killed = False
 
-    def _body(self) -> None:
-        self._turn.acquire()
+    def _run_in_thread(self) -> None:
+        self._turn_lock.acquire()
         try:
-            if not self._killed:
+            if not self._is_killed:
                 self._function()
         except Killed:
             pass
         finally:
-            self._ended = True
-            self._carrier.hub.release()
+            self._has_ended = True
+            self._carrier.scheduler_lock.release()
 
     def resume(self) -> None:
         """Run the function until it suspends or ends."""
-        if self._ended:
+        if self._has_ended:
             return
-        if not self._started:
-            self._started = True
-            _thread.start_new_thread(self._body, ())
-        before, self._carrier.running = self._carrier.running, self
-        self._turn.release()
-        self._carrier.hub.acquire()
-        self._carrier.running = before
+        if not self._has_started:
+            self._has_started = True
+            _thread.start_new_thread(self._run_in_thread, ())
+        previous_coroutine = self._carrier.current_coroutine
+        self._carrier.current_coroutine = self
+        self._turn_lock.release()
+        self._carrier.scheduler_lock.acquire()
+        self._carrier.current_coroutine = previous_coroutine
 
-    def wait(self) -> None:
-        """Give control back and wait for the next turn."""
-        self._carrier.hub.release()
-        self._turn.acquire()
-        if self._killed:
+    def suspend(self) -> None:
+        """Return control to the scheduler, and block until the next `resume`."""
+        self._carrier.scheduler_lock.release()
+        self._turn_lock.acquire()
+        if self._is_killed:
             raise Killed
 
     def kill(self) -> bool:
-        """Raise `Killed` where the function stands."""
-        if self._started and not self._ended:
-            self._killed = True
-            self.resume()
-        return self._ended or not self._started
+        """Raise `Killed` in the suspended function. Return False if it survives that."""
+        if not self._has_started:
+            return True
+        self._is_killed = True
+        self.resume()
+        return self._has_ended
 
     def frame(self) -> FrameType | None:
-        """Return nothing: a thread's frame is not at hand."""
+        """Return None, because this backend does not inspect the stacks of its threads."""
         return None
 
 
 class ThreadCarrier:
-    """Makes coroutines on threads."""
+    """The `CoroutineBackend` that creates a `ThreadCoroutine` for each device."""
 
     can_switch_directly = False
 
     def __init__(self) -> None:
-        self.hub = _thread.allocate_lock()
-        self.hub.acquire()
-        self.running: ThreadCoroutine | None = None
+        self.scheduler_lock = _thread.allocate_lock()
+        """The scheduler blocks on this lock while a coroutine runs."""
+        self.scheduler_lock.acquire()
+        self.current_coroutine: ThreadCoroutine | None = None
 
     def ident(self) -> int:
-        """Return the same number in every thread: one runs at a time."""
+        """Return the same identifier in every thread, so that the simulation sees only one."""
         return 0
 
     def suspend(self) -> None:
-        """Give control back to whoever resumed the running coroutine."""
-        assert self.running is not None
-        self.running.wait()
+        """Suspend the current coroutine, and return control to the caller of its `resume`."""
+        assert self.current_coroutine is not None
+        self.current_coroutine.suspend()
 
     def spawn(self, function: Callable[[], None]) -> ThreadCoroutine:
-        """Return a coroutine that will call `function`."""
+        """Return a coroutine that calls `function` when it is first resumed."""
         return ThreadCoroutine(function, self)
 
     def move(self, coroutines: Iterable[ThreadCoroutine]) -> None:
-        """Do nothing: whoever resumes a coroutine gets the control back."""
+        """Do nothing: unlike greenlets, these coroutines have no parent that could change."""

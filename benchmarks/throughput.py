@@ -1,145 +1,107 @@
-"""Messages per second in a ping-pong exchange among 10, 100 and 1,000 devices.
+"""Messages per second in a ring of 10, 100 and 1,000 devices, compared with SimPy and threads.
 
     python3 benchmarks throughput
 
 The framework copies and traces every message. SimPy does neither, and uses its natural interface: a
 process for each device, a process with a delay for each message, and a store as the inbox. The
-thread carrier is the framework's kernel with one thread for each device.
+second comparison replaces the framework's greenlets with one thread for each device.
 """
 
 from __future__ import annotations
 
 import random
 import time
+from collections.abc import Generator
+from functools import partial
 
 import simpy
 
-from benchmarks.measuring import Candidate, rates, table
+from benchmarks.exchange import EMULATORS, Ping, build_exchange, run_to_completion
+from benchmarks.measuring import measure_rates
+from benchmarks.tables import print_rates
 from benchmarks.thread_carrier import ThreadCarrier
-from emulators.AsyncEmulator import AsyncEmulator
-from emulators.Device import Device
 from emulators.events.model import Trace
-from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import Scheduler
-from emulators.MessageStub import MessageStub
-from emulators.simulation.simulation import Simulation
-from emulators.SyncEmulator import SyncEmulator
 
+DEVICE_COUNTS = (10, 100, 1000)
 MESSAGES = 60_000
-NETWORKS: dict[str, tuple[type[Simulation], float | None]] = {
-    "async": (AsyncEmulator, None),
-    "sync": (SyncEmulator, 0.1),
-}
-"""By name: our emulator, and how long a message takes in SimPy; None draws a latency."""
+MIN_MESSAGES_ON_THREADS = 6_000
+TURNS = 7
+ROUND_SECONDS = 0.1
+MAX_LATENCY_SECONDS = 0.05
+
+SimPyProcess = Generator[simpy.Event, object, None]
 
 
-class Ping(MessageStub):
-    """What the devices exchange."""
-
-    def __init__(self, sender: int, destination: int, is_ping: bool) -> None:
-        super().__init__(sender, destination)
-        self.is_ping = is_ping
-
-
-class Exchanger(Device):
-    """Sends to the next device and waits for a message from the one before."""
-
-    turns = 1
-
-    def run(self) -> None:
-        """Exchange messages."""
-        neighbor = (self.index + 1) % self.number_of_devices
-        for _ in range(self.turns):
-            self.medium.send(Ping(self.index, neighbor, True))
-            while self.medium.receive() is None:
-                self.medium.wait_for_next_round()
-
-    def print_result(self) -> None:
-        """Say nothing."""
+def run_on_greenlets(network_type: str, devices: int, messages: int) -> int:
+    """Run the exchange in the framework, with a trace, and return the number of messages."""
+    simulation = build_exchange(network_type, devices, messages, seed=1, observers=[Trace()])
+    run_to_completion(simulation)
+    return messages
 
 
-def ours(emulator: type[Simulation], devices: int, messages: int = MESSAGES) -> Candidate:
-    """Return the exchange on one of our emulators, with a trace in memory."""
-
-    def exchange() -> int:
-        kind = type("Kind", (Exchanger,), {"turns": messages // devices})
-        trace = Trace()
-        made = emulator(devices, kind, seed=1, quiet=True, observers=[trace], statistics=False)
-        made.run()
-        assert made.all_terminated
-        return messages // devices * devices
-
-    return exchange
+def run_on_threads(network_type: str, devices: int, messages: int) -> int:
+    """Run the exchange with a thread for each device, and return the number of messages."""
+    simulation = build_exchange(
+        network_type, devices, messages, seed=1, observers=[Trace()], carrier=ThreadCarrier()
+    )
+    run_to_completion(simulation)
+    return messages
 
 
-def on_threads(devices: int, messages: int) -> Candidate:
-    """Return the exchange on our kernel, with one thread for each device, one running at a time."""
+def run_in_simpy(network_type: str, devices: int, messages: int) -> int:
+    """Run the exchange in SimPy, and return the number of messages."""
+    environment = simpy.Environment()
+    rng = random.Random(1)
+    inboxes = [simpy.Store(environment) for _ in range(devices)]
+    has_rounds = network_type == "sync"
 
-    def exchange() -> int:
-        kind = type("Kind", (Exchanger,), {"turns": messages // devices})
-        scheduler = Scheduler(Seeded(1))
-        made = AsyncEmulator(
-            devices,
-            kind,
-            quiet=True,
-            observers=[Trace()],
-            statistics=False,
-            scheduler=scheduler,
-            carrier=ThreadCarrier(),
-        )
-        made.run()
-        assert made.all_terminated
-        return messages // devices * devices
+    def deliver(message: Ping) -> SimPyProcess:
+        delay = ROUND_SECONDS if has_rounds else rng.uniform(0, MAX_LATENCY_SECONDS)
+        yield environment.timeout(delay)
+        inboxes[message.destination].put(message)
 
-    return exchange
+    def run_device(index: int) -> SimPyProcess:
+        neighbor = (index + 1) % devices
+        for _ in range(messages // devices):
+            environment.process(deliver(Ping(index, neighbor)))
+            yield inboxes[index].get()
+
+    for index in range(devices):
+        environment.process(run_device(index))
+    environment.run()
+    return messages
 
 
-def with_simpy(devices: int, delay: float | None, messages: int = MESSAGES) -> Candidate:
-    """Return the exchange in SimPy; `delay` None draws a latency as ours does."""
+def compare_with_simpy() -> None:
+    """Print the messages per second of CPU time in the framework and in SimPy."""
+    rates = {}
+    for network_type in EMULATORS:
+        for devices in DEVICE_COUNTS:
+            workloads = {
+                "framework": partial(run_on_greenlets, network_type, devices, MESSAGES),
+                "SimPy": partial(run_in_simpy, network_type, devices, MESSAGES),
+            }
+            rates[f"{network_type}, {devices:,} devices"] = measure_rates(workloads, TURNS)
+    print_rates("Messages per second, compared with SimPy", rates, baseline="SimPy")
 
-    def exchange() -> int:
-        environment = simpy.Environment()
-        draw = random.Random(1).uniform
-        inboxes = [simpy.Store(environment) for _ in range(devices)]
 
-        def deliver(message: Ping):  # type: ignore[no-untyped-def]
-            yield environment.timeout(draw(0, 0.05) if delay is None else delay)
-            inboxes[message.destination].put(message)
-
-        def device(index: int):  # type: ignore[no-untyped-def]
-            for _ in range(messages // devices):
-                environment.process(deliver(Ping(index, (index + 1) % devices, True)))
-                yield inboxes[index].get()
-
-        for index in range(devices):
-            environment.process(device(index))
-        environment.run()
-        return messages // devices * devices
-
-    return exchange
+def compare_with_threads() -> None:
+    """Print the messages per second of wall-clock time on greenlets and on threads."""
+    rates = {}
+    for devices in DEVICE_COUNTS:
+        messages = max(MIN_MESSAGES_ON_THREADS, 10 * devices)
+        workloads = {
+            "greenlets": partial(run_on_greenlets, "async", devices, messages),
+            "threads": partial(run_on_threads, "async", devices, messages),
+        }
+        rates[f"async, {devices:,} devices"] = measure_rates(workloads, TURNS, time.perf_counter)
+    print_rates("Messages per second, compared with threads", rates, baseline="threads")
 
 
 def main() -> None:
-    """Measure and print."""
-    rows = {}
-    for name, (emulator, delay) in NETWORKS.items():
-        for devices in (10, 100, 1000):
-            row = f"{name}, {devices:,} devices"
-            candidates = {"ours": ours(emulator, devices), "SimPy": with_simpy(devices, delay)}
-            rows[row] = rates(candidates, goes=7)
-    table("Messages per second, compared with SimPy", rows, "SimPy")
-    rows = {}
-    for devices in (10, 100, 1000):
-        messages = max(6_000, 10 * devices)
-        rows[f"async, {devices:,} devices"] = rates(
-            {
-                "greenlets": ours(AsyncEmulator, devices, messages),
-                "threads": on_threads(devices, messages),
-            },
-            goes=7,
-            clock=time.perf_counter,
-        )
-    table("Messages per second, by carrier", rows, "threads")
+    """Print both comparisons."""
+    compare_with_simpy()
+    compare_with_threads()
 
 
 if __name__ == "__main__":

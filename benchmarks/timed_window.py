@@ -1,30 +1,28 @@
-"""Moves through a long run in a window that nobody sees, and prints the processor times as JSON.
+"""Times the moves of `jump` in one version of the framework, and prints the seconds as JSON.
 
-    python -m benchmarks.timed_window MESSAGES
+    python3 -m benchmarks.timed_window MESSAGES
 
-`jump` runs this file with the framework of a release too, so it uses only names that both have.
+`jump` runs this module in an earlier release too, so it may use only names that exist there.
 """
 
 from __future__ import annotations
 
 import json
-import os
-import statistics
 import sys
 import tempfile
-import time
 from pathlib import Path
+from statistics import median
 
-from PyQt6.QtCore import QCoreApplication, QEventLoop
-
+from benchmarks.measuring import Stopwatch
+from benchmarks.offscreen import offscreen_application, open_main_window, perform_request
 from emulators.runs.run import RunConfig
-from emulators.window.app import destroy_windows, get_application
-from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 
 DEVICES = 10
-SINGLE_STEPS = 20
-RING = """
+STEPS_AFTER_JUMP = 100
+FORWARD_STEPS = 20
+BACKWARD_STEPS = 3
+RING_SOURCE = """
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 
@@ -53,18 +51,19 @@ class Talker(Device):
     def print_result(self):
         print("heard", self.heard)
 """
-"""A program in which each device sends one message a round to its neighbor."""
+"""A program in which each device sends one message per round to its neighbor."""
 
 
-def write_program(folder: Path, messages: int) -> RunConfig:
+def write_ring_program(folder: Path, messages: int) -> RunConfig:
     """Write a program that sends this many messages, and return the configuration of its run."""
-    source = RING.replace("ROUNDS", str(messages // DEVICES))
+    source = RING_SOURCE.replace("ROUNDS", str(messages // DEVICES))
     (folder / "exercise1.py").write_text(source, encoding="utf-8")
+    # The limits are high enough not to end the run.
     return RunConfig(
-        1,
-        "Talker",
-        "stepping",
-        DEVICES,
+        lecture=1,
+        algorithm="Talker",
+        type="stepping",
+        devices=DEVICES,
         exercises=folder,
         seed=1,
         max_rounds=messages,
@@ -73,50 +72,39 @@ def write_program(folder: Path, messages: int) -> RunConfig:
     )
 
 
-def wait_until_painted(session: Session) -> None:
-    """Wait until a session has done what it was asked to do, and the window shows the result."""
-    loop = QEventLoop()
-    session.busy.connect(loop.quit)
-    while session.is_busy:
-        loop.exec()
-    session.busy.disconnect(loop.quit)
-    QCoreApplication.processEvents()
+def jump_near_end(session: Session, messages: int) -> None:
+    """Move a run with this many messages to shortly before its end, and wait for the window."""
+    total_steps = 2 * messages  # Sending and receiving are a step each.
+    perform_request(session, "go_to", total_steps - STEPS_AFTER_JUMP)
 
 
-def time_request(session: Session, name: str, *arguments: object) -> float:
-    """Return the processor time of a request, including that of painting its result."""
-    start = time.process_time()
-    session.request(name, *arguments)
-    wait_until_painted(session)
-    return time.process_time() - start
+def time_request(session: Session, name: str) -> float:
+    """Return the CPU seconds of a request such as ``"step"``, including painting its result."""
+    with Stopwatch() as stopwatch:
+        perform_request(session, name)
+    return stopwatch.seconds
 
 
-def time_moves(config: RunConfig, messages: int) -> dict[str, float]:
-    """Jump to shortly before the end of a run and step from there. Return each move's seconds."""
-    session = Session(config)
-    window = MainWindow(session)
-    window.show()
-    session.start()
-    wait_until_painted(session)
-    # Each message is two steps. The jump leaves some of them for the single steps.
-    jump = time_request(session, "go_to", 2 * messages - 100)
-    forward = statistics.median(time_request(session, "step") for _ in range(SINGLE_STEPS))
-    back = statistics.median(time_request(session, "back") for _ in range(3))
-    window.hide()
-    session.close()
-    return {"jump to the end": jump, "step forward": forward, "step back": back}
+def time_moves(session: Session, messages: int) -> dict[str, float]:
+    """Jump to near the end of a run, and step from there. Return the CPU seconds of each move."""
+    with Stopwatch() as jump:
+        jump_near_end(session, messages)
+    forward_seconds = median(time_request(session, "step") for _ in range(FORWARD_STEPS))
+    backward_seconds = median(time_request(session, "back") for _ in range(BACKWARD_STEPS))
+    return {
+        "jump to the end": jump.seconds,
+        "step forward": forward_seconds,
+        "step back": backward_seconds,
+    }
 
 
 def main(messages: int) -> None:
-    """Measure and print."""
-    with tempfile.TemporaryDirectory() as name:
-        folder = Path(name)
-        os.environ["QT_QPA_PLATFORM"] = "offscreen"
-        os.environ["EMULATORS_SETTINGS"] = str(folder / "settings.ini")
-        _app = get_application()  # Qt needs it for as long as there are windows.
-        seconds = time_moves(write_program(folder, messages), messages)
-        destroy_windows()
-    print(json.dumps(seconds))
+    """Time the moves in a run with this many messages, and print the result."""
+    with offscreen_application(), tempfile.TemporaryDirectory() as folder:
+        config = write_ring_program(Path(folder), messages)
+        with open_main_window(config) as window:
+            seconds_by_move = time_moves(window.session, messages)
+    print(json.dumps(seconds_by_move))
 
 
 if __name__ == "__main__":

@@ -1,124 +1,131 @@
-"""Round trips a second between two devices in real processes, against what carries them alone.
+"""Round trips per second between two devices in real processes, compared with the bare transport.
 
     python3 benchmarks transports
 
-Both sides send the same message object there and back, one round trip after the other. Bare is
-what a program without a framework would do: `multiprocessing.Pipe` with its pickle, and two sockets
-of ZeroMQ over TCP loopback with a pickle. The clock is real: most of it is waiting for the other.
+One message object goes there and back, one round trip after another. The baselines are what a
+program without a framework would use: a `multiprocessing.Pipe`, or pickles over ZeroMQ sockets on
+the loopback interface. The times are wall-clock times, because the processes wait for each other.
 """
 
 from __future__ import annotations
 
-import contextlib
-import io
 import multiprocessing
-import pickle
 import re
 import time
 from collections.abc import Callable
-from pathlib import Path
-from typing import Any
+from functools import partial
+from multiprocessing.connection import Connection
 
 import zmq
 
 from benchmarks.data.demo import Ping
-from benchmarks.measuring import table
-from emulators.cli.main import main as command
+from benchmarks.installations import CURRENT, RUNNER
+from benchmarks.measuring import Stopwatch, take_turns
+from benchmarks.paths import DATA
+from benchmarks.tables import print_rates, print_result
 
-EXERCISES = Path(__file__).resolve().parent / "data"
-TRIPS = 20_000
-GOES = 5
-
-
-def ours(kind: str) -> float:
-    """Return the round trips a second between two devices of a network of real processes."""
-    printed = io.StringIO()
-    with contextlib.redirect_stdout(printed):
-        status = command(
-            f"--exercises {EXERCISES} --lecture 0 --algorithm PingPong --type {kind} --devices 2 "
-            f"--set TRIPS={TRIPS} --max-messages {10 * TRIPS} --quiet".split()
-        )
-    assert status == 0, printed.getvalue()
-    found = re.search(r"([0-9.]+) round trips a second", printed.getvalue())
-    assert found, printed.getvalue()
-    return float(found[1])
+ROUND_TRIPS = 5_000
+TURNS = 5
+_LOOPBACK = "tcp://127.0.0.1"
+_SPAWN = multiprocessing.get_context("spawn")
 
 
-def exchanged(send: Callable[[Any], Any], receive: Callable[[], Any]) -> float:
-    """Do the round trips; return how many a second."""
-    message = Ping(0, 1, 0)
-    began = time.perf_counter()
-    for number in range(TRIPS):
-        message.number = number
-        send(message)
-        receive()
-    return TRIPS / (time.perf_counter() - began)
+def measure_framework(network_type: str, round_trips: int) -> float:
+    """Return the round trips per second of data/demo.py in a network of real processes."""
+    output = CURRENT.read_output(
+        RUNNER,
+        f"--exercises={DATA}",
+        "--lecture=0",
+        "--algorithm=PingPong",
+        f"--type={network_type}",
+        "--devices=2",
+        f"--set=TRIPS={round_trips}",
+        f"--max-messages={10 * round_trips}",
+        "--quiet",
+    )
+    match = re.search(r"([0-9.]+) round trips a second", output)
+    assert match is not None, output
+    return float(match[1])
 
 
-def answer_pipe(end: Any, trips: int) -> None:
-    """Send back what comes through a pipe."""
-    for _ in range(trips):
-        end.send(end.recv())
+def _measure_round_trips(
+    send: Callable[[Ping], object], receive: Callable[[], object], round_trips: int
+) -> float:
+    """Exchange messages with a process that echoes them, and return the round trips per second.
+
+    An additional first round trip is not timed, because it waits for the other process to start.
+    """
+    message = Ping(sender=0, destination=1, number=0)
+    send(message)
+    receive()
+    with Stopwatch(time.perf_counter) as stopwatch:
+        for number in range(round_trips):
+            message.number = number
+            send(message)
+            receive()
+    return round_trips / stopwatch.seconds
 
 
-def bare_pipe() -> float:
-    """Return the round trips a second of a pipe between two processes."""
-    context = multiprocessing.get_context("spawn")
-    here, there = context.Pipe()
-    other = context.Process(target=answer_pipe, args=(there, TRIPS))
-    other.start()
-    try:
-        return exchanged(here.send, here.recv)
-    finally:
-        other.join()
+def _echo_over_pipe(connection: Connection, messages: int) -> None:
+    for _ in range(messages):
+        connection.send(connection.recv())
 
 
-def answer_sockets(address: str, own: Any, trips: int) -> None:
-    """Send back what comes through ZeroMQ."""
-    context = zmq.Context()
-    pull, push = context.socket(zmq.PULL), context.socket(zmq.PUSH)
-    own.send(pull.bind_to_random_port("tcp://127.0.0.1"))
-    push.connect(address)
-    for _ in range(trips):
-        push.send(pickle.dumps(pickle.loads(pull.recv())))
-    context.destroy(1000)
+def measure_bare_pipe(round_trips: int) -> float:
+    """Return the round trips per second over a pipe between two processes."""
+    parent_end, child_end = _SPAWN.Pipe()
+    child = _SPAWN.Process(target=_echo_over_pipe, args=(child_end, round_trips + 1), daemon=True)
+    child.start()
+    rate = _measure_round_trips(parent_end.send, parent_end.recv, round_trips)
+    child.join()
+    return rate
 
 
-def bare_sockets() -> float:
-    """Return the round trips a second of ZeroMQ between two processes."""
-    context = zmq.Context()
-    pull, push = context.socket(zmq.PULL), context.socket(zmq.PUSH)
-    here = pull.bind_to_random_port("tcp://127.0.0.1")
-    spawn = multiprocessing.get_context("spawn")
-    port, own = spawn.Pipe()
-    other = spawn.Process(target=answer_sockets, args=(f"tcp://127.0.0.1:{here}", own, TRIPS))
-    other.start()
-    try:
-        push.connect(f"tcp://127.0.0.1:{port.recv()}")
-        return exchanged(
-            lambda message: push.send(pickle.dumps(message)), lambda: pickle.loads(pull.recv())
-        )
-    finally:
-        other.join()
-        context.destroy(0)
+def _echo_over_zeromq(request_port: int, reply_port: int, messages: int) -> None:
+    with (
+        zmq.Context() as context,
+        context.socket(zmq.PULL) as requests,
+        context.socket(zmq.PUSH) as replies,
+    ):
+        requests.connect(f"{_LOOPBACK}:{request_port}")
+        replies.connect(f"{_LOOPBACK}:{reply_port}")
+        for _ in range(messages):
+            replies.send_pyobj(requests.recv_pyobj())
 
 
-def best(candidates: dict[str, Callable[[], float]]) -> dict[str, float]:
-    """Return the best of several goes of each, taken in turns."""
-    found = dict.fromkeys(candidates, 0.0)
-    for _ in range(GOES):
-        for name, measure in candidates.items():
-            found[name] = max(found[name], measure())
-    return found
+def measure_bare_zeromq(round_trips: int) -> float:
+    """Return the round trips per second over ZeroMQ sockets between two processes."""
+    with (
+        zmq.Context() as context,
+        context.socket(zmq.PUSH) as requests,
+        context.socket(zmq.PULL) as replies,
+    ):
+        request_port = requests.bind_to_random_port(_LOOPBACK)
+        reply_port = replies.bind_to_random_port(_LOOPBACK)
+        arguments = (request_port, reply_port, round_trips + 1)
+        child = _SPAWN.Process(target=_echo_over_zeromq, args=arguments, daemon=True)
+        child.start()
+        rate = _measure_round_trips(requests.send_pyobj, replies.recv_pyobj, round_trips)
+        child.join()
+    return rate
 
 
 def main() -> None:
-    """Measure and print."""
-    rows = {
-        "process": best({"ours": lambda: ours("process"), "bare": bare_pipe}),
-        "zeromq": best({"ours": lambda: ours("zeromq"), "bare": bare_sockets}),
-    }
-    table("Round trips a second, real processes", rows, "bare", dict.fromkeys(rows, "0.5"))
+    """Print the round trips per second in both types of network of real processes."""
+    CURRENT.write_bytecode()
+    baselines = {"process": measure_bare_pipe, "zeromq": measure_bare_zeromq}
+    rates_by_type = {}
+    results = []
+    for network_type, measure_baseline in baselines.items():
+        candidates = {
+            "framework": partial(measure_framework, network_type, ROUND_TRIPS),
+            "bare": partial(measure_baseline, ROUND_TRIPS),
+        }
+        rates = take_turns(candidates, TURNS, best=max)
+        rates_by_type[network_type] = rates
+        results.append(f"{network_type} {rates['framework'] / rates['bare']:.2f}")
+    print_rates("Round trips per second between real processes", rates_by_type, baseline="bare")
+    print_result(", ".join(results))
 
 
 if __name__ == "__main__":

@@ -1,99 +1,161 @@
-"""The cost of the default checks: processor time with them, divided by the time without them.
+"""What the default checks cost: the CPU time of a run with them, divided by the time without them.
 
-    python3 benchmarks unasked
-    python3 -m benchmarks.unasked 4 5      # only these lectures
-
-Each algorithm runs in both types of network, with the reference solution if there is one. A usual
-run is the whole command, including imports and output. A large run has many devices, prints nothing
-and excludes Python's startup, so the checks take their largest share there.
+The main algorithm of each lecture runs in both types of network. A typical run is the whole
+command, including imports and output. A large run has many devices, prints nothing and excludes
+Python's startup, so the checks take their largest share there. An algorithm that fails is left out,
+because its time would include explaining the failure.
 """
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from statistics import median
 
-from benchmarks.lectures import TYPES, exercises_of
-from benchmarks.measuring import in_process, rates, report
+from benchmarks.command_line import make_parser, run_main
+from benchmarks.installations import CURRENT
+from benchmarks.lectures import (
+    NETWORK_TYPES,
+    choose_main_algorithm,
+    find_exercises_folder,
+    list_algorithms,
+)
+from benchmarks.measuring import Stopwatch, take_turns
+from benchmarks.tables import print_result, print_table
+from emulators.base.errors import UsageError
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.declaration import Lecture
-from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.verdict import verdict_of
 from emulators.stand_ins.output_capture import capture_output
 
-BAR = 1.2
-GOES = 3
-MESSAGES = 50_000
-"""Where a large run is stopped."""
-_USUAL = {8: 7, 9: 7, 10: 4, 11: 10, 12: 10, 13: 5, 15: 7}
-_LARGE = {0: 1000, 1: 100, 2: 20, 5: 10, 6: 100, 7: 200, 8: 100, 9: 20, 11: 60, 15: 15}
-"""Devices by lecture, if not 5 and 40."""
+TURNS = 3
+LARGE_RUN_MAX_MESSAGES = 20_000
+TYPICAL_DEVICES = 5
+TYPICAL_DEVICES_BY_LECTURE = {8: 7, 9: 7, 10: 4, 11: 10, 12: 10, 15: 7}
+LARGE_DEVICES = 40
+LARGE_DEVICES_BY_LECTURE = {
+    0: 1000,
+    1: 100,
+    2: 20,
+    5: 10,
+    6: 100,
+    7: 200,
+    8: 100,
+    9: 20,
+    11: 60,
+    15: 15,
+    17: 10,
+    18: 10,
+}
 
 
-def algorithms(lecture: Lecture) -> Iterator[RunConfig]:
-    """Return a usual run of each algorithm of a lecture that promises something."""
-    folder = exercises_of(lecture)
-    roles = {role for known in lecture.algorithms.values() for role in known.roles}
-    for name in lecture.fixed_size_algorithms or find_algorithms(folder / f"{lecture.file}.py"):
-        config = RunConfig(lecture.number, name, "sync", _USUAL.get(lecture.number, 5), 1, folder)
-        if config.promises and not config.declared_algorithm.only_extended and name not in roles:
-            yield config
+def generate_typical_runs(lecture: Lecture, algorithms: Sequence[str]) -> Iterator[RunConfig]:
+    """Yield a typical run in each type of network, for the algorithms that have default checks."""
+    devices = TYPICAL_DEVICES_BY_LECTURE.get(lecture.number, TYPICAL_DEVICES)
+    folder = find_exercises_folder(lecture)
+    for algorithm in algorithms:
+        for network_type in NETWORK_TYPES:
+            config = RunConfig(
+                lecture.number, algorithm, network_type, devices, seed=1, exercises=folder
+            )
+            if config.promises:
+                yield config
 
 
-def of_command(config: RunConfig, goes: int = GOES) -> float:
-    """Return how many times as long the whole command takes with judging."""
-    command = (
-        *("emulators", "--lecture", config.lecture, "--algorithm", config.algorithm),
-        *("--type", config.type, "--devices", config.devices, "--seed", config.seed),
-        *("--exercises", config.exercises),
-    )
-    turns = [
-        (in_process(*command).seconds, in_process(*command, "--check", NO_CHECKS).seconds)
-        for _ in range(goes)
+def measure_typical_run(config: RunConfig, turns: int = TURNS) -> float | None:
+    """Return the factor by which the checks slow down the whole command, or None if it fails."""
+    command = [
+        "-m",
+        "emulators",
+        f"--lecture={config.lecture}",
+        f"--algorithm={config.algorithm}",
+        f"--type={config.type}",
+        f"--devices={config.devices}",
+        f"--seed={config.seed}",
+        f"--exercises={config.exercises}",
     ]
-    judged, plain = map(min, zip(*turns, strict=True))
-    return float(judged / plain)
-
-
-def of_large_run(config: RunConfig, goes: int = GOES) -> float:
-    """Return how many times as long a run with many devices takes with judging."""
-    large = replace(config, devices=_LARGE.get(config.lecture, 40), max_messages=MESSAGES)
-    runs = {
-        check: partial(_run, replace(large, checks=(check,)))
-        for check in (DEFAULT_CHECKS, NO_CHECKS)
+    if CURRENT.run(*command).status != 0:
+        return None
+    candidates = {
+        "checked": partial(CURRENT.measure_seconds, *command),
+        "unchecked": partial(CURRENT.measure_seconds, *command, f"--check={NO_CHECKS}"),
     }
-    speeds = rates(runs, goes)
-    return speeds[NO_CHECKS] / speeds[DEFAULT_CHECKS]
+    seconds = take_turns(candidates, turns, best=min)
+    return seconds["checked"] / seconds["unchecked"]
 
 
-def _run(config: RunConfig) -> int:
-    with capture_output(), prepared(config, quiet=True) as run:
+def measure_large_run(config: RunConfig, turns: int = TURNS) -> float:
+    """Return the factor by which the checks slow down the same run with many more devices."""
+    devices = LARGE_DEVICES_BY_LECTURE.get(config.lecture, LARGE_DEVICES)
+    large_config = replace(config, devices=devices, max_messages=LARGE_RUN_MAX_MESSAGES)
+    candidates = {
+        "checked": partial(_time_run, replace(large_config, checks=(DEFAULT_CHECKS,))),
+        "unchecked": partial(_time_run, replace(large_config, checks=(NO_CHECKS,))),
+    }
+    seconds = take_turns(candidates, turns, best=min)
+    return seconds["checked"] / seconds["unchecked"]
+
+
+def _time_run(config: RunConfig) -> float:
+    """Return the CPU seconds that it takes to perform a run and to reach its verdict."""
+    with Stopwatch() as stopwatch, capture_output(), prepared(config, quiet=True) as run:
         verdict = verdict_of(run.go())
+    # A check that gives up on a large run would look cheaper than it is.
     assert "too large" not in str(verdict), f"{config.heading}: {verdict}"
-    return 1
+    return stopwatch.seconds
 
 
-def _cells(measure: Callable[[RunConfig], float], config: RunConfig) -> Iterator[str]:
-    for network in TYPES:
-        ratio = measure(replace(config, type=network))
-        yield f"**{ratio:.2f}**" if ratio > BAR else f"{ratio:.2f}"
+def choose_runs(lecture_numbers: Sequence[int], *, every_algorithm: bool) -> list[RunConfig]:
+    """Return the typical runs of these lectures, or of all lectures if none is named."""
+    configs: list[RunConfig] = []
+    for lecture in BUILTIN_COURSE.values():
+        is_chosen = not lecture_numbers or lecture.number in lecture_numbers
+        if not lecture.file or not is_chosen:
+            continue
+        if every_algorithm:
+            algorithms = list_algorithms(lecture)
+        else:
+            algorithms = [choose_main_algorithm(lecture)]
+        configs.extend(generate_typical_runs(lecture, algorithms))
+    return configs
 
 
-def main(*numbers: int) -> None:
-    """Measure some lectures, or all, and print."""
-    rows = [
-        [config.heading, *_cells(of_command, config), *_cells(of_large_run, config)]
-        for lecture in BUILTIN_COURSE.values()
-        if lecture.file and (lecture.number in numbers or not numbers)
-        for config in algorithms(lecture)
-    ]
-    heads = [f"{size}, {network}" for size in ("usual", "large") for network in TYPES]
-    report(f"Time with the default checks / without them; the goal is {BAR}", ["", *heads], rows)
+def main(arguments: Sequence[str] = ()) -> None:
+    """Print the cost of the default checks for each algorithm. Raises `UsageError`."""
+    parser = make_parser("unasked", __doc__)
+    parser.add_argument("lectures", type=int, nargs="*", help="only these lectures")
+    parser.add_argument("--all", action="store_true", help="all algorithms of each lecture")
+    options = parser.parse_args(arguments)
+    CURRENT.write_bytecode()
+
+    rows = []
+    typical_ratios = []
+    large_ratios = []
+    for config in choose_runs(options.lectures, every_algorithm=options.all):
+        label = f"{config.lecture} {config.algorithm}, {config.type}"
+        typical_ratio = measure_typical_run(config)
+        if typical_ratio is None:
+            rows.append([label, "fails", ""])
+            continue
+        large_ratio = measure_large_run(config)
+        typical_ratios.append(typical_ratio)
+        large_ratios.append(large_ratio)
+        rows.append([label, f"{typical_ratio:.2f}", f"{large_ratio:.2f}"])
+    headers = ["algorithm", "typical run", "large run"]
+    print_table("CPU time with the default checks / without them", headers, rows)
+    if not typical_ratios:
+        raise UsageError("none of these lectures has an algorithm that passes its default checks")
+    print_result(
+        f"typical runs {_summarize(typical_ratios)}, large runs {_summarize(large_ratios)}"
+    )
+
+
+def _summarize(ratios: Sequence[float]) -> str:
+    return f"{median(ratios):.2f} (worst: {max(ratios):.2f})"
 
 
 if __name__ == "__main__":
-    main(*map(int, sys.argv[1:]))
+    run_main(main)

@@ -1,39 +1,34 @@
-"""Does the report of a wrong program show its faulty line, how long is it, and what does it cost?
+"""Does the report on a wrong program show its faulty line, how long is it, and what does it cost?
 
-    python3 benchmarks why
-    python3 -m benchmarks.why --measure reports [--lecture N] [--sample N] [--seed S]
-    python3 -m benchmarks.why --folder FOLDER --save DIR    # writes DIR/SIDE/NAME.txt
-    python3 -m benchmarks.why --measure late                # a failure late in a long run
+There are three measurements:
 
-Each program is graded as a student would grade it, today and with the release. All figures about
-reports come from the text in the terminal. A program that passes on one side is left out there.
+    reports  grades wrong programs in this version and in the latest release, and scores the text
+             in the terminal. A program that passes in one version is left out there.
+    time     compares the CPU time of a failing `grade` with and without tracing the failure.
+    late     runs a program that fails long after its mistake.
 """
 
 from __future__ import annotations
 
 import argparse
-import os
 import re
 import shutil
-import subprocess
-import sys
-from collections.abc import Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Sequence
 from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from benchmarks.changed_lines import code_lines
-from benchmarks.measuring import ROOT, report
-from benchmarks.release import DATA, RELEASE, Side, unpack_release
-from benchmarks.wrong_programs import Program, choose_programs, format_share, make_parser
+from benchmarks.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.installations import CURRENT, RUNNER, Installation, ProcessResult, install_release
+from benchmarks.paths import DATA
+from benchmarks.report_scoring import ReportScore, parse_code_rows, score_report
+from benchmarks.tables import format_share, print_table
+from benchmarks.wrong_programs import WrongProgram, add_program_options, choose_programs
 from emulators.base.files import temporary_folder
 
-MEASURES = ("reports", "time", "late")
-MAX_TIME_RATIO = 1.25
-HEADS = (
-    "programs",
-    "version",
-    "failing",
+MEASUREMENTS = ("reports", "time", "late")
+SCORE_HEADERS = (
     "faulty line shown",
     "it or a neighbor",
     "median lines of code",
@@ -41,224 +36,189 @@ HEADS = (
     "most rows",
     "`>` on another line",
 )
-_CODE_ROW = re.compile(r" +(?P<marker>> +)?(?:\S+\.py:)?(?P<number>\d+)  +(?P<code>\S.*)")
-_LEADING_FAILURE = re.compile(r"^FAILED .*\n(?:(?: .*)?\n)*", re.MULTILINE)
-_COMPARED_CHARACTERS = 30
-"""A report may shorten a long line, so only its beginning is compared with the file."""
+LATE_FAILURE_MESSAGES = (20_000, 80_000)
+_LATE_FAILURE_CAUSE = re.compile(r"self\.count -= 3\s+# .*count = ")
+"""The faulty line of data/late_failure.py, as a report shows it together with its values."""
+_EXIT_CASE_FAILED = 1
 
 
-class CodeRow(NamedTuple):
-    """A line of code in a report."""
+class LateFailureCost(NamedTuple):
+    """What a run of data/late_failure.py took, and whether its report shows the cause."""
 
-    number: int
-    code: str
-    is_marked: bool
-
-
-class Score(NamedTuple):
-    """What the output for one program shows. `leading_lines` are those of its first failure."""
-
-    shows_fault: bool
-    shows_fault_or_neighbor: bool
-    leading_lines: int
-    rows: int
-    marks_other_line: bool
+    seconds: float
+    megabytes: float
+    shows_cause: bool
 
 
-def code_rows(text: str) -> list[CodeRow]:
-    """Return the lines of code that a text lists."""
-    matches = filter(None, map(_CODE_ROW.fullmatch, text.splitlines()))
-    return [CodeRow(int(row["number"]), row["code"], bool(row["marker"])) for row in matches]
-
-
-def score_output(output: str, source: str, faulty: Sequence[int]) -> Score:
-    """Score what `grade` has printed for the program `source`."""
-    rows = code_rows(output)
-    lines = code_lines(source)
-    # A row with the right number may still come from another file.
-    own = [row for row in rows if _beginning(row.code) == _beginning(lines.get(row.number, ""))]
-    shown = {row.number for row in own}
-    on_fault = [row for row in own if row.number in faulty]
-    leading = _LEADING_FAILURE.search(output)
-    return Score(
-        shows_fault=bool(on_fault),
-        shows_fault_or_neighbor=bool(shown & _with_neighbors(faulty, list(lines))),
-        leading_lines=len(code_rows(leading[0])) if leading else 0,
-        rows=len(output.splitlines()),
-        marks_other_line=any(row.is_marked and row not in on_fault for row in rows),
-    )
-
-
-def _beginning(code: str) -> str:
-    without_comment, _, _ = code.partition("#")
-    return without_comment.strip()[:_COMPARED_CHARACTERS]
-
-
-def _with_neighbors(faulty: Sequence[int], numbers: Sequence[int]) -> set[int]:
-    """Return the faulty lines, and the nearest of the sorted `numbers` before and after each."""
-    nearby = set(faulty)
-    for line in faulty:
-        before = [number for number in numbers if number < line]
-        after = [number for number in numbers if number > line]
-        nearby.update(before[-1:], after[:1])
-    return nearby
-
-
-def grade(side: Side, program: Program) -> tuple[str, int]:
-    """Return the output and the exit status of `grade`."""
+def grade(installation: Installation, program: WrongProgram) -> ProcessResult:
+    """Run `grade` on a program, as a student would."""
     with temporary_folder() as folder:
         # The output names the folder, and the program's own name may give its mistake away.
         exercises = shutil.copytree(program.folder, folder / "exercises")
-        command = ["exercise_runner.py", "grade", "--lecture", program.lecture, *program.arguments]
-        command += ["--exercises", exercises, "--record", folder / "grading", "--jobs", 1]
-        process = side.start(*command, output=subprocess.PIPE, errors=subprocess.STDOUT)
-        output, _ = process.communicate()
-    return output, process.returncode
+        options = ["--lecture", program.lecture, *program.grade_arguments, "--jobs=1"]
+        folders = ["--exercises", exercises, "--record", folder / "grading"]
+        return installation.run(RUNNER, "grade", *options, *folders)
 
 
-def measure(name: str, side: Side, program: Program, save: Path | None) -> Score | None:
-    """Grade a program on the side with a `name`, and print the result. Return None if it passes."""
-    output, status = grade(side, program)
-    if save is not None:
-        (save / name).mkdir(parents=True, exist_ok=True)
-        (save / name / f"{program.name}.txt").write_text(output, encoding="utf-8")
-    if status == 0:
-        print(f"{program.name}, {name}: passes", flush=True)
+def score_program(
+    installation: Installation, program: WrongProgram, save_folder: Path | None
+) -> ReportScore | None:
+    """Grade a program, print a line about it, and return its score, or None if it passes.
+
+    With `save_folder`, the report is also written to a subfolder for the installation.
+    """
+    result = grade(installation, program)
+    report = result.stdout + result.stderr
+    if save_folder is not None:
+        file = save_folder / installation.name / f"{program.name}.txt"
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(report, encoding="utf-8")
+
+    label = f"{program.name}, {installation.name}"
+    if result.status == 0:
+        print(f"{label}: passes", flush=True)
         return None
-    if status == 1:
-        shown = sorted({row.number for row in code_rows(output)})
-        print(f"{program.name}, {name}: shown {shown}, faulty {list(program.lines)}", flush=True)
+    if result.status == _EXIT_CASE_FAILED:
+        shown_lines = sorted({row.number for row in parse_code_rows(report)})
+        print(f"{label}: shown {shown_lines}, faulty {list(program.faulty_lines)}", flush=True)
     else:
-        print(f"{program.name}, {name}: status {status}: {output.strip()[-200:]}", flush=True)
-    return score_output(output, program.file.read_text(encoding="utf-8"), program.lines)
+        print(f"{label}: exit status {result.status}: {result.stderr.strip()}", flush=True)
+    source = program.file.read_text(encoding="utf-8")
+    return score_report(report, source, program.faulty_lines)
 
 
-def report_outputs(
-    sides: Mapping[str, Side], programs: Sequence[Program], save: Path | None
+def report_scores(
+    installations: Sequence[Installation],
+    programs: Sequence[WrongProgram],
+    save_folder: Path | None,
 ) -> None:
-    """Grade the programs on each side, and print the scores by kind and in all."""
-    scores: dict[tuple[str, str], list[Score]] = {}
-    for program in programs:
-        for name, side in sides.items():
-            score = measure(name, side, program, save)
-            if score is not None:
-                scores.setdefault((program.kind, name), []).append(score)
-
-    kinds = list(dict.fromkeys(program.kind for program in programs))
-    groups = {kind: [kind] for kind in kinds}
-    if len(kinds) > 1:
-        groups["all"] = kinds
+    """Print the scores of the reports in each installation, by kind of program and in total."""
     rows = []
-    for title, members in groups.items():
-        for name in sides:
-            group = [score for kind in members for score in scores.get((kind, name), [])]
-            if group:
-                rows.append([title, name, *_cells(group)])
-    report("Reports of wrong programs", HEADS, rows)
+    for installation in installations:
+        scores_by_kind: dict[str, list[ReportScore]] = defaultdict(list)
+        all_scores = []
+        for program in programs:
+            score = score_program(installation, program, save_folder)
+            if score is not None:
+                scores_by_kind[program.kind].append(score)
+                all_scores.append(score)
+        if len(scores_by_kind) > 1:
+            scores_by_kind["all"] = all_scores
+        for kind, scores in scores_by_kind.items():
+            rows.append([installation.name, kind, *_summarize_scores(scores)])
+    print_table("Reports on wrong programs", ["version", "programs", *SCORE_HEADERS], rows)
 
 
-def _cells(scores: Sequence[Score]) -> list[str]:
+def _summarize_scores(scores: Sequence[ReportScore]) -> list[str]:
+    """Return the table cells that belong under the `SCORE_HEADERS`."""
     total = len(scores)
     return [
-        str(total),
         format_share(sum(score.shows_fault for score in scores), total),
         format_share(sum(score.shows_fault_or_neighbor for score in scores), total),
-        f"{median(score.leading_lines for score in scores):g}",
+        f"{median(score.code_lines for score in scores):g}",
         f"{median(score.rows for score in scores):g}",
         str(max(score.rows for score in scores)),
         format_share(sum(score.marks_other_line for score in scores), total),
     ]
 
 
-def report_time(today: Side, programs: Sequence[Program], turns: int, scratch: Path) -> None:
-    """Grade one of the programs of each lecture with and without tracing, and print."""
-    script = DATA / "failing_grade.py"
-    by_lecture = {program.lecture: program for program in programs}
-    rows: list[list[str]] = []
-    ratios = []
-    for lecture, program in sorted(by_lecture.items()):
-        options = ["--lecture", lecture, "--exercises", program.folder]
-        options += ["--jobs", 1, "--record", scratch]
-        if not rows:  # to have the bytecode
-            today.python(script, "traced", *options)
-        untraced = []
-        traced = []
-        for _ in range(turns):
-            untraced.append(today.seconds(script, "untraced", *options))
-            traced.append(today.seconds(script, "traced", *options))
-        ratio = median(slow / fast for slow, fast in zip(traced, untraced, strict=True))
-        ratios.append(ratio)
-        seconds = [f"{median(untraced):.1f} s", f"{median(traced):.1f} s"]
-        rows.append([program.name, *seconds, f"{ratio:.2f}", f"{MAX_TIME_RATIO:g}"])
-    rows.append(["median", "", "", f"{median(ratios):.2f}", f"{MAX_TIME_RATIO:g}"])
-    heads = ["program", "untraced", "traced", "ratio", "goal"]
-    report("Processor time of a failing grade", heads, rows)
+def time_failing_grade(program: WrongProgram, mode: str) -> float:
+    """Return the CPU time of grading a wrong program. `mode` is ``traced`` or ``untraced``."""
+    with temporary_folder() as recordings:
+        options = ["--lecture", program.lecture, "--jobs=1"]
+        folders = ["--exercises", program.folder, "--record", recordings]
+        return CURRENT.measure_seconds(DATA / "failing_grade.py", mode, *options, *folders)
 
 
-def report_late_failure(sides: Mapping[str, Side], turns: int) -> None:
-    """Run a program that fails long after its mistake on each side, and print."""
+def report_tracing_time(programs: Sequence[WrongProgram], turns: int) -> None:
+    """Print the CPU time of `grade` with and without tracing, for one program of each lecture."""
+    program_by_lecture = {program.lecture: program for program in programs}
     rows = []
-    for name, side in sides.items():
-        _run_late_failure(side, 10)  # to have the bytecode
-        for messages in (20_000, 80_000):
-            runs = [_run_late_failure(side, messages) for _ in range(turns)]
-            seconds, megabytes, is_shown = map(median, zip(*runs, strict=True))
-            figures = [f"{seconds:.1f} s", f"{megabytes:.0f} MB", "yes" if is_shown else "no"]
-            rows.append([name, f"{messages:,}", *figures])
-    report("A late failure", ["", "messages", "CPU time", "memory", "cause shown"], rows)
+    ratios = []
+    for _, program in sorted(program_by_lecture.items()):
+        untraced_times = []
+        traced_times = []
+        for _ in range(turns):
+            untraced_times.append(time_failing_grade(program, "untraced"))
+            traced_times.append(time_failing_grade(program, "traced"))
+        untraced_seconds = median(untraced_times)
+        traced_seconds = median(traced_times)
+        ratio = traced_seconds / untraced_seconds
+        ratios.append(ratio)
+        times = [f"{untraced_seconds:.1f} s", f"{traced_seconds:.1f} s"]
+        rows.append([program.name, *times, f"{ratio:.2f}"])
+    rows.append(["median", "", "", f"{median(ratios):.2f}"])
+    print_table("CPU time of a failing grade", ["program", "untraced", "traced", "ratio"], rows)
 
 
-def _run_late_failure(side: Side, messages: int) -> tuple[float, float, bool]:
-    """Return the seconds and megabytes of the whole command, and whether it shows the cause."""
-    program = "--file", DATA / "late_failure.py", "--algorithm", "Counter", "--devices", 2
-    options = "--type", "async", "--seed", 1, "--max-time", 100_000, "--set", f"MESSAGES={messages}"
-    command = "exercise_runner.py", *program, *options, "--quiet"
-    process = side.start(*command, output=subprocess.PIPE, errors=subprocess.STDOUT)
-    assert process.stdout is not None
-    with process.stdout:
-        printed = process.stdout.read()
-    _, status, used = os.wait4(process.pid, 0)
-    process.returncode = os.waitstatus_to_exitcode(status)
-    megabytes = used.ru_maxrss / (2**20 if sys.platform == "darwin" else 2**10)
-    is_shown = re.search(r"self\.count -= 3\s+# .*count = ", printed) is not None
-    return used.ru_utime + used.ru_stime, megabytes, is_shown
+def run_late_failure(installation: Installation, messages: int) -> LateFailureCost:
+    """Run data/late_failure.py with this many messages, and measure the whole command."""
+    result, peak_bytes = installation.measure_memory(
+        RUNNER,
+        f"--file={DATA / 'late_failure.py'}",
+        "--algorithm=Counter",
+        "--devices=2",
+        "--type=async",
+        "--seed=1",
+        "--max-time=100000",
+        f"--set=MESSAGES={messages}",
+        "--quiet",
+    )
+    shows_cause = _LATE_FAILURE_CAUSE.search(result.stdout + result.stderr) is not None
+    return LateFailureCost(result.seconds, peak_bytes / 2**20, shows_cause)
 
 
-def _parse(arguments: Sequence[str]) -> argparse.Namespace:
+def report_late_failure(installations: Sequence[Installation], turns: int) -> None:
+    """Print what it costs to explain a failure that comes long after its cause."""
+    rows = []
+    for installation in installations:
+        for messages in LATE_FAILURE_MESSAGES:
+            costs = [run_late_failure(installation, messages) for _ in range(turns)]
+            seconds = median(cost.seconds for cost in costs)
+            megabytes = median(cost.megabytes for cost in costs)
+            shows_cause = "yes" if all(cost.shows_cause for cost in costs) else "no"
+            figures = [f"{seconds:.1f} s", f"{megabytes:.0f} MB", shows_cause]
+            rows.append([installation.name, f"{messages:,}", *figures])
+    headers = ["version", "messages", "CPU time", "peak memory", "cause shown"]
+    print_table("A late failure", headers, rows)
+
+
+def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
     parser = make_parser("why", __doc__)
+    add_program_options(parser)
     parser.add_argument(
         "--measure",
-        choices=MEASURES,
+        choices=MEASUREMENTS,
         action="append",
         help="what to measure (everything, but with --folder only the reports)",
     )
-    parser.add_argument("--save", type=Path, metavar="DIR", help="keep each side's output here")
-    parser.add_argument("--turns", type=int, default=3, help="repetitions of each timing (3)")
+    parser.add_argument(
+        "--save", type=Path, metavar="DIR", help="write each report to DIR/VERSION/NAME.txt"
+    )
+    parser.add_argument(
+        "--turns", type=parse_positive_integer, default=3, help="repetitions of each timing (3)"
+    )
     options = parser.parse_args(arguments)
-    if options.turns < 1:
-        parser.error("--turns has to be at least 1")
     if options.measure is None:
-        options.measure = ["reports"] if options.folder else MEASURES
+        options.measure = ["reports"] if options.folder else MEASUREMENTS
     return options
 
 
 def main(arguments: Sequence[str] = ()) -> None:
-    """Measure and print."""
-    options = _parse(arguments)
+    """Print the measurements that the arguments ask for. Raises `UsageError`."""
+    options = _parse_options(arguments)
     with temporary_folder() as scratch:
-        programs = choose_programs(options, scratch / "mutants")
-        if not programs:
-            raise SystemExit("no program matches these options")
-        sides = {"today": Side(ROOT, scratch)}
-        if unpack_release(scratch / RELEASE):
-            sides[RELEASE] = Side(scratch / RELEASE, scratch)
-        if "reports" in options.measure:
-            report_outputs(sides, programs, options.save)
-        if "time" in options.measure:
-            report_time(sides["today"], programs, options.turns, scratch / "recordings")
-        if "late" in options.measure:
-            report_late_failure(sides, options.turns)
+        programs = choose_programs(options, scratch)
+        CURRENT.write_bytecode()
+        with install_release() as release:
+            installations = [CURRENT] if release is None else [CURRENT, release]
+            if "reports" in options.measure:
+                report_scores(installations, programs, options.save)
+            if "time" in options.measure:
+                report_tracing_time(programs, options.turns)
+            if "late" in options.measure:
+                report_late_failure(installations, options.turns)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    run_main(main)

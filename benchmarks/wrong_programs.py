@@ -1,7 +1,7 @@
-"""Wrong programs whose faulty lines are known, for the benchmarks of reports.
+"""Wrong programs whose faulty lines are known, for the benchmarks `why` and `locate`.
 
-They are a sample of the suites' mutants, or come from a folder. That has a folder for each program,
-and an index.json with a list of entries such as this one, in which `lines` are the faulty ones:
+They are a sample of the suites' mutants, or come from a folder. Such a folder has a subfolder for
+each program, and an index.json with a list of entries like this one, where `lines` are faulty:
 
     {"folder": "l06-too-few", "lecture": 6, "arguments": ["--algorithm", "King"], "lines": [342]}
 
@@ -17,76 +17,84 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.changed_lines import changed_lines
+from benchmarks.changed_lines import find_changed_lines
+from benchmarks.command_line import parse_positive_integer, split_at_commas
+from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import Mutant, load_mutants
 
 
-class Program(NamedTuple):
-    """A wrong program in a `folder`, the `arguments` that grade it, and its faulty `lines`."""
+class WrongProgram(NamedTuple):
+    """A submission with a known mistake."""
 
     name: str
     kind: str
+    """The group in which the program is counted."""
     lecture: int
     folder: Path
-    arguments: Sequence[str]
-    lines: Sequence[int]
+    grade_arguments: Sequence[str]
+    """The arguments that restrict `grade` to the faulty algorithms."""
+    faulty_lines: Sequence[int]
 
     @property
     def file(self) -> Path:
-        """The exercise file, which has the faulty lines."""
+        """The exercise file, which contains the faulty lines."""
         return self.folder / current_course().template_path(self.lecture).name
 
 
-def programs_in(folder: Path) -> Iterator[Program]:
-    """Yield the programs of a folder with an index."""
-    for entry in json.loads((folder / "index.json").read_text(encoding="utf-8")):
+def read_indexed_programs(folder: Path) -> Iterator[WrongProgram]:
+    """Yield the programs that a folder's index.json lists with faulty lines."""
+    entries = json.loads((folder / "index.json").read_text(encoding="utf-8"))
+    for entry in entries:
         if entry["lines"]:
-            name = entry["folder"]
-            kind = entry.get("kind") or "other"
-            yield Program(
-                name, kind, entry["lecture"], folder / name, entry["arguments"], entry["lines"]
+            yield WrongProgram(
+                name=entry["folder"],
+                kind=entry.get("kind") or "other",
+                lecture=entry["lecture"],
+                folder=folder / entry["folder"],
+                grade_arguments=entry["arguments"],
+                faulty_lines=entry["lines"],
             )
 
 
-def program_of(mutant: Mutant, scratch: Path, solutions: Path | None = None) -> Program:
-    """Write a mutant, to be graded on the algorithms whose cases are meant to catch it.
+def find_solution(lecture: int, solutions_folder: Path | None) -> Path:
+    """Return a lecture's solution in `solutions_folder`, or its reference solution by default."""
+    reference = current_course().solution_path(lecture)
+    if solutions_folder is None:
+        return reference
+    return solutions_folder / reference.name
 
-    It is a mutant of the reference solution, or of the one in the folder `solutions`.
+
+def write_mutant(mutant: Mutant, scratch: Path, solutions_folder: Path | None) -> WrongProgram:
+    """Write a mutant of a solution into a subfolder of `scratch`. Raises `UsageError`.
+
+    The program is to be graded on the algorithms whose cases are meant to catch the mutant.
     """
-    course = current_course()
-    template = course.template_path(mutant.lecture)
-    solution = solutions / template.name if solutions else course.solution_path(mutant.lecture)
-    original = solution if mutant.edited_file == "solution" else template
-    right = wrong = original.read_text(encoding="utf-8")
-    for old, new in mutant.replacements:
-        if wrong.count(old) != 1:
-            raise SystemExit(f"mutant {mutant}: {old!r} is found {wrong.count(old)} times")
-        wrong = wrong.replace(old, new)
-    folder = scratch / str(mutant)
-    folder.mkdir(parents=True)
-    (folder / template.name).write_text(wrong, encoding="utf-8")
-
-    lines = sorted(changed_lines(right, wrong))
-    algorithms = {
-        case.algorithm for case in load_cases(mutant.lecture) if case.name in mutant.caught_by
-    }
-    arguments = [word for name in sorted(algorithms) for word in ("--algorithm", name)]
-    return Program(str(mutant), "mutant", mutant.lecture, folder, arguments, lines)
-
-
-def make_parser(benchmark: str, description: str | None) -> argparse.ArgumentParser:
-    """Return a parser with the options that `choose_programs` reads."""
-    parser = argparse.ArgumentParser(
-        f"python3 -m benchmarks.{benchmark}",
-        description=description,
-        epilog=__doc__,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
+    solution = find_solution(mutant.lecture, solutions_folder)
+    folder = mutant.write(scratch / str(mutant), solution=solution)
+    correct_source = solution.read_text(encoding="utf-8")
+    wrong_source = (folder / solution.name).read_text(encoding="utf-8")
+    cases = load_cases(mutant.lecture)
+    algorithms = {case.algorithm for case in cases if case.name in mutant.caught_by}
+    return WrongProgram(
+        name=str(mutant),
+        kind="mutant",
+        lecture=mutant.lecture,
+        folder=folder,
+        grade_arguments=[f"--algorithm={name}" for name in sorted(algorithms)],
+        faulty_lines=sorted(find_changed_lines(correct_source, wrong_source)),
     )
+
+
+def add_program_options(parser: argparse.ArgumentParser) -> None:
+    """Add the options that `choose_programs` reads."""
+    parser.epilog = __doc__
     source = parser.add_mutually_exclusive_group()
-    source.add_argument("--folder", type=_indexed, help="these programs, instead of the mutants")
+    source.add_argument(
+        "--folder", type=_parse_indexed_folder, help="these programs, instead of the mutants"
+    )
     source.add_argument(
         "--solutions", type=Path, metavar="DIR", help="the mutants of these solutions instead"
     )
@@ -97,38 +105,47 @@ def make_parser(benchmark: str, description: str | None) -> argparse.ArgumentPar
         metavar="N",
         help="only this lecture",
     )
-    parser.add_argument("--only", metavar="NAME,NAME", help="only these programs")
-    parser.add_argument("--sample", type=int, default=30, help="how many mutants (30)")
+    parser.add_argument(
+        "--only", type=split_at_commas, metavar="NAME,NAME", help="only these programs"
+    )
+    parser.add_argument(
+        "--sample", type=parse_positive_integer, default=30, help="number of mutants (30)"
+    )
     parser.add_argument("--seed", type=int, default=1, help="seed of the sample (1)")
-    return parser
 
 
-def _indexed(name: str) -> Path:
+def _parse_indexed_folder(name: str) -> Path:
     folder = Path(name)
     if not (folder / "index.json").is_file():
         raise argparse.ArgumentTypeError(f"{name} has no index.json")
     return folder.resolve()
 
 
-def choose_programs(options: argparse.Namespace, scratch: Path) -> list[Program]:
-    """Return the programs that the options ask for. Mutants are written to `scratch`."""
-    names = options.only.split(",") if options.only else None
-    if options.folder is not None:
-        return [
-            program
-            for program in programs_in(options.folder)
-            if options.lecture in (None, program.lecture) and (not names or program.name in names)
-        ]
-    # The mistake of a mutant of the template lies in provided code, which students don't edit.
-    candidates = load_mutants(options.lecture, options.solutions)
-    pool = [mutant for mutant in candidates if mutant.edited_file == "solution"]
-    if names:
-        chosen = [mutant for mutant in pool if str(mutant) in names]
+def choose_programs(options: argparse.Namespace, scratch: Path) -> list[WrongProgram]:
+    """Return the programs that the options select, writing any mutants into `scratch`.
+
+    Raises `UsageError` if there are none.
+    """
+    if options.folder is None:
+        mutants = _choose_mutants(options)
+        programs = [write_mutant(mutant, scratch, options.solutions) for mutant in mutants]
     else:
-        chosen = random.Random(options.seed).sample(pool, min(options.sample, len(pool)))
-    return [program_of(mutant, scratch, options.solutions) for mutant in chosen]
+        programs = list(read_indexed_programs(options.folder))
+        if options.lecture is not None:
+            programs = [program for program in programs if program.lecture == options.lecture]
+        if options.only:
+            programs = [program for program in programs if program.name in options.only]
+    if not programs:
+        raise UsageError("no program matches these options")
+    return programs
 
 
-def format_share(count: int, total: int) -> str:
-    """Return a count with its percentage of a total."""
-    return f"{count} ({100 * count // total} %)" if total else "0"
+def _choose_mutants(options: argparse.Namespace) -> list[Mutant]:
+    """Return the mutants that ``--only`` names, or else a random sample."""
+    # In a mutant of the template, the mistake lies in provided code, which students do not edit.
+    all_mutants = load_mutants(options.lecture, options.solutions)
+    mutants = [mutant for mutant in all_mutants if mutant.edited_file == "solution"]
+    if options.only:
+        return [mutant for mutant in mutants if str(mutant) in options.only]
+    rng = random.Random(options.seed)
+    return rng.sample(mutants, min(options.sample, len(mutants)))

@@ -9,9 +9,9 @@ TRIPS = 1000
 
 
 class Ping(MessageStub):
-    """What goes there and back."""
+    """The message of one round trip."""
 
-    def __init__(self, sender, destination, number):
+    def __init__(self, sender: int, destination: int, number: int) -> None:
         super().__init__(sender, destination)
         self.number = number
 
@@ -22,24 +22,24 @@ class PingPong(Device):
     rate = 0.0
 
     def run(self):
-        """Send and wait, or wait and send."""
+        """Time the round trips as device 0, or answer them as device 1."""
         if self.index == 1:
             for _ in range(TRIPS + 1):
                 message = self.medium.wait_for_message()
                 self.medium.send(Ping(1, 0, message.number))
             return
-        self.trip(0)  # to connect
-        began = time.perf_counter()
+        self.make_round_trip(0)  # The first round trip opens the connection, and is not timed.
+        start = time.perf_counter()
         for number in range(TRIPS):
-            self.trip(number)
-        self.rate = TRIPS / (time.perf_counter() - began)
+            self.make_round_trip(number)
+        self.rate = TRIPS / (time.perf_counter() - start)
 
-    def trip(self, number):
-        """Make one round trip."""
+    def make_round_trip(self, number):
+        """Send a message to device 1, and wait for the answer."""
         self.medium.send(Ping(0, 1, number))
         self.medium.wait_for_message()
 
     def print_result(self):
-        """Say how fast it was."""
+        """Print the round trips per second."""
         if self.index == 0:
             print(f"{self.rate:.1f} round trips a second")

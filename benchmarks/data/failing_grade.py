@@ -1,4 +1,4 @@
-"""Runs a `grade` that has to fail, as it is or with nothing in the place of the tracing.
+"""Runs a `grade` that is expected to fail, with or without tracing the failure.
 
 python3 failing_grade.py traced|untraced OPTION …
 """
@@ -9,18 +9,23 @@ from types import ModuleType
 from emulators.__main__ import main
 
 
-def no_answer(*_: object, **__: object) -> object:
-    """Return an empty answer, without a replay."""
+def explain_nothing(*arguments: object, **options: object) -> object:
+    """Return an empty explanation, without replaying the run."""
     from emulators.explanation.answer import Why
 
     return Why()
 
 
+def disable_tracing() -> None:
+    """Replace the module that explains failures, so that even its import costs nothing."""
+    queries = ModuleType("emulators.explanation.queries")
+    vars(queries).update(explain=explain_nothing, ask=explain_nothing)
+    sys.modules[queries.__name__] = queries
+
+
 if __name__ == "__main__":
     if sys.argv[1] == "untraced":
-        queries = ModuleType("emulators.explanation.queries")
-        vars(queries).update(explain=no_answer, ask=no_answer)
-        sys.modules[queries.__name__] = queries
+        disable_tracing()
     sys.argv[1] = "grade"
     if main() != 1:
         sys.exit(f"{' '.join(sys.argv[1:])}: no case has failed")

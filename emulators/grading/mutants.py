@@ -53,14 +53,15 @@ class Mutant:
     def __str__(self) -> str:
         return f"{self.lecture}-{self.name}"
 
-    def write(self, folder: Path) -> Path:
+    def write(self, folder: Path, *, solution: Path | None = None) -> Path:
         """Write the wrong solution into a folder, as a submission, and return that folder.
 
+        `solution` is the file to edit if this is a mutant of another solution than the reference.
         Raises `UsageError` unless each text to be replaced occurs exactly once.
         """
         course = current_course()
         if self.edited_file == "solution":
-            source = course.solution_path(self.lecture)
+            source = solution or course.solution_path(self.lecture)
         else:
             source = course.template_path(self.lecture)
         text = read_text(source, self.edited_file)

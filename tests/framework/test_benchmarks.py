@@ -1,4 +1,4 @@
-"""The benchmarks work: each measures something at a tiny size. How fast it is, they tell."""
+"""The benchmarks still run. Each is tried at a tiny size, and no test depends on a speed."""
 
 import pytest
 
@@ -13,66 +13,94 @@ from benchmarks import (
     throughput,
     unasked,
 )
-from benchmarks.measuring import ROOT, rates
-from benchmarks.release import Side
-from emulators.AsyncEmulator import AsyncEmulator
+from benchmarks.installations import CURRENT
+from benchmarks.measuring import measure_rates, take_turns
+from benchmarks.paths import SOLUTIONS
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.SyncEmulator import SyncEmulator
+from emulators.runs.config import RunConfig
+
+NETWORK_TYPES = ["sync", "async"]
+
+
+def test_candidates_take_turns_and_the_best_result_of_each_counts():
+    results = iter([5, 2, 3, 4])
+    candidates = {"first": results.__next__, "second": results.__next__}
+    assert take_turns(candidates, turns=2, best=min) == {"first": 3, "second": 2}
 
 
 @pytest.mark.slow
-def test_every_candidate_of_the_exchange_does_the_same_number_of_messages():
-    candidates = {
-        "async": throughput.ours(AsyncEmulator, 4, 40),
-        "sync": throughput.ours(SyncEmulator, 4, 40),
-        "threads": throughput.on_threads(4, 40),
-        "SimPy": throughput.with_simpy(4, None, 40),
-        "SimPy, sync": throughput.with_simpy(4, 0.1, 40),
-    }
-    assert {candidate() for candidate in candidates.values()} == {40}
-    assert all(rate > 0 for rate in rates(candidates, goes=1).values())
+@pytest.mark.parametrize("network_type", NETWORK_TYPES)
+@pytest.mark.parametrize(
+    "run_exchange",
+    [throughput.run_on_greenlets, throughput.run_on_threads, throughput.run_in_simpy],
+)
+def test_the_exchange_is_measured_in_every_simulator(run_exchange, network_type):
+    def workload():
+        return run_exchange(network_type, devices=4, messages=40)
+
+    assert workload() == 40
+    assert measure_rates({"exchange": workload}, turns=1)["exchange"] > 0
 
 
-@pytest.mark.parametrize("emulator", [SyncEmulator, AsyncEmulator])
+@pytest.mark.parametrize("network_type", NETWORK_TYPES)
 @pytest.mark.parametrize("name", network.NETWORKS)
-def test_the_exchange_over_a_hostile_network_is_measured(emulator, name):
-    assert network.exchange(emulator, 4, network.NETWORKS[name], 40)() == 40
+def test_the_exchange_over_a_faulty_network_is_measured(network_type, name):
+    assert network.run_exchange(network_type, 4, network.NETWORKS[name], messages=40) == 40
 
 
 @pytest.mark.slow
 def test_a_class_is_graded_and_measured():
-    assert grading.a_class(2, 2)() == 2
-    assert grading.judge_here(1) == 10
-
-
-@pytest.mark.parametrize("type_", ["sync", "async"])
-@pytest.mark.slow
-def test_the_cost_of_recording_is_measured(type_, tmp_path):
-    best = recording.costs(type_, 1_000, tmp_path / "run", goes=1)
-    assert list(best) == ["plain", "recorded", "with trace", "with trace, recorded"]
-    assert (tmp_path / "run").read_bytes().count(b"\n") >= 1_000
-
-
-def test_a_lecture_is_measured():
-    assert len(lectures.row(BUILTIN_COURSE[0], enough=0.0001)) == 9
+    assert grading.grade_class(size=2, parallel_jobs=2) == 2
+    assert grading.grade_reference(lecture=1) == 10
 
 
 @pytest.mark.slow
-def test_the_cost_of_judging_unasked_is_measured():
-    config = next(unasked.algorithms(BUILTIN_COURSE[0]))
-    assert unasked.of_command(config, goes=1) > 0
-    assert unasked.of_large_run(config, goes=1) > 0
+@pytest.mark.parametrize("network_type", NETWORK_TYPES)
+@pytest.mark.parametrize("has_trace", [False, True])
+def test_the_cost_of_recording_is_measured(network_type, has_trace, tmp_path):
+    file = tmp_path / "run"
+    rates = recording.compare_rates(network_type, 500, file, has_trace=has_trace, turns=1)
+    assert list(rates) == ["unrecorded", "recorded"]
+    assert file.read_bytes().count(b"\n") >= 1_000
+
+
+@pytest.mark.parametrize("number", [0, 19])
+def test_a_lecture_is_measured_on_an_algorithm_and_not_on_one_of_its_roles(number):
+    totals = lectures.measure_lecture(BUILTIN_COURSE[number], "sync", min_seconds=0)
+    assert totals.events > 0
+    assert totals.last_outcome != "failed"
 
 
 @pytest.mark.slow
-def test_entries_into_a_monitor_and_hops_of_a_bare_token_are_measured():
-    assert all(monitor.rate(part, (20, 20)) > 0 for part in ("bare", "monitor"))
+def test_the_cost_of_the_default_checks_is_measured():
+    config = next(unasked.generate_typical_runs(BUILTIN_COURSE[0], ["PingPong"]))
+    assert unasked.measure_typical_run(config, turns=1) > 0
+    assert unasked.measure_large_run(config, turns=1) > 0
 
 
 @pytest.mark.slow
-def test_a_jump_and_single_steps_in_the_window_are_measured(tmp_path):
-    [seconds] = jump.measure([Side(ROOT, tmp_path)], messages=100, runs=1)
-    assert list(seconds) == list(jump.GOALS)
+def test_the_cost_of_the_default_checks_is_not_measured_on_a_run_that_fails():
+    lone_role = RunConfig(3, "CristianClient", devices=5, seed=1, exercises=SOLUTIONS)
+    assert unasked.measure_typical_run(lone_role, turns=1) is None
+
+
+@pytest.mark.slow
+def test_a_mechanical_mutant_is_graded():
+    output = CURRENT.read_output("-m", "benchmarks.mechanical_mutants", "--lecture=7", "--sample=2")
+    assert "\ncaught " in output
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("participant", [monitor.pass_bare_token, monitor.enter_monitor])
+def test_entries_into_a_monitor_and_hops_of_a_bare_token_are_measured(participant):
+    assert monitor.measure_entry_rate(participant, [20, 20]) > 0
+
+
+@pytest.mark.slow
+def test_a_jump_and_single_steps_in_the_window_are_measured():
+    best_seconds = jump.measure_moves([CURRENT], messages=100, turns=1)[CURRENT]
+    assert list(best_seconds) == list(jump.MOVES)
+    assert max(best_seconds.values()) < float("inf")
 
 
 @pytest.mark.slow

@@ -2,15 +2,15 @@
 
 import pytest
 
-from benchmarks import why
-from benchmarks.changed_lines import changed_lines
-from benchmarks.release import DATA
-from benchmarks.wrong_programs import program_of
+from benchmarks.changed_lines import find_changed_lines
+from benchmarks.paths import DATA
+from benchmarks.report_scoring import ReportScore, parse_code_rows, score_report
+from benchmarks.wrong_programs import write_mutant
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
 
-RIGHT = '''\
+SOURCE = '''\
 def f(a):
     """Say what it does."""
     if a:
@@ -36,7 +36,7 @@ def f(a):
     ],
 )
 def test_a_report_should_show_a_changed_line_or_the_code_beside_a_dropped_one(old, new, lines):
-    assert changed_lines(RIGHT, RIGHT.replace(old, new)) == lines
+    assert find_changed_lines(SOURCE, SOURCE.replace(old, new)) == lines
 
 
 OUTPUT = """\
@@ -63,25 +63,31 @@ FAILED 0/1  It ends.
 def test_an_output_is_scored_by_its_lines_of_the_students_file(
     faulty, is_shown, is_near, marks_other_line
 ):
-    assert why.score_output(OUTPUT, RIGHT, [faulty]) == (is_shown, is_near, 2, 13, marks_other_line)
+    assert score_report(OUTPUT, SOURCE, [faulty]) == ReportScore(
+        shows_fault=is_shown,
+        shows_fault_or_neighbor=is_near,
+        code_lines=2,
+        rows=13,
+        marks_other_line=marks_other_line,
+    )
 
 
 def test_a_line_that_is_two_lines_of_code_away_is_no_neighbor():
-    assert not why.score_output("       9  return a\n", RIGHT, [7]).shows_fault_or_neighbor
+    assert not score_report("       9  return a\n", SOURCE, [7]).shows_fault_or_neighbor
 
 
 @pytest.mark.parametrize("second_file", ["exercise1.py", "given.py"])
 def test_the_lines_of_an_explanation_are_read_from_its_text(second_file):
     lines = WhyLine("exercise1.py", 3, "f", "if a:"), WhyLine(second_file, 4, "g", "b()", "", True)
     text = Why(steps=(WhyStep("Device 0 starts.", lines=(0, 1)),), lines=lines).text()
-    assert why.code_rows("\n".join(text)) == [(3, "if a:", False), (4, "b()", True)]
+    assert parse_code_rows("\n".join(text)) == [(3, "if a:", False), (4, "b()", True)]
 
 
 @pytest.mark.slow
 def test_the_mutants_of_a_solution_in_another_style_are_caught(tmp_path):
     solutions = DATA / "other_styles"
-    chosen = list(load_mutants(7, solutions))
-    assert chosen
-    for mutant in chosen:
-        program = program_of(mutant, tmp_path, solutions)
+    mutants = list(load_mutants(7, solutions))
+    assert mutants
+    for mutant in mutants:
+        program = write_mutant(mutant, tmp_path, solutions)
         assert mutant.find_misses(load_cases(7), program.folder, mutant.seed) == []

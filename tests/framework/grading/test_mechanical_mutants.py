@@ -1,7 +1,7 @@
-"""Mechanical mutants: what is changed, how a change is named, and whom it can affect."""
+"""Mechanical mutants: what is mutated, how a mutation is named, and which algorithms it affects."""
 
-from benchmarks.mechanical_mutants import worth_points
-from benchmarks.mutation import changes, dependents, sample
+from benchmarks.mutant_grading import select_cases_worth_points
+from benchmarks.mutation import find_dependent_algorithms, generate_mutations, sample_mutations
 from emulators.grading.cases.case import Case
 
 SOURCE = '''
@@ -26,14 +26,18 @@ class Wrong(Node):
 '''
 
 
+def list_new_lines(mutation):
+    old_lines = SOURCE.splitlines()
+    return [line.strip() for line in mutation.apply().splitlines() if line not in old_lines]
+
+
 def test_each_mutant_changes_one_part_of_an_algorithm():
-    lines = set(SOURCE.splitlines())
-    changed = {
-        change.name: [line.strip() for line in change.text.splitlines() if line not in lines]
-        for change in changes(SOURCE)
-        if change.owner in ("LIMIT", "Node")
+    new_lines = {
+        mutation.name: list_new_lines(mutation)
+        for mutation in generate_mutations(SOURCE)
+        if mutation.owner in ("LIMIT", "Node")
     }
-    assert changed == {
+    assert new_lines == {
         "LIMIT:constant:1": ["LIMIT = 4"],
         "Node.step:no-statement:1": ["pass"],
         "Node.step:and-or:1": ["return 'ä' or (size < LIMIT or size)"],
@@ -48,20 +52,23 @@ def test_each_mutant_changes_one_part_of_an_algorithm():
 
 
 def test_new_code_only_pushes_mutants_out_of_the_end_of_a_sample():
-    before = [change.name for change in sample(changes(SOURCE), 6, seed=1)]
-    after = sample(changes(f"def first(x):\n    return x < 1\n{SOURCE}"), 6, seed=1)
-    kept = [change.name for change in after if change.owner != "first"]
-    assert kept == before[: max(2, len(kept))]
+    longer_source = f"def first(x):\n    return x < 1\n{SOURCE}"
+    old_sample = sample_mutations(generate_mutations(SOURCE), 6, seed=1)
+    new_sample = sample_mutations(generate_mutations(longer_source), 6, seed=1)
+    old_names = [mutation.name for mutation in old_sample]
+    remaining_names = [mutation.name for mutation in new_sample if mutation.owner != "first"]
+    assert len(remaining_names) >= 2
+    assert remaining_names == old_names[: len(remaining_names)]
 
 
 def test_only_algorithms_that_use_a_class_depend_on_it():
-    found = dependents(SOURCE, ["Network", "Imported"])
-    assert found["Node"] == {"Network"}
-    assert found["LIMIT"] == {"Network", "Imported"}
-    assert found["Wrong"] == found["UNUSED"] == set()
+    dependents = find_dependent_algorithms(SOURCE, ["Network", "Imported"])
+    assert dependents["Node"] == {"Network"}
+    assert dependents["LIMIT"] == {"Network", "Imported"}
+    assert dependents["Wrong"] == dependents["UNUSED"] == set()
 
 
 def test_a_case_without_points_counts_only_if_points_depend_on_it():
     rows = [("a", 0, ""), ("b", 0, "a"), ("c", 1, "b"), ("d", 0, ""), ("e", 0, "d")]
     cases = [Case(name, "", id, "Node", points, needs=tuple(needs)) for name, points, needs in rows]
-    assert [case.name for case in worth_points(cases)] == ["a", "b", "c"]
+    assert [case.name for case in select_cases_worth_points(cases)] == ["a", "b", "c"]

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from benchmarks import linearizable as long
+from benchmarks.linearizable import generate_history, make_last_read_stale
 from emulators.api.lectures import about
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.cannot_tell import CannotTell
@@ -303,7 +303,7 @@ def test_equal_histories_at_other_times_are_one_state():
 
 @pytest.mark.slow
 def test_a_long_history_has_its_verdict_though_there_is_no_time_to_shorten_the_conflict():
-    verdict = linearize(long.spoilt(long.history(10_000)), patience=0)
+    verdict = linearize(make_last_read_stale(generate_history(10_000)), patience=0)
     assert not verdict.linearizable
     assert len(explain(verdict.conflict)) < 10_000
 

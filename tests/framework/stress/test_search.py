@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.stress_raft import MISTAKES, raft_models
+from benchmarks.stress_raft import MISTAKES, build_raft_models
 from emulators.base.errors import UsageError
 from emulators.course.declaration import NO_LECTURE
 from emulators.events.model import Trace
@@ -196,18 +196,20 @@ def test_an_unknown_fault_is_refused_with_what_was_meant():
 @pytest.mark.slow
 @pytest.mark.parametrize("name", list(MISTAKES["classic"])[:8])
 def test_a_classic_mistake_of_raft_is_found(name, tmp_path):
-    assert stress(raft_models(tmp_path, **MISTAKES["classic"][name]), runs=150, effort=0).found
+    assert stress(
+        build_raft_models(tmp_path, **MISTAKES["classic"][name]), runs=150, effort=0
+    ).found
 
 
 @pytest.mark.slow
 def test_figure_8_is_made_as_short_as_in_the_paper(tmp_path):
-    find = stress(raft_models(tmp_path, **MISTAKES["classic"]["figure 8"]), runs=150).find
+    find = stress(build_raft_models(tmp_path, **MISTAKES["classic"]["figure 8"]), runs=150).find
     assert find.run.size.messages <= 25
 
 
 @pytest.mark.slow
 def test_the_right_raft_is_not_broken_also_by_walks_that_go_on_from_others(tmp_path):
-    models = raft_models(tmp_path)
+    models = build_raft_models(tmp_path)
     assert SeriesRunner(models).run_series(Series(models, 0, 192, 80)).failure is None
 
 

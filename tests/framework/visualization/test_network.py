@@ -9,8 +9,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from benchmarks.stress_raft import DATA, NO_LECTURE
-from emulators.course.declaration import Picture
+from benchmarks.paths import DATA
+from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.course.layout import LectureLayout
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, prepared

@@ -11,7 +11,7 @@ from PyQt6.QtCore import Qt, QUrl
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QLabel
 
-from benchmarks.start_window import first_verdict
+from benchmarks.start_window import time_first_verdict
 from emulators.checklists.job import Concluded, Explanation
 from emulators.checklists.program_version import ProgramVersion
 from emulators.checklists.results import CaseResult, Verdict
@@ -261,7 +261,7 @@ def test_devices_can_be_typed_and_deleted(desk):
 
 @pytest.mark.slow
 def test_the_time_from_saving_to_a_verdict_is_measured(desk):
-    assert first_verdict(desk) > 0
+    assert time_first_verdict(desk) > 0
     assert desk.work.get_result("two").state == "passed"
 
 
