@@ -53,6 +53,7 @@ def keep_qt_from_the_settings_of_the_desktop(event, arguments):
 
 sys.addaudithook(keep_qt_from_the_settings_of_the_desktop)
 """
+"""A sitecustomize.py that keeps Python and Qt from calling functions that Wine lacks."""
 
 
 def build_environment():

@@ -71,7 +71,10 @@ def generate_planted_mistakes(lecture: int, solution: Path) -> Iterator[Solution
 
 
 def _list_cases_of_task(cases: Sequence[Case], task: str) -> list[str]:
-    """Return the names of the cases with points in a whole task, and then of those they need."""
+    """Return the names of a task's cases that have points, followed by their prerequisites.
+
+    A subtask such as ``4.2`` stands for the whole task. Raises `UsageError` if no case has points.
+    """
     task_number = strip_subtask(task)
     task_cases = [
         case.name for case in cases if case.points and strip_subtask(case.task) == task_number
@@ -127,6 +130,7 @@ def choose_variants(
     if kind == "planted":
         variants = generate_planted_mistakes(lecture, solution)
     elif kind == "mechanical":
+        # A mutation that --only names need not be in the sample.
         sample_size = None if options.only else options.sample
         variants = generate_mechanical_mistakes(lecture, solution, sample_size, options.seed)
     else:

@@ -51,6 +51,7 @@ def _find_differences(old_lines: list[str], new_lines: list[str]) -> set[int]:
     for operation, _, _, start, end in matcher.get_opcodes():
         if operation == "equal":
             continue
+        # For a plain deletion, the slice is empty.
         is_deletion = all(line.strip() == "pass" for line in new_lines[start:end])
         if is_deletion:
             indices.update(range(start - 1, end + 1))

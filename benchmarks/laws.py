@@ -70,18 +70,24 @@ class SyntheticSweep:
         return fit_growth_rate(self.sizes, values_by_size)
 
     def follow_advice(self, fit: GrowthFit) -> SyntheticSweep | None:
-        """Return this sweep stretched to the size that its fit advises, or None without advice."""
+        """Return a sweep up to the larger size that a fit asks for, or None if it asks for none.
+
+        The new sweep has about as many sizes, which are spaced evenly or geometrically as before.
+        """
         _, _, advised_size = fit.doubt.partition("measure up to ")
         if not advised_size:
             return None
-        spread = np.linspace if isinstance(self.sizes, range) else np.geomspace
-        sizes = spread(self.sizes[0], int(advised_size), len(self.sizes))
+        make_sizes = np.linspace if isinstance(self.sizes, range) else np.geomspace
+        sizes = make_sizes(self.sizes[0], int(advised_size), len(self.sizes))
         return replace(self, sizes=sorted({round(size) for size in sizes}))
 
 
 @dataclass(frozen=True)
 class SweepGroup:
-    """A row of the table: `sweep_count` sweeps, each with one random item of every other field."""
+    """A row of the table, which counts the outcomes of `sweep_count` random sweeps.
+
+    The other fields list the choices from which the parameters of each sweep are drawn.
+    """
 
     costs: Sequence[CostFunction]
     sweep_count: int

@@ -41,6 +41,7 @@ def _draw_operation_times(length: int, clients: int, rng: random.Random) -> list
     operations = []
     idle_since = [0.0] * clients
     for _ in range(length):
+        # The client that has been idle the longest goes next, after a random pause.
         client = idle_since.index(min(idle_since))
         start = idle_since[client] + rng.random()
         end = start + MAX_OPERATION_SECONDS * rng.random()
@@ -79,6 +80,7 @@ def make_last_read_stale(history: list[Operation]) -> list[Operation]:
         for operation in history
         if operation.name == "write" and operation.end is not None
     ]
+    # Nine tenths of all writes come after this value, so no read near the end can return it.
     early_value = written_values[len(written_values) // 10]
     last_read = max(index for index, operation in enumerate(history) if operation.name == "read")
     stale_history = history.copy()

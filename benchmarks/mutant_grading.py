@@ -35,7 +35,8 @@ from emulators.grading.grader import Grader
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
 
-LIMITS = ProcessLimits()
+LIMITS = ProcessLimits(cpu=90, wall=900)
+"""A mutant that exceeds a limit counts as caught, so `wall` allows for a busy machine."""
 CAUGHT = "caught"
 HARMLESS = "harmless"
 HARMFUL = "harmful"
@@ -171,7 +172,11 @@ class MutantGrader:
         return trial
 
     def _order_cases(self, mutant_name: str, case_names: Iterable[str]) -> list[str]:
-        """Put the case first that caught this mutant last time, and sort the others by cost."""
+        """Sort the cases so that a failure is likely to come soon.
+
+        The case that caught this mutant last time goes first. The other cases are sorted by their
+        CPU time per mutant that they have caught.
+        """
         # The copy is needed because another thread may add to the dictionary.
         failed_cases = self._failed_case_by_mutant.copy()
         catch_counts = Counter(failed_cases.values())

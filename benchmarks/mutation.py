@@ -138,8 +138,8 @@ def find_dependent_algorithms(source: str, algorithms: Collection[str]) -> dict[
         for name in reachable_names & dependents.keys():
             dependents[name].add(algorithm)
 
-    # A suite can read a constant while it tests any algorithm. So all of them depend on it, unless
-    # the only code that uses it is code that none of them reaches.
+    # A suite can read a constant while it tests any algorithm, so every algorithm depends on the
+    # constant. The exception is a constant that is used only by code that no algorithm reaches.
     referenced_names = set().union(*references.values())
     for constant in _list_constants(statements):
         if dependents[constant] or constant not in referenced_names:

@@ -71,7 +71,9 @@ class LabelledProgram:
             return cases
         task_number = strip_subtask(self.task)
         task_cases = [case for case in cases if strip_subtask(case.task) == task_number]
-        return task_cases or cases
+        if not task_cases:
+            return cases
+        return task_cases
 
     def is_fair(self, points: Points) -> bool:
         """Return whether these points are a fair grade for this kind of program."""

@@ -7,12 +7,15 @@ The figures are wall-clock times. The table also lists the slow imports that eac
 
 from __future__ import annotations
 
+import os
+import sys
 import time
 from collections.abc import Sequence
 from functools import partial
 
-from benchmarks.installations import CURRENT, RUNNER
+from benchmarks.installations import CURRENT, RUNNER, TimedProcess
 from benchmarks.measuring import Stopwatch, take_turns
+from benchmarks.paths import ROOT
 from benchmarks.tables import print_result, print_table
 
 TURNS = 30
@@ -41,8 +44,11 @@ SLOW_IMPORTS = {
 
 def time_command(arguments: Sequence[str]) -> float:
     """Run Python with these arguments, and return the wall-clock seconds."""
+    # A user's command restarts Python to fix the hash seed, and that restart has to be timed too.
+    environment = dict(os.environ)
+    environment.pop("PYTHONHASHSEED", None)
     with Stopwatch(time.perf_counter) as stopwatch:
-        CURRENT.run(*arguments).check()
+        TimedProcess([sys.executable, *arguments], ROOT, environment).wait().check()
     return stopwatch.seconds
 
 

@@ -36,7 +36,7 @@ def make_config(network_type: str, messages: int) -> RunConfig:
         type=network_type,
         devices=5,
         seed=1,
-        max_rounds=10 * messages,
+        max_rounds=10 * messages,  # high enough not to end the run first
         max_messages=messages,
     )
 

@@ -19,6 +19,7 @@ class ThreadCoroutine:
     def __init__(self, function: Callable[[], None], carrier: ThreadCarrier) -> None:
         self._function = function
         self._carrier = carrier
+        # The thread blocks on this lock until `resume` releases it.
         self._turn_lock = _thread.allocate_lock()
         self._turn_lock.acquire()
         self._has_started = False

@@ -25,6 +25,8 @@ from emulators.events.model import Trace
 DEVICE_COUNTS = (10, 100, 1000)
 MESSAGES = 60_000
 MIN_MESSAGES_ON_THREADS = 6_000
+"""Threads are much slower, so their runs are shorter."""
+MIN_MESSAGES_PER_DEVICE = 10
 TURNS = 7
 ROUND_SECONDS = 0.1
 MAX_LATENCY_SECONDS = 0.05
@@ -89,7 +91,7 @@ def compare_with_threads() -> None:
     """Print the messages per second of wall-clock time on greenlets and on threads."""
     rates = {}
     for devices in DEVICE_COUNTS:
-        messages = max(MIN_MESSAGES_ON_THREADS, 10 * devices)
+        messages = max(MIN_MESSAGES_ON_THREADS, MIN_MESSAGES_PER_DEVICE * devices)
         workloads = {
             "greenlets": partial(run_on_greenlets, "async", devices, messages),
             "threads": partial(run_on_threads, "async", devices, messages),

@@ -8,6 +8,7 @@ because its time would include explaining the failure.
 
 from __future__ import annotations
 
+import gc
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
@@ -33,6 +34,7 @@ from emulators.stand_ins.output_capture import capture_output
 
 TURNS = 3
 LARGE_RUN_MAX_MESSAGES = 20_000
+# The numbers of devices in a typical and in a large run, and the lectures that deviate from them.
 TYPICAL_DEVICES = 5
 TYPICAL_DEVICES_BY_LECTURE = {8: 7, 9: 7, 10: 4, 11: 10, 12: 10, 15: 7}
 LARGE_DEVICES = 40
@@ -101,6 +103,7 @@ def measure_large_run(config: RunConfig, turns: int = TURNS) -> float:
 
 def _time_run(config: RunConfig) -> float:
     """Return the CPU seconds that it takes to perform a run and to reach its verdict."""
+    gc.collect()  # A run should not pay for the garbage of the previous one.
     with Stopwatch() as stopwatch, capture_output(), prepared(config, quiet=True) as run:
         verdict = verdict_of(run.go())
     # A check that gives up on a large run would look cheaper than it is.

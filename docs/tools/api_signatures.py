@@ -180,6 +180,7 @@ def _format_value(expression: object, owner: griffe.Object) -> str:
     """
     text = str(expression)
     if text.startswith("field(") or _PRIVATE_NAME.fullmatch(text):
+        # Such a default means nothing to users, except for `field(default_factory=dict)`.
         return "{}" if "=dict" in text else "..."
     if _CONSTANT_EXPRESSION.fullmatch(text):
         module = import_module(owner.module.path)

@@ -107,6 +107,7 @@ def draw_run(name: str) -> str:
         main([*arguments, "--exercises", str(exercises), "--quiet", "--record", str(recording)])
         data, _ = load_recorded_data(recording, exercises, for_text=False)
     story = unpack_diagram_story(data)
+    # Keep only the last step, which shows the whole run, and hide the mark of a failure.
     last_step = replace(story.steps[-1], failure=None)
     story = replace(story, steps=(last_step,))
     visible_rows = [event.row for event in story.rows if is_visible(event, pattern)]
