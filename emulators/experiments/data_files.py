@@ -74,15 +74,15 @@ def run_records(results: ExperimentResults) -> list[Record]:
 def _name_columns(results: ExperimentResults) -> dict[str, str]:
     """Map each measure and property to a column name that no other column has."""
     measures = [*results.measures, *results.properties]
-    taken = {*_RESERVED_COLUMNS, "algorithm", *option_columns(results)}
+    reserved_names = {*_RESERVED_COLUMNS, "algorithm", *option_columns(results)}
     for measure in measures:
-        taken.update(f"{measure}_{suffix}" for suffix in (*_SUMMARY_SUFFIXES, "published"))
-    return {measure: _prefix_if_taken(measure, taken, "measure") for measure in measures}
+        reserved_names.update(f"{measure}_{suffix}" for suffix in (*_SUMMARY_SUFFIXES, "published"))
+    return {measure: _prefix_if_taken(measure, reserved_names, "measure") for measure in measures}
 
 
-def _prefix_if_taken(name: str, taken: Container[str], prefix: str) -> str:
+def _prefix_if_taken(name: str, used_names: Container[str], prefix: str) -> str:
     """Return the name, with a prefix if it is already taken, as in ``measure:failed``."""
-    return f"{prefix}:{name}" if name in taken else name
+    return f"{prefix}:{name}" if name in used_names else name
 
 
 def format_csv(results: ExperimentResults) -> str:
@@ -151,14 +151,14 @@ def _finding_to_json(results: ExperimentResults, finding: GrowthFinding) -> Reco
     """Return one entry of ``laws``. Empty strings become null."""
     curve = finding.curve
     options = _option_record(results, curve.rows[0].point)
-    declared = curve.declared_growth
+    declared_growth = curve.declared_growth
     return {
         "options": {name: value for name, value in options.items() if name != curve.axis},
         "measure": curve.measure,
         "formula": finding.formula or None,
         "growth": finding.growth or None,
         "doubt": finding.doubt or None,
-        "declared": None if declared is None else declared.text,
+        "declared": None if declared_growth is None else declared_growth.text,
         "agrees": finding.agrees,
         "caveat": finding.caveat or None,
     }

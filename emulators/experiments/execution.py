@@ -101,7 +101,10 @@ class _SampleCollector:
             self._progress.total = total - count
 
     def run(self, pool: Pool) -> None:
-        """Perform all missing runs. A few go first, so that a misspelled measure fails early."""
+        """Perform all missing runs.
+
+        If some measure is not built in, a few runs go first, so that a misspelled name fails early.
+        """
         builtin_names = {*BUILTIN_MEASURES, MESSAGES_BY_CLASS}
         with self._progress:
             if not builtin_names.issuperset(self._plan.measures):
@@ -119,7 +122,7 @@ class _SampleCollector:
         return rows
 
     def _check_measures_exist(self, pool: Pool) -> None:
-        """Raise `UsageError` for a measure that no program has in its first or its last row."""
+        """Raise `UsageError` if a requested measure is unknown in all of a few trial runs."""
         samples = self._run_probes(pool)
         if any(sample.failure or sample.todos for sample in samples):
             return  # Such a run may have ended before it set the measure.
@@ -166,7 +169,7 @@ class _SampleCollector:
                     yield SampleJob(index, config, self._plan.measures)
 
     def _distinguishing_options(self, point: SweepPoint) -> list[str]:
-        """Return the command-line arguments that set a point apart from the others."""
+        """Return the command-line arguments for a point's varied options, devices and constants."""
         names = dict.fromkeys([*self._plan.varied_options, DEVICES, *self._plan.constants])
         return [argument for name in names for argument in point.options.get(name, ())]
 

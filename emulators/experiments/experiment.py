@@ -95,7 +95,9 @@ class Experiment:
         kind = kind or path.suffix[1:].lower()
         if kind == "csv":
             text = data_files.format_csv(self.results)
-            write_text(path, text, "utf-8" if text.isascii() else "utf-8-sig")  # for Excel
+            # Excel needs a byte order mark to recognize UTF-8.
+            encoding = "utf-8" if text.isascii() else "utf-8-sig"
+            write_text(path, text, encoding)
         elif kind == "json":
             write_text(path, json.dumps(self.as_dict(), indent=2) + "\n")
         elif kind in ("svg", "png", "pdf"):
@@ -143,6 +145,7 @@ class Experiment:
         return f'<img alt="{alt}" width="{width}" src="data:image/png;base64,{encoded}">'
 
     def _table_html(self) -> str:
+        """Return the table as HTML: a DataFrame's rendering, or else preformatted text."""
         points = self.points
         if isinstance(points, list):  # pandas is not installed
             return _preformatted(report.align_columns(report.table_cells(self.results)))
@@ -194,6 +197,7 @@ def ensure_matplotlib() -> None:
 
 
 def _preformatted(lines: Iterable[str]) -> str:
+    """Return the lines as an escaped HTML ``pre`` element."""
     text = html.escape("\n".join(lines))
     return f"<pre>{text}</pre>"
 

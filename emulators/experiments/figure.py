@@ -149,8 +149,8 @@ def render_figure(figure: Figure, kind: str) -> tuple[bytes, list[str]]:
     if kind == "svg":  # SVG keeps text as text, so the viewer's fonts are used.
         return file.getvalue(), []
     matches = (_MISSING_GLYPH.match(str(warning.message)) for warning in caught)
-    missing = dict.fromkeys(chr(int(match[1])) for match in matches if match)
-    return file.getvalue(), list(missing)
+    missing_glyphs = dict.fromkeys(chr(int(match[1])) for match in matches if match)
+    return file.getvalue(), list(missing_glyphs)
 
 
 @contextlib.contextmanager
@@ -174,8 +174,8 @@ def _group_into_panels(results: ExperimentResults) -> dict[str, dict[str, Measur
 def _choose_panel(results: ExperimentResults, curve: MeasuredCurve) -> tuple[str, str]:
     """Return the label of the panel that a curve belongs in, and its name in the legend.
 
-    A curve has no name if it is the only one of its measure. In that case, all properties share a
-    panel, and so do all message classes.
+    Usually each measure has a panel. But if a measure has only a single curve, `curve.name` is
+    empty. All properties then share one panel, and so do all message classes.
     """
     if curve.measure in results.properties:
         holds = describe_holds(curve.measure)
@@ -192,7 +192,10 @@ def _choose_panel(results: ExperimentResults, curve: MeasuredCurve) -> tuple[str
 
 
 def _curve_style(index: int) -> dict[str, Any]:
-    """Return the style of a curve. Alternate markers are hollow, so that they hide no others."""
+    """Return the matplotlib style of the curve with this index.
+
+    Every second curve has larger, hollow markers, so that coinciding points stay visible.
+    """
     is_hollow = index % 2 == 1
     return {
         "markerfacecolor": "none" if is_hollow else None,
@@ -210,12 +213,14 @@ def _format_title(results: ExperimentResults, width: int) -> str:
         notes.append(NOT_IMPLEMENTED.upper())
     notes.append(_describe_averaging(results))
     notes += results.plan.fixed_conditions
-    if failed := sum(row.failed_count for row in results.rows):
+    if failed_count := sum(row.failed_count for row in results.rows):
         total = len(results.plan.seeds) * len(results.rows)
-        notes.append(f"{failed:,} of {total:,} runs failed")
-    not_finite = sum(NOT_FINITE_WARNING in sample.flaws.values() for sample in results.samples)
-    if not_finite:
-        notes.append(f"the values of {not_finite:,} runs are not finite, and are left out")
+        notes.append(f"{failed_count:,} of {total:,} runs failed")
+    non_finite_count = sum(
+        1 for sample in results.samples if NOT_FINITE_WARNING in sample.flaws.values()
+    )
+    if non_finite_count:
+        notes.append(f"the values of {non_finite_count:,} runs are not finite, and are left out")
     lines = (results.heading, "; ".join(notes))
     return "\n".join(textwrap.fill(replace_unprintable(line), width, max_lines=2) for line in lines)
 
@@ -253,7 +258,10 @@ class _Panel:
     def add_curve(
         self, curve: MeasuredCurve, name: str, growth: str, style: dict[str, Any]
     ) -> None:
-        """Draw a curve with its error bars, its expected cost and its published values."""
+        """Draw a curve with its error bars, its expected cost and its published values.
+
+        Its legend entry has its `name` and its fitted `growth` rate, either of which may be empty.
+        """
         line = self._draw_means(curve, style)
         suffix = f": {growth}" if growth else ""
         if (law := curve.declared_growth) is not None:
@@ -264,18 +272,18 @@ class _Panel:
             label = name or first_row.point.config.algorithm
             self._curve_entries[label + suffix] = line
 
-        truncated = [
+        truncated_points = [
             (self._x_position(row), summary.mean)
             for row, summary in curve.measured_rows
             if curve.truncating_limit(row)
         ]
-        self._draw_symbols(truncated, "cut short by a limit", marker="x", color="black")
-        published = []
+        self._draw_symbols(truncated_points, "cut short by a limit", marker="x", color="black")
+        published_points = []
         for row in curve.rows:
             value = row.point.published_values.get(curve.measure)
             if value is not None:
-                published.append((self._x_position(row), value))
-        self._draw_symbols(published, "published", marker="*", color=style["color"])
+                published_points.append((self._x_position(row), value))
+        self._draw_symbols(published_points, "published", marker="*", color=style["color"])
 
     def finish(self, label: str, curves: Sequence[MeasuredCurve]) -> None:
         """Label and scale the axes, and add the legend. Call this after adding all curves."""
@@ -308,14 +316,22 @@ class _Panel:
             style["markersize"] *= 0.8
         (line,) = self._axes.plot(xs, means, linewidth=1.6, **style)
 
-        below = [0 if summary.low is None else summary.mean - summary.low for summary in summaries]
-        above = [
+        errors_below = [
+            0 if summary.low is None else summary.mean - summary.low for summary in summaries
+        ]
+        errors_above = [
             0 if summary.high is None else summary.high - summary.mean for summary in summaries
         ]
-        if any(below) or any(above):
+        if any(errors_below) or any(errors_above):
             color = style["color"]
             self._axes.errorbar(
-                xs, means, (below, above), fmt="none", ecolor=color, elinewidth=1, capsize=2.5
+                xs,
+                means,
+                (errors_below, errors_above),
+                fmt="none",
+                ecolor=color,
+                elinewidth=1,
+                capsize=2.5,
             )
         return line
 
@@ -365,9 +381,11 @@ class _Panel:
         if not entries:
             return
         axes = self._axes
-        rotated = [tick.get_text() for tick in axes.get_xticklabels() if tick.get_rotation()]
-        inches = _LEGEND_OFFSET + _ROTATED_CHARACTER_HEIGHT * max(map(len, rotated), default=0)
-        shift_down = ScaledTranslation(0, -inches, axes.figure.dpi_scale_trans)
+        rotated_labels = [tick.get_text() for tick in axes.get_xticklabels() if tick.get_rotation()]
+        offset_inches = _LEGEND_OFFSET + _ROTATED_CHARACTER_HEIGHT * max(
+            map(len, rotated_labels), default=0
+        )
+        shift_down = ScaledTranslation(0, -offset_inches, axes.figure.dpi_scale_trans)
         names = [replace_unprintable(name) for name in entries]
         labels = shorten_labels(names, 2 * self._legend_width)  # two lines each
         axes.legend(
@@ -398,7 +416,7 @@ class _Panel:
         values = self._x_values
         gaps = [right - left for left, right in pairwise(values)]
         has_wide_range = values[0] > 0 and values[-1] >= _LOG_SCALE_RATIO * values[0]
-        if has_wide_range and gaps[-1] > 10 * gaps[0]:  # spaced like 1, 10, 100
+        if has_wide_range and gaps[-1] > 10 * gaps[0]:  # the gaps grow, as in 1, 10, 100, 1000
             axes.set_xscale("log")
             axes.set_xlabel(f"{axes.get_xlabel()}, logarithmic scale")
             axes.xaxis.set_minor_locator(NullLocator())
@@ -438,7 +456,11 @@ class _Panel:
         axes.yaxis.set_major_formatter(_NUMBER_FORMATTER)
 
     def _needs_log_y_axis(self, curves: Sequence[MeasuredCurve]) -> bool:
-        """Return whether a linear y axis would bend a straight line, or hide a whole curve."""
+        """Return whether the y axis should be logarithmic.
+
+        It should be if the x axis is, since linear growth would otherwise look curved. It should
+        also be if one curve is so much lower than another that it would lie flat on the x axis.
+        """
         if self._axes.get_xscale() == "log":
             return True
         peaks = [max(summary.mean for _, summary in curve.measured_rows) for curve in curves]

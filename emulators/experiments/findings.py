@@ -64,23 +64,23 @@ def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
     if any(sample.todos for row in curve.rows for sample in row.samples.values()):
         doubt = f"{UNDECIDED}: {PROGRAM_NOT_IMPLEMENTED}" if fits else ""
         return GrowthFinding(curve, doubt=doubt)
-    usable = [
+    usable_rows = [
         (row, summary) for row, summary in curve.measured_rows if not curve.truncating_limit(row)
     ]
-    if fits and not usable:
+    if fits and not usable_rows:
         first_row, _ = curve.measured_rows[0]
         limit = curve.truncating_limit(first_row)
         return GrowthFinding(curve, doubt=f"{UNDECIDED}: runs are cut short by --max-{limit}")
 
-    fit = _fit_curve(curve, usable) if fits else None
-    finding = GrowthFinding(curve, caveat=_describe_omissions(curve, len(usable)))
+    fit = _fit_curve(curve, usable_rows) if fits else None
+    finding = GrowthFinding(curve, caveat=_describe_omissions(curve, len(usable_rows)))
     if fit is not None:
         finding = finding._replace(formula=fit.formula, growth=fit.growth, doubt=fit.doubt)
     law = curve.declared_growth
     if law is None:
         return finding
 
-    theory, agrees = _compare_with_law(law, curve, usable, fit)
+    theory, agrees = _compare_with_law(law, curve, usable_rows, fit)
     is_confirmed = agrees and law.kind != AT_MOST  # An upper bound confirms no growth rate.
     if finding.growth and is_confirmed:
         # The theory confirms the fit, which rules out whatever else the noise might hide.
@@ -157,27 +157,29 @@ def _compare_with_formula(
     They disagree if any mean is too far off. To agree, at least half of them must also be precise
     enough to confirm the formula. The verdict is None if the data is inconclusive.
     """
-    comparable = [(row, summary) for row, summary in measured if _expected(law, row) is not None]
-    if not comparable:
+    comparable_rows = [
+        (row, summary) for row, summary in measured if _expected_value(law, row) is not None
+    ]
+    if not comparable_rows:
         return None, ""
 
-    excesses = [_excess(law, row, summary, _ALLOWED_MARGINS) for row, summary in comparable]
+    excesses = [_excess(law, row, summary, _ALLOWED_MARGINS) for row, summary in comparable_rows]
     worst_excess = max(excesses)
     if worst_excess > 0:
-        row, summary = comparable[excesses.index(worst_excess)]
+        row, summary = comparable_rows[excesses.index(worst_excess)]
         where = f"n = {row.point.config.devices}"
         if curve.axis != DEVICES:
             where += f", {curve.axis} {format_option_value(curve.axis_value(row))}"
         agrees = None if summary.runs == 1 else False  # One run says nothing about a mean.
-        return agrees, f" ({summary.mean:.4g}, not {_expected(law, row):.4g}, for {where})"
+        return agrees, f" ({summary.mean:.4g}, not {_expected_value(law, row):.4g}, for {where})"
 
-    confirming = sum(_confirms_law(law, row, summary) for row, summary in comparable)
-    if 2 * confirming >= len(comparable):
+    confirming_count = sum(_confirms_law(law, row, summary) for row, summary in comparable_rows)
+    if 2 * confirming_count >= len(comparable_rows):
         return True, ""
     return None, " (use more seeds to compare)"
 
 
-def _expected(law: CostLaw, row: PointResults) -> float | None:
+def _expected_value(law: CostLaw, row: PointResults) -> float | None:
     """Return the value that a law predicts for a row's number of devices, if any."""
     return law.evaluate(row.point.config.devices)
 
@@ -188,7 +190,7 @@ def _excess(law: CostLaw, row: PointResults, summary: Summary, margins: float) -
     The allowance is the law's tolerance plus `margins` times the margin of error of the mean. If
     the law is an upper bound, only a mean above it deviates.
     """
-    expected = _expected(law, row) or 0.0
+    expected = _expected_value(law, row) or 0.0
     deviation = summary.mean - expected
     if law.kind != AT_MOST:
         deviation = abs(deviation)
@@ -201,7 +203,7 @@ def _confirms_law(law: CostLaw, row: PointResults, summary: Summary) -> bool:
 
     Merely overlapping is no evidence, because a wide interval overlaps with any law.
     """
-    expected = _expected(law, row) or 0.0
+    expected = _expected_value(law, row) or 0.0
     # Taking one margin of error off the allowance tests the end of the interval that is worst off.
     excess_at_far_end = _excess(law, row, summary, margins=-1)
     return excess_at_far_end <= _ABOUT_TOLERANCE * abs(expected)

@@ -146,7 +146,7 @@ def fit_growth_rate(
 def _fit_table(sizes: Array, runs: Array) -> GrowthFit:
     """Fit a table with a row per size and a column per seed, in which NaN marks a failed run."""
     if len(sizes) <= formulas.SPARE_SIZES:
-        return _too_few_sizes(len(sizes))
+        return _report_too_few_sizes(len(sizes))
     sample = NoisyMeans(sizes, runs)
     formula = formulas.find_exact_formula(sizes, sample.means, sample.granularity)
     # Noisy means of integers can lie on a line by chance, but hardly at many sizes.
@@ -157,22 +157,23 @@ def _fit_table(sizes: Array, runs: Array) -> GrowthFit:
     is_polynomial = is_exact and _is_polynomial(formula) and has_enough_sizes
     min_ratio = MIN_SIZE_RATIO_POLYNOMIAL if is_polynomial else MIN_SIZE_RATIO
     if sizes[-1] < min_ratio * sizes[0]:
-        return _too_narrow_range(sizes)
+        return _report_narrow_range(sizes)
     if is_exact:
         return _classify_exact_formula(formula, sample)
     if not has_enough_sizes:
-        return _too_few_sizes(len(sizes))
+        return _report_too_few_sizes(len(sizes))
     return _fit_inexact_means(sample)
 
 
-def _too_few_sizes(count: int) -> GrowthFit:
+def _report_too_few_sizes(count: int) -> GrowthFit:
+    """Return the inconclusive result for an experiment that has only `count` sizes."""
     noun = "size" if count == 1 else "sizes"
     return _cannot_tell(f"from {count} {noun}: measure at least {MIN_SIZES}", RATE_INDICES)
 
 
-def _too_narrow_range(sizes: Array) -> GrowthFit:
+def _report_narrow_range(sizes: Array) -> GrowthFit:
     """Return the result for sizes that are too close together, with a range that would do."""
-    target = _round_sizes_from(2 * MIN_SIZE_RATIO * sizes[0])[0]
+    target = _list_round_sizes(2 * MIN_SIZE_RATIO * sizes[0])[0]
     advice = f"up to {target}"
     if len(sizes) < MIN_SIZES:
         advice = f"{MIN_SIZES} sizes or more, {advice}"
@@ -199,7 +200,11 @@ def _classify_exact_formula(formula: formulas.Formula, sample: NoisyMeans) -> Gr
 
 
 def _fit_inexact_means(sample: NoisyMeans) -> GrowthFit:
-    """Fit means that have no exact formula: by statistical tests, or else as rounded values."""
+    """Return the growth rate of means that follow no exact formula.
+
+    Means that fall steadily have no rate. Any others go through the statistical tests. If these are
+    inconclusive and the means are noise-free integers, a rounded formula may still decide.
+    """
     if _moves_steadily(sample, sign=-1):
         if sample.is_repeated:
             return _no_rate_fits("it decreases")
@@ -352,9 +357,11 @@ def _rival_family(rate: int, favorite: int, sizes: Array) -> list[Array]:
 def _report_contenders(
     sample: NoisyMeans, favorite: int, contenders: dict[int, FittedCurve], closest: _FittedDecoy
 ) -> GrowthFit:
-    """Say which rates the data cannot separate, and what to measure next.
+    """Return an inconclusive result that names the remaining rates, and what to measure next.
 
-    `contenders` has the fitted curves of the favorite and of the rivals that were not rejected.
+    `contenders` has the fitted curves of the `favorite` rate and of the rivals that were not
+    rejected. `closest` is the best-fitting curve that has none of the rates. If it is steeper than
+    n² and fits much better, it is named as the rival instead.
     """
     is_much_closer = STEEPER_MISFIT_RATIO * closest.curve.misfit < contenders[favorite].misfit
     if closest.decoy.rejection_reason == GROWS_FASTER and is_much_closer:
@@ -368,7 +375,11 @@ def _report_contenders(
 
 
 def _describe_contenders(rates: Iterable[int]) -> str:
-    """Complete "cannot tell ...". It lists all rates or none, so the true one is never omitted."""
+    """Return the words that follow "cannot tell", such as "# from # log #".
+
+    If there are too many `rates` to list, none is named, because a partial list could omit the true
+    rate. ``#`` stands for the variable.
+    """
     symbols = [GROWTH_SYMBOLS[rate] for rate in sorted(rates)]
     if len(symbols) > _MAX_LISTED_RATES:
         return "which growth rate it is"
@@ -426,7 +437,12 @@ def _fit_with_free_lower_term(sample: NoisyMeans, rate: int) -> FittedCurve:
 
 
 def _check_square_root(sample: NoisyMeans, best: FittedCurve, fit: GrowthFit) -> GrowthFit:
-    """Withdraw or qualify the answer √n if a line plus a logarithm could look the same."""
+    """Return the result `fit`, which says √n, unless a line plus a logarithm could look the same.
+
+    `best` is the fitted √n curve. If a mostly linear mix of the two is not ruled out, the result
+    becomes inconclusive. If only some other mix is not ruled out in noisy data, the result gets a
+    doubt.
+    """
     line = BASIC_TERMS[LINEAR].evaluate(sample.sizes)
     logarithm = BASIC_TERMS[LOGARITHMIC].evaluate(sample.sizes)
     linear_part = LINEAR_SHARE * line / np.ptp(line)
@@ -443,10 +459,14 @@ def _check_square_root(sample: NoisyMeans, best: FittedCurve, fit: GrowthFit) ->
 
 
 def _fit_constant(sample: NoisyMeans, best: FittedCurve) -> GrowthFit:
-    """Decide whether means without a trend are constant. `best` is the best growing curve."""
-    flat = sample.fit([])
-    level = float(flat.values[0] / sample.weights[0])
-    if _has_large_ripples(sample, flat, scale=abs(level)):
+    """Return the result for means without a trend: constant, or the reason why that is unclear.
+
+    The means count as constant if they are regular, the noise cannot hide much growth, and they do
+    not seem to decrease. `best` is the best fit among the growing curves.
+    """
+    flat_curve = sample.fit([])
+    level = float(flat_curve.values[0] / sample.weights[0])
+    if _has_large_ripples(sample, flat_curve, scale=abs(level)):
         has_independent_repeats = sample.is_repeated and not sample.is_correlated
         if has_independent_repeats and sample.has_lack_of_fit(best, P_REFUTED):
             return _no_rate_fits("it goes up and down")
@@ -454,15 +474,15 @@ def _fit_constant(sample: NoisyMeans, best: FittedCurve) -> GrowthFit:
 
     advice = _advise_more_data(sample)
     loosest_bound = FLATNESS_BOUNDS[-1]
-    if hidden := _rates_hidden_by_noise(sample, flat, loosest_bound * abs(level)):
-        return _cannot_tell(f"a constant from slow growth: {advice}", [CONSTANT, *hidden])
+    if hidden_rates := _rates_hidden_by_noise(sample, flat_curve, loosest_bound * abs(level)):
+        return _cannot_tell(f"a constant from slow growth: {advice}", [CONSTANT, *hidden_rates])
     if sample.p_value(sample.fit([1 / sample.sizes]), rival=[]) < P_SUSPECT:
         return _cannot_tell(f"a constant from a decreasing curve: {advice}", [CONSTANT])
 
     tightest_bound = min(
         bound
         for bound in FLATNESS_BOUNDS
-        if not _rates_hidden_by_noise(sample, flat, bound * abs(level))
+        if not _rates_hidden_by_noise(sample, flat_curve, bound * abs(level))
     )
     fit = _report_formula([(level, BASIC_TERMS[CONSTANT])], sample, exactly=False)
     return fit._replace(doubt=f"the noise may hide growth by up to {100 * tightest_bound:g} %")
@@ -474,17 +494,19 @@ def _rates_hidden_by_noise(sample: NoisyMeans, flat: FittedCurve, growth: float)
     This is an equivalence test. Its null hypothesis is that the means do rise that much, and it is
     rejected if the observed slope is significantly smaller.
     """
-    hidden = []
+    hidden_rates = []
     for rate in _GROWING_RATES:
         curve = BASIC_TERMS[rate].evaluate(sample.sizes)
+        # Scale the term to rise by 1 in total, and then remove its constant part.
         unit_rise = curve / np.ptp(curve) * sample.weights
-        centered = fit_nonnegative(unit_rise, [], sample.weights).residuals
-        length = float(np.linalg.norm(centered))
-        observed = abs(centered @ sample.weighted_means) / length
-        shortfall = growth * length - observed
-        if sample.tail_probability(shortfall, centered / length, flat) > P_SUSPECT:
-            hidden.append(rate)
-    return hidden
+        centered_rise = fit_nonnegative(unit_rise, [], sample.weights).residuals
+        length = float(np.linalg.norm(centered_rise))
+        observed_rise = abs(centered_rise @ sample.weighted_means) / length
+        # How far the means fall short of the rise that the null hypothesis predicts.
+        shortfall = growth * length - observed_rise
+        if sample.tail_probability(shortfall, centered_rise / length, flat) > P_SUSPECT:
+            hidden_rates.append(rate)
+    return hidden_rates
 
 
 def _has_large_ripples(sample: NoisyMeans, curve: FittedCurve, scale: float) -> bool:
@@ -520,11 +542,15 @@ def _approximate_formula(sample: NoisyMeans, rate: int, best: FittedCurve) -> fo
 
 
 def _advise_separating_size(sample: NoisyMeans, contenders: dict[int, FittedCurve]) -> str:
-    """Advise how far to measure so that only one contender remains, whichever is the true one."""
+    """Return advice on how to tell the remaining rates apart, such as "measure up to 200".
+
+    `contenders` has the fitted curve of each rate. The advised size is large enough whichever rate
+    is the true one. If there is no such size, the advice is to collect more data.
+    """
     if CONSTANT in contenders:
         return _advise_more_data(sample)
     largest = sample.sizes[-1]
-    for size in _round_sizes_from(2 * largest):
+    for size in _list_round_sizes(2 * largest):
         if size > MAX_ADVICE_FACTOR * largest:
             break
         if all(
@@ -581,13 +607,16 @@ def _advise_more_data(sample: NoisyMeans) -> str:
 
 
 def _advise_larger_sizes(sample: NoisyMeans) -> str:
-    """Advise sizes at least four times as large, for cases with no estimate of what is needed."""
-    target = _round_sizes_from(4 * sample.sizes[-1])[0]
+    """Return advice such as "measure up to 200", for at least four times the largest size."""
+    target = _list_round_sizes(4 * sample.sizes[-1])[0]
     return f"measure up to {target}"
 
 
-def _round_sizes_from(minimum: float) -> list[int]:
-    """Return the numbers 1, 2, 5, 10, 20, 50 and so on, starting at `minimum`, for four decades."""
+def _list_round_sizes(minimum: float) -> list[int]:
+    """Return the round sizes (1, 2, 5, 10, 20, 50 and so on) that are at least `minimum`.
+
+    The list is ascending, and spans up to four powers of ten.
+    """
     decade = int(np.log10(minimum))
     sizes = (digit * 10**power for power in range(decade, decade + 4) for digit in (1, 2, 5))
     return [size for size in sizes if size >= minimum]

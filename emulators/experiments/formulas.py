@@ -159,10 +159,16 @@ def _solve_exactly(
 
 
 def _is_sawtooth(formula: Formula, values: Array) -> bool:
-    """Return whether the terms combine into a sawtooth, as ⌈n/2⌉ - ⌊n/2⌋ and n - 5⌈√n⌉ do."""
+    """Return whether a formula oscillates instead of growing, as ⌈n/2⌉ - ⌊n/2⌋ and n - 5⌈√n⌉ do.
+
+    It does if its fastest-growing terms have opposite signs, or if it has a rounded term and its
+    `values` decrease somewhere.
+    """
     rate = leading_rate(formula)
-    leading = [coefficient for coefficient, term in formula if term.growth_rate == rate]
-    if min(leading) < 0 < max(leading):
+    leading_coefficients = [
+        coefficient for coefficient, term in formula if term.growth_rate == rate
+    ]
+    if min(leading_coefficients) < 0 < max(leading_coefficients):
         return True
     has_rounded_term = any(term.is_rounded for _, term in formula)
     return has_rounded_term and bool(np.diff(values).min() < -FLOAT_TOLERANCE)

@@ -47,20 +47,20 @@ class ExperimentJournal:
 
         These runs are discarded if `anew` is true, or if a file that they used has changed.
         """
-        finished = [] if anew else list(self._read_runs())
-        self._recorded_uses = {use for _, _, sample in finished for use in sample.uses}
+        finished_runs = [] if anew else list(self._read_runs())
+        self._recorded_uses = {use for _, _, sample in finished_runs for use in sample.uses}
         if not self._recorded_uses or changed_paths(self._recorded_uses):
-            finished = []
+            finished_runs = []
             self._recorded_uses = set()
         with contextlib.suppress(OSError):
             self._path.parent.mkdir(exist_ok=True)
-            if finished:
+            if finished_runs:
                 self._append(b"\n")  # The interruption may have left half a line.
             else:
                 self._path.write_bytes(self._header + b"\n")
             self.is_saved = True
-            self._has_runs = bool(finished)
-        return finished
+            self._has_runs = bool(finished_runs)
+        return finished_runs
 
     def add(self, done: CompletedSample) -> None:
         """Append a finished run, with the files that it used and that no earlier run has listed.

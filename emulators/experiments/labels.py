@@ -8,7 +8,10 @@ _ELLIPSIS = "…"
 
 
 def shorten_labels(names: Sequence[str], letters: int) -> list[str]:
-    """Shorten each name to at most `letters` characters. If two become equal, number them all."""
+    """Shorten each name to at most `letters` characters.
+
+    If two labels become equal, a number is appended to every label, beyond that length.
+    """
     labels = [_shorten(name, names, letters) for name in names]
     if len(set(labels)) == len(labels):
         return labels
@@ -16,7 +19,11 @@ def shorten_labels(names: Sequence[str], letters: int) -> list[str]:
 
 
 def _shorten(name: str, all_names: Sequence[str], width: int) -> str:
-    """Cut a name to `width`, around the position where it departs from the most similar name."""
+    """Shorten a name to `width` characters, keeping the part that distinguishes it.
+
+    The label is centered on the first position where the name differs from the most similar of
+    `all_names`. An ellipsis marks each end that was cut off.
+    """
     if len(name) <= width:
         return name
     prefix_lengths = [_common_prefix_length(name, other) for other in all_names if other != name]

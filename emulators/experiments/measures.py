@@ -128,7 +128,10 @@ class MeasureReader:
     chains: CausalChainMeter
 
     def __init__(self, measures: Sequence[str], own: Mapping[str, Measure]) -> None:
-        """Prepare the observers and checks that the `measures` need."""
+        """Prepare the observers and checks that the `measures` need.
+
+        `own` has the measures that the lecture declares, by name.
+        """
         self._measures = measures
         self._lecture_measures = own
         self._trace = Trace()
@@ -139,15 +142,15 @@ class MeasureReader:
         self.warnings: dict[str, str] = {}
 
         names = [name for measure in measures for name in split_ratio(measure)]
-        declared = [own[name] for name in names if name in own]
-        self.checks = [measure.checks for measure in declared if measure.checks]
+        declared_measures = [own[name] for name in names if name in own]
+        self.checks = [measure.checks for measure in declared_measures if measure.checks]
         # Observers slow the run down, so most are attached only when a measure needs them.
         self.observers: list[object] = [self.requests]
         if MESSAGES_PER_ENTRY in names:
             self.observers.append(self.entry_cost)
         if "hops" in names:
             self.observers.append(self.chains)
-        if declared:
+        if declared_measures:
             self.observers.append(self._trace)
 
     def read(self, result: Result) -> dict[str, float]:

@@ -97,7 +97,11 @@ def fit_nonnegative(target: Array, curves: Sequence[Array], weights: Array) -> F
 
 
 def _find_granularity(values: Array) -> float:
-    """Return the greatest common divisor of the steps between integers, or 0 for other values."""
+    """Return the step by which integer values differ: the greatest common divisor of their gaps.
+
+    The result is 1 if there are fewer than three distinct values, and 0 if the values are not all
+    integers.
+    """
     are_integers = np.abs(values).max() < 1 / EPSILON and (values == values.round()).all()
     if not are_integers:
         return 0.0
@@ -194,17 +198,17 @@ class NoisyMeans:
         curves that contribute least are dropped one after another.
         """
         max_parameters = len(self.sizes) - SPARE_SIZES
-        fitted = fit_nonnegative(self.weighted_means, curves, self.weights)
-        while fitted.basis.shape[1] > max_parameters:
-            contributions = fitted.factors * np.ptp(curves, axis=1)
-            smallest = contributions[contributions > 0].min()
+        fitted_curve = fit_nonnegative(self.weighted_means, curves, self.weights)
+        while fitted_curve.basis.shape[1] > max_parameters:
+            contributions = fitted_curve.factors * np.ptp(curves, axis=1)
+            min_contribution = contributions[contributions > 0].min()
             # A dropped curve is zeroed and not removed, so that `factors` keeps its positions.
             curves = [
-                curve if contribution > smallest else np.zeros_like(curve)
+                curve if contribution > min_contribution else np.zeros_like(curve)
                 for curve, contribution in zip(curves, contributions, strict=True)
             ]
-            fitted = fit_nonnegative(self.weighted_means, curves, self.weights)
-        return fitted
+            fitted_curve = fit_nonnegative(self.weighted_means, curves, self.weights)
+        return fitted_curve
 
     def gap(self, curve: FittedCurve, rival: Sequence[Array]) -> Array:
         """Return the part of a fitted curve that no member of a rival family can imitate."""

@@ -89,7 +89,7 @@ class ExperimentPlan:
 
     @property
     def constants(self) -> list[str]:
-        """The names of the constants that ``--set`` changes."""
+        """The names of the program's constants that are changed with ``--set``."""
         options = self.points[0].options
         return [name for name, arguments in options.items() if "--set" in arguments]
 

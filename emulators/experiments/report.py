@@ -42,8 +42,8 @@ def format_heading(results: ExperimentResults) -> str:
 def option_columns(results: ExperimentResults) -> list[str]:
     """Return the options that have a column: those that vary, the devices, and all constants."""
     plan = results.plan
-    shown = {*plan.varied_options, DEVICES, *plan.constants}
-    return [name for name in plan.values if name in shown]
+    shown_options = {*plan.varied_options, DEVICES, *plan.constants}
+    return [name for name in plan.values if name in shown_options]
 
 
 def table_cells(results: ExperimentResults) -> list[list[str]]:
@@ -94,7 +94,11 @@ def align_columns(cells: Sequence[Sequence[str]], to_the_left: bool = False) -> 
 
 
 def _format_mean(row: PointResults, measure: str, summary: Summary | None) -> str:
-    """Format a mean with its confidence interval, in parentheses if all runs of the row failed."""
+    """Return the cell that shows a measure's mean and its confidence interval.
+
+    The text is in parentheses if all runs of the row failed. Without a `summary`, the cell is
+    empty, or says that the property was not checked.
+    """
     if summary is None:
         return NOT_CHECKED if measure in row.tallies else ""
     if row.is_proportion(measure):
@@ -123,11 +127,15 @@ def _format_range(summary: Summary | None) -> str:
 
 
 def _format_failed_count(row: PointResults) -> str:
+    """Return a cell such as "3 of 10", or an empty cell if no run of the row has failed."""
     return f"{row.failed_count} of {len(row.samples)}" if row.failed_count else ""
 
 
 def _format_cut_short_count(results: ExperimentResults, row: PointResults) -> str:
-    """Say how many runs of a row a limit has stopped, if that distorts any measure."""
+    """Return a cell such as "3 of 10": how many runs of a row a limit has stopped.
+
+    The cell is empty if the limit distorts no measure.
+    """
     if not results.is_cut_short(row):
         return ""
     count = sum(1 for sample in row.samples.values() if sample.limit)
@@ -148,16 +156,16 @@ def verdict_lines(results: ExperimentResults) -> Iterator[str]:
 
 def bad_run_lines(results: ExperimentResults) -> Iterator[str]:
     """Yield lines for runs that failed or violated a property, with the commands to repeat them."""
-    listed = results.select_bad_runs(MAX_LISTED_BAD_RUNS)
-    for run in listed:
+    listed_runs = results.select_bad_runs(MAX_LISTED_BAD_RUNS)
+    for run in listed_runs:
         point = describe_point(run.point, results.plan.varied_options)
         label = f"{point}, seed {run.seed}" if point else f"seed {run.seed}"
         yield replace_unprintable(f"{label}: {run.problem}")
         if run.command:
             yield f"    {run.command}"
-    omitted = len(results.bad_runs) - len(listed)
-    if omitted > 0:
-        yield f"… and {omitted:,} more such runs, which --csv and --json list"
+    omitted_count = len(results.bad_runs) - len(listed_runs)
+    if omitted_count > 0:
+        yield f"… and {omitted_count:,} more such runs, which --csv and --json list"
 
 
 def growth_rate_lines(
@@ -208,18 +216,19 @@ def warning_lines(results: ExperimentResults) -> Iterator[str]:
         already_explained = {measure for measure, _ in warning_counts}
         yield from _absent_measure_warnings(results, already_explained)
     for measure in results.measures:
-        missing = sum(row.count_missing(measure) for row in results.rows)
-        already_reported = warning_counts[measure, NOT_FINITE_WARNING]
-        if missing > already_reported:
+        missing_count = sum(row.count_missing(measure) for row in results.rows)
+        reported_count = warning_counts[measure, NOT_FINITE_WARNING]
+        if missing_count > reported_count:
             yield (
-                f"{missing:,} of {runs:,} runs have no {measure}, and do not count toward its mean"
+                f"{missing_count:,} of {runs:,} runs have no {measure}, "
+                "and do not count toward its mean"
             )
-    yield from _load_warnings(results)
+    yield from _warnings_about_load_option(results)
     yield from _misspelled_law_warnings(results)
     for todo in results.todos:
         yield format_not_implemented(todo)
-    if failed := sum(row.failed_count for row in results.rows):
-        line = f"{failed:,} of {runs:,} runs failed, and do not count"
+    if failed_count := sum(row.failed_count for row in results.rows):
+        line = f"{failed_count:,} of {runs:,} runs failed, and do not count"
         if any(row.all_failed for row in results.rows):
             line += "; where all failed, brackets show how far they got"
         yield line
@@ -228,7 +237,11 @@ def warning_lines(results: ExperimentResults) -> Iterator[str]:
 def _absent_measure_warnings(
     results: ExperimentResults, already_explained: set[str]
 ) -> Iterator[str]:
-    """Explain why a requested measure has no column, or is hidden by a property of its name."""
+    """Yield a warning for each requested measure that the table does not show.
+
+    Such a measure either has no value, or is hidden by a property of the same name. A measure
+    without a value is skipped if it is in `already_explained`.
+    """
     accounted_for = {*results.measures, MESSAGES_BY_CLASS, *already_explained}
     for measure in results.plan.measures:
         if measure in results.properties and measure in results.measures:
@@ -241,7 +254,7 @@ def _absent_measure_warnings(
         yield f"{measure} is left out: {reason}"
 
 
-def _load_warnings(results: ExperimentResults) -> Iterator[str]:
+def _warnings_about_load_option(results: ExperimentResults) -> Iterator[str]:
     """Warn if ``--load`` has no effect, or if the load is low without the user asking for that.
 
     Measuring the messages per entry implies low load, which affects all other columns too.
@@ -262,9 +275,9 @@ def _load_warnings(results: ExperimentResults) -> Iterator[str]:
 
 def _misspelled_law_warnings(results: ExperimentResults) -> Iterator[str]:
     """Warn if the lecture declares a cost for an unknown measure that resembles a measured one."""
-    declared = {name for row in results.rows for name in row.point.declared.laws}
-    known = {*BUILTIN_MEASURES, *results.plan.lecture_measures, *results.measures}
-    for name in sorted(declared - known):
+    declared_measures = {name for row in results.rows for name in row.point.declared.laws}
+    known_measures = {*BUILTIN_MEASURES, *results.plan.lecture_measures, *results.measures}
+    for name in sorted(declared_measures - known_measures):
         if suggestion := closest_match(name, results.measures, cutoff=0.85):
             yield (
                 f"The lecture declares an expected cost for {name!r}, which is not measured; is "

@@ -142,11 +142,14 @@ class PointResults:
         return [1.0 if outcome == HOLDS else 0.0 for outcome in outcomes]
 
     def count_missing(self, measure: str) -> int:
-        """Count the runs that did not fail, but lack a measure that other runs of the row have."""
+        """Count the runs that did not fail, but have no value for a measure.
+
+        The result is 0 if none of these runs has a value, since the measure then does not apply.
+        """
         pairs = zip(self.samples.values(), self.values(measure), strict=True)
         values = [value for sample, value in pairs if not sample.failure]
-        missing = values.count(None)
-        return 0 if missing == len(values) else missing
+        missing_count = values.count(None)
+        return 0 if missing_count == len(values) else missing_count
 
     def summary(self, measure: str) -> Summary | None:
         """Return the mean and confidence interval of a measure, or None if no run has a value."""
@@ -183,14 +186,14 @@ class MeasuredCurve:
     @cached_property
     def measured_rows(self) -> list[tuple[PointResults, Summary]]:
         """The rows that have a meaningful mean, with their summaries. A numeric axis is sorted."""
-        measured = []
+        rows_with_summary = []
         for row in self.rows:
             summary = row.summary(self.measure) if row.has_mean(self.measure) else None
             if summary is not None:
-                measured.append((row, summary))
+                rows_with_summary.append((row, summary))
         if all(is_number(self.axis_value(row)) for row in self.rows):
-            measured.sort(key=lambda pair: self.axis_value(pair[0]))
-        return measured
+            rows_with_summary.sort(key=lambda pair: self.axis_value(pair[0]))
+        return rows_with_summary
 
     @property
     def is_proportion(self) -> bool:
@@ -199,7 +202,11 @@ class MeasuredCurve:
 
     @property
     def declared_growth(self) -> CostLaw | None:
-        """The cost that the lecture declares, if all rows share it and it applies to this axis."""
+        """The cost that the lecture declares for this measure, or None.
+
+        It is also None if the rows declare different costs, or if the cost does not apply to this
+        axis.
+        """
         texts = {row.point.declared.laws.get(self.measure) for row in self.rows}
         if len(texts) > 1:
             return None
@@ -287,8 +294,8 @@ class ExperimentResults:
             for row_index, runs in enumerate(runs_by_row)
             for rank in range(len(runs))
         )
-        selected = sorted((row_index, rank) for rank, row_index in candidates[:most])
-        return [runs_by_row[row_index][rank] for row_index, rank in selected]
+        positions = sorted((row_index, rank) for rank, row_index in candidates[:most])
+        return [runs_by_row[row_index][rank] for row_index, rank in positions]
 
     def is_cut_short(self, row: PointResults) -> bool:
         """Return whether a limit has cut runs of a row short, so that a measure is too small."""
@@ -309,12 +316,14 @@ class ExperimentResults:
     @cached_property
     def measures(self) -> list[str]:
         """The requested measures that have a value, with ``messages_by_class`` expanded."""
-        available = {name for sample in self.samples for name in sample.values} | {FAILURE_RATE}
+        available_measures = {name for sample in self.samples for name in sample.values} | {
+            FAILURE_RATE
+        }
         measures: list[str] = []
         for name in self.plan.measures:
             if name == MESSAGES_BY_CLASS:
-                measures += sorted(filter(counts_message_class, available))
-            elif name in available:
+                measures += sorted(filter(counts_message_class, available_measures))
+            elif name in available_measures:
                 measures.append(name)
         return list(dict.fromkeys(measures))
 
@@ -343,11 +352,11 @@ class ExperimentResults:
     def heading(self) -> str:
         """What was run, as in ``Lecture 42, Largest: sync network``."""
         config = self.plan.points[0].config
-        varied = self.plan.varied_options
+        varied_options = self.plan.varied_options
         conditions = []
-        if "type" not in varied:
+        if "type" not in varied_options:
             conditions.append(f"{config.type} network")
-        if self.has_load and "load" not in varied:
+        if self.has_load and "load" not in varied_options:
             conditions.append(_LOAD_DESCRIPTIONS[config.load])
         parts = (self._describe_programs(), ", ".join(conditions))
         return ": ".join(part for part in parts if part)

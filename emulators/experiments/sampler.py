@@ -84,7 +84,11 @@ class Sampler:
 
 
 def _build_sample(result: Result, reader: MeasureReader, property_count: int) -> Sample:
-    """Build the sample of a finished run, with verdicts for its first `property_count` checks."""
+    """Build the sample of a finished run.
+
+    It has verdicts only for the first `property_count` properties, which the user asked to check.
+    Any later properties are there only because a measure needs them.
+    """
     emulator = result.emulator
     values = reader.read(result)
     sample = Sample(

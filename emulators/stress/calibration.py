@@ -113,13 +113,13 @@ def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
     """
     config = replace(model.config, seed=0)
     checked_trial = Trial(config, program).build()  # never run: it only describes the properties
-    unchecked = replace(config, checks=(), max_messages=_MAX_MESSAGES)
+    unchecked_config = replace(config, checks=(), max_messages=_MAX_MESSAGES)
 
     probe = _FaultFreeProbe(builds_catalog="byzantine" in model.faults)
-    trial = Trial(unchecked, program, adversary=probe).build()
+    trial = Trial(unchecked_config, program, adversary=probe).build()
     defect = trial.run()
     is_too_slow = defect is not None and defect.is_costly
-    waits = {} if is_too_slow else _measure_waits(unchecked, program)
+    waits = {} if is_too_slow else _measure_waits(unchecked_config, program)
 
     run = trial.emulator
     assert run.fault_injector is not None
@@ -169,13 +169,19 @@ def _median_wait(waits: Mapping[int, list[float]], victims: Sequence[int]) -> fl
 
 
 def _longest_wait_by_class(waits: Mapping[int, list[float]], trial: Trial) -> dict[str, float]:
-    """Return the longest wait for each class of the trial's devices, omitting those without any."""
-    longest: dict[str, float] = {}
+    """Return the longest wait, in seconds, for each class of the trial's devices.
+
+    `waits` has the pauses between the sends of each device. A class whose devices never wait is
+    omitted, and no result is below `_MIN_CLASS_TIMEOUT_SECONDS`.
+    """
+    longest_by_class: dict[str, float] = {}
     for device, device_waits in waits.items():
         if device_waits:
             name = type(trial.emulator.device_at(device)).__name__
-            longest[name] = max(longest.get(name, _MIN_CLASS_TIMEOUT_SECONDS), *device_waits)
-    return longest
+            longest_by_class[name] = max(
+                longest_by_class.get(name, _MIN_CLASS_TIMEOUT_SECONDS), *device_waits
+            )
+    return longest_by_class
 
 
 class _FaultFreeProbe(Adversary):
@@ -211,11 +217,11 @@ class _FaultFreeProbe(Adversary):
         self._operations.note_receive(event)
 
     def on_invoke(self, event: RawEvent) -> None:
-        """Wait for the answer to an operation."""
+        """Start tracking a client's operation, so that its answer can be recognized later."""
         self._operations.note_invoke(event)
 
     def on_respond(self, event: RawEvent) -> None:
-        """Learn what an answer looks like, and that this device is a client."""
+        """If a message has answered this operation, record its kind and mark the client."""
         _, _, client, _ = event
         answer = self._operations.close(client)
         if answer is not None:

@@ -37,10 +37,14 @@ PLACEHOLDER_CAUSE = Cause(device=-1, source="", item=None)
 
 
 def list_causes(config: RunConfig, faulty_messages: Iterable[MessageName]) -> list[Cause]:
-    """Return everything that may be removed from a run with a shared clock, after a placeholder.
+    """Return the faults, actions and cues that the shrinker may remove from a run.
 
-    If the attack has no fault for one of the `faulty_messages`, the network's random draws caused
-    it. The causes come in groups, each of which `minimize` first tries to remove as a whole.
+    `faulty_messages` names the messages that were lost, duplicated or changed. If the attack has no
+    fault for such a message, a random draw of the network caused it, and that draw is listed
+    instead.
+
+    The list starts with a placeholder, because `minimize` never removes the first item. The causes
+    come in groups, each of which `minimize` first tries to remove as a whole.
     """
     attack = config.attack or Attack()
     network = config.network or Network()

@@ -83,7 +83,11 @@ class ChannelTracker:
         ]
 
     def next_deliverable(self, envelope: RawEnvelope) -> RawEnvelope:
-        """Return the message itself, or the oldest one on its channel if that has to come first."""
+        """Return the message to deliver next in order to make progress toward `envelope`.
+
+        If FIFO order keeps `envelope` from arriving now, that is the oldest undelivered message on
+        its channel. Otherwise it is `envelope` itself.
+        """
         if self.may_arrive(envelope):
             return envelope
         overtaken = self._overtaken_by(envelope)

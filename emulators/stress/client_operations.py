@@ -19,7 +19,10 @@ class OpenOperations:
         self._last_received: dict[int, RawEnvelope] = {}
 
     def note_invoke(self, event: RawEvent) -> None:
-        """Open an operation, unless it only monitors a value."""
+        """Record that a client has started an operation.
+
+        A quiet invocation only monitors a value, so it does not count as an open operation.
+        """
         _, _, client, invocation = event
         self._last_received.pop(client, None)
         if invocation.is_quiet:
@@ -34,7 +37,11 @@ class OpenOperations:
             self._last_received[device] = envelope
 
     def close(self, client: int) -> RawEnvelope | None:
-        """Close a client's operation, and return its answer if it has needed one."""
+        """Close a client's operation, and return the message that answered it.
+
+        That is the last message received from another device during the operation, or None if there
+        was no such message.
+        """
         self.by_client.pop(client, None)
         return self._last_received.pop(client, None)
 

@@ -100,11 +100,11 @@ def shrink_failure(
     effort: int = DEFAULT_SHRINK_EFFORT,
     go_on: ShouldContinue = lambda: True,
 ) -> StressCounterexample | None:
-    """Return a small counterexample for a failure that a search has found.
+    """Return a small counterexample for the failure `found`, or None if it does not recur.
 
-    The models of the runner `attacker` that are smaller than the failure's own are searched for the
-    same defect. `go_on` is called before each run, and ends the shrinking by returning False. The
-    result is None if the run does not fail when it is repeated.
+    `attacker` is the runner of the search. Those of its models that are smaller than the failure's
+    model are searched for the same defect. `effort` is the budget, in scheduler steps. `go_on` is
+    called before each run, and ends the shrinking by returning False.
     """
     original = Shrinker(found.model, attacker.program).reproduce(found.config)
     if original is None:
@@ -122,10 +122,12 @@ def shrink_run(
 ) -> StressCounterexample | None:
     """Return a small counterexample for the run of a configuration, or None if it does not fail.
 
-    `bounds` are keywords of `models_of`, and `confirms` is as for `Shrinker`. The result has no
-    kind of fault that the original run lacks, except delays if the algorithm must survive those.
-    `go_on` is called before each run, and ends the shrinking by returning False.
-    Raises `UsageError` if the program cannot be run.
+    `effort` is the budget, in scheduler steps. `go_on` is called before each run, and ends the
+    shrinking by returning False. If `confirms` is given, a smaller run counts only if it also
+    passes that test. `bounds` are passed on to `models_of`.
+
+    The result has no kind of fault that the original run lacks, except delays if the algorithm must
+    survive those. Raises `UsageError` if the program cannot be run.
     """
     config = replace(config, checks=resolve_check_names(config))
     if config.attack is not None and not config.attack.stays_open:
@@ -137,7 +139,8 @@ def shrink_run(
         return None
     faults = model.faults & {"delay", *original.size.faults}
     model = replace(model, faults=faults, rank=(config.devices, _LAST_RANK))
-    runner = SeriesRunner([*_alternative_models(config, model, original, bounds), model])
+    alternatives = _alternative_models(config, model, original, bounds)
+    runner = SeriesRunner([*alternatives, model])
     return _Minimizer(original, model, runner, go_on, confirms).minimize(effort)
 
 
@@ -187,7 +190,10 @@ def _alternative_models(
 
 
 def _without_decisions(config: RunConfig) -> RunConfig:
-    """Return a configuration without what makes it one particular run. Its workload stays fixed."""
+    """Return the configuration without the faults and decisions of one particular run.
+
+    The corner cases of the workload stay the same.
+    """
     return replace(
         config,
         attack=None,
@@ -214,7 +220,11 @@ class _Minimizer:
         should_continue: ShouldContinue,
         confirms: FailurePredicate | None = None,
     ) -> None:
-        """If `confirms` is given, a smaller run counts only if it also passes that test."""
+        """Prepare to minimize the `original` run, which has failed in `model`.
+
+        `runner` provides the other models to search. `should_continue` is asked before each run. If
+        `confirms` is given, a smaller run counts only if it also passes that test.
+        """
         self._original = original
         self._model = model
         self._runner = runner
@@ -237,7 +247,7 @@ class _Minimizer:
         else:
             runs = self._with_smaller_runs(shrinker.shrink(original), effort)
 
-        # The easiest run is last. The original one needs no replay, because it has just had one.
+        # The easiest run comes last. The original run was just reproduced, so it needs no replay.
         for run in reversed(runs):
             if run is original:
                 break
@@ -250,20 +260,21 @@ class _Minimizer:
         return Shrinker(model, self._runner.program, effort, self._should_continue, self._confirms)
 
     def _with_smaller_runs(self, best_so_far: FailingRun, effort: int) -> list[FailingRun]:
-        """Search for runs with the same defect. Return them and `best_so_far`, the easiest last.
+        """Search for other runs with the same defect, and return them with `best_so_far`.
 
-        The first search covers the smallest third of the smaller models. The second covers all of
-        them, or the run's own model if there are none. Once the best run is short, the only reason
-        to search is that no run has been found in a smaller model yet.
+        The result is sorted so that the run that is easiest to read comes last. There are up to two
+        searches: in the smallest third of the smaller models, and then in all of them, or in the
+        run's own model if none is smaller. A search is skipped if the best run is short already,
+        unless smaller models exist and no search has found a run yet.
         """
-        smaller = [model for model in self._runner.models if _is_smaller(model, self._model)]
-        smallest_third = smaller[: ceil(len(smaller) / 3)]
+        smaller_models = [model for model in self._runner.models if _is_smaller(model, self._model)]
+        smallest_third = smaller_models[: ceil(len(smaller_models) / 3)]
         runs = [best_so_far]
         # The seeds are negative so that these runs differ from those of the original search.
-        models_by_seed = {-1: smallest_third, -2: smaller or [self._model]}
+        models_by_seed = {-1: smallest_third, -2: smaller_models or [self._model]}
         for seed, models in models_by_seed.items():
             is_short = runs[-1].size.total <= _SHORT_ENOUGH
-            may_find_smaller_model = bool(smaller) and len(runs) == 1
+            may_find_smaller_model = bool(smaller_models) and len(runs) == 1
             if models and (not is_short or may_find_smaller_model):
                 runs += self._search_and_shrink(models, seed, effort)
                 runs.sort(key=_difficulty, reverse=True)
@@ -278,16 +289,22 @@ class _Minimizer:
         """
         candidates = self._search(models, seed, budget=effort // 2)
         candidates.sort(key=lambda candidate: candidate.messages)
-        shrunk = []
+        shrunk_runs = []
         for candidate in candidates[:_CANDIDATES_TO_SHRINK]:
             shrinker = self._create_shrinker(candidate.model, effort // 3)
-            failing = shrinker.reproduce(candidate.config)
-            if failing is not None and failing.defect.signature == self._original.defect.signature:
-                shrunk.append(shrinker.shrink(failing))
-        return shrunk
+            failing_run = shrinker.reproduce(candidate.config)
+            if (
+                failing_run is not None
+                and failing_run.defect.signature == self._original.defect.signature
+            ):
+                shrunk_runs.append(shrinker.shrink(failing_run))
+        return shrunk_runs
 
     def _search(self, models: Sequence[FailureModel], seed: int, budget: int) -> list[_Candidate]:
-        """Return the runs of a short search that have the original defect."""
+        """Search `models` briefly, and return the runs that have the original defect.
+
+        The search ends once it has spent `budget` scheduler steps, or has enough candidates.
+        """
         if self._original.defect.is_safety:
             models = [_with_few_messages(model) for model in models]
         series = Series(models, seed, offset=0, runs=_MAX_SEARCH_RUNS)
@@ -302,7 +319,10 @@ class _Minimizer:
         return candidates
 
     def _matches_original(self, defect: Defect) -> bool:
-        """Return whether a defect is the original one, and violates safety if that one does."""
+        """Return whether a defect is the same bug as the original defect.
+
+        If the original defect violates safety, the new defect must violate safety too.
+        """
         original = self._original.defect
         if original.is_safety and not defect.is_safety:
             return False
@@ -324,7 +344,7 @@ def _difficulty(run: FailingRun) -> tuple[int, ...]:
 
 
 def _is_smaller(model: FailureModel, other: FailureModel) -> bool:
-    """Return whether a model has shorter runs than another one with the same type of network."""
+    """Return whether `model` has the same type of network as `other`, and shorter runs."""
     return model.rank < other.rank and model.config.type == other.config.type
 
 
@@ -335,7 +355,11 @@ def _with_few_messages(model: FailureModel) -> FailureModel:
 
 
 def _replay(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
-    """Repeat a run from its configuration alone, and return the result if it fails the same way."""
+    """Repeat a run from its configuration alone, and return the result.
+
+    The result is None unless the repetition has the same defect. Only the checks that detect the
+    defect are performed, but the returned configuration has all checks again.
+    """
     all_checks = run.config.checks
     config = replace(run.config, checks=checks_that_detect(all_checks, run.defect))
     replayed = shrinker.reproduce(config)
@@ -354,6 +378,7 @@ def record_to_file(config: RunConfig, path: Path) -> None:
         deadline = program_time() + 2 * MAX_CPU_SECONDS
 
         def stop_after_deadline(item: Resumable | None) -> None:
+            """Stop a run that is overdue. The scheduler passes what has just run as `item`."""
             if program_time() > deadline:
                 scheduler.stop("interrupted")
 

@@ -49,13 +49,18 @@ _NO_DEVICE = -1
 
 
 def can_depose_server(model: FailureModel, calibration: Calibration) -> bool:
-    """Return whether a program has clients and several other devices, and links may be cut."""
+    """Return whether the deposed-server attack applies to a program in this model.
+
+    It needs an asynchronous network, clients that get answers, at least two servers, and a fault
+    that can cut a link.
+    """
     if model.config.type != "async" or not calibration.answer_kinds or calibration.servers < 2:
         return False
-    return "partition" in model.faults or "delay" in model.faults or _allows_any_loss(model)
+    return "partition" in model.faults or "delay" in model.faults or _allows_unlimited_loss(model)
 
 
-def _allows_any_loss(model: FailureModel) -> bool:
+def _allows_unlimited_loss(model: FailureModel) -> bool:
+    """Return whether the model allows messages to be lost without a limit on their number."""
     return "loss" in model.faults and model.most_losses is None
 
 
@@ -100,25 +105,35 @@ class DeposedServerAdversary(TimedAdversary):
 
     def _build_config(self, seed: int) -> RunConfig:
         """Return a configuration whose limits allow for the longest attack and its recovery."""
-        extra = _RECOVERY_FACTOR * self._fault_seconds
-        rounds = ceil(extra / seconds(ROUND))
-        return extend_limits(super()._build_config(seed), rounds, extra, messages=0)
+        extra_seconds = _RECOVERY_FACTOR * self._fault_seconds
+        extra_rounds = ceil(extra_seconds / seconds(ROUND))
+        return extend_limits(super()._build_config(seed), extra_rounds, extra_seconds, messages=0)
 
     def _heal_at(self, time: int) -> None:
-        """End the attack at `time`, and lower the limits to what its real length calls for."""
+        """End the attack at `time`, in ticks, and set how long the devices get to recover.
+
+        The configured limits allow for the longest possible attack. The recovery time is now
+        reduced to match the attack's real length.
+        """
         time_limit = ticks(time_limit_of(self._model.config))
         self._injector.limit_recovery_time(time_limit + _RECOVERY_FACTOR * time)
         super()._heal_at(time)
 
     def _end_early_if_idle(self, detector: IdleDetector, now: int) -> None:
-        """End an idle run only after the attack, most of which is waiting amid heartbeats."""
+        """End an idle run early, but not during the attack.
+
+        Most of the attack is waiting, in which the devices only send heartbeats and look idle.
+        """
         if not self._may_start_fault:
             super()._end_early_if_idle(detector, now)
 
     # -- what the devices do
 
     def on_invoke(self, event: RawEvent) -> None:
-        """Send each read of the chosen client to the deposed server."""
+        """Track an operation, and confine the chosen client to the deposed server if it reads.
+
+        A confined client reaches no other device. Each of its operations gets a deadline.
+        """
         _, _, client, _ = event
         self._operations.note_invoke(event)
         if client != self._client or not self._may_start_fault:
@@ -150,7 +165,11 @@ class DeposedServerAdversary(TimedAdversary):
         self._operations.close(client)
 
     def on_end(self, event: RawEvent) -> None:
-        """Stop waiting for a client that has finished."""
+        """React to a device that has finished.
+
+        The attack ends if the chosen client has finished, or if no client is left. If only the
+        chosen client is left, its stall ends, because no other client can write anymore.
+        """
         _, _, device, _ = event
         running_clients = self._running_clients() - {device}
         if device == self._client or not running_clients:
@@ -159,6 +178,7 @@ class DeposedServerAdversary(TimedAdversary):
             self._end_stall()
 
     def _running_clients(self) -> set[int]:
+        """Return the running devices whose class acted as a client during calibration."""
         running = (port.index for port in self.run.running_ports())
         return {
             device
@@ -167,7 +187,12 @@ class DeposedServerAdversary(TimedAdversary):
         }
 
     def _inject_faults(self, event: RawEvent) -> None:
-        """Begin the attack if this message is the one to begin with, and cut the links."""
+        """Handle a message that is being sent during the attack.
+
+        After skipping a few answers, the adversary deposes the sender of the next suitable answer.
+        From then on, it withholds that server's messages to its stalled client, and blocks messages
+        between the server's side and the other devices.
+        """
         _, _, sender, envelope = event
         destination = int(envelope[DESTINATION])
         if self.run.sent >= self._max_messages:
@@ -224,7 +249,7 @@ class DeposedServerAdversary(TimedAdversary):
         self._limit_confinement()
 
     def _limit_confinement(self) -> None:
-        """Give the deposed server some time to answer the current operation of its client."""
+        """Set a deadline for the deposed server to answer the confined client's operation."""
         if self._operations.is_writing(self._client):
             wait = self._calibration.timeout
         else:  # the client may try all other devices first
@@ -232,7 +257,12 @@ class DeposedServerAdversary(TimedAdversary):
         self.after(wait, partial(self._give_up_on_answer, self._client_invocations))
 
     def _give_up_on_answer(self, invocation_number: int) -> None:
-        """If this operation is still open, let a write go elsewhere, or end the attack."""
+        """Stop waiting for the deposed server to answer its client.
+
+        An unanswered write frees the client to try the other servers. An unanswered read ends the
+        attack. Nothing happens if the client's operation with this `invocation_number` has finished
+        in the meantime.
+        """
         is_open = self._client in self._operations.by_client
         if not is_open or invocation_number != self._client_invocations:
             return
@@ -242,6 +272,7 @@ class DeposedServerAdversary(TimedAdversary):
             self._end_attack()
 
     def _end_attack(self) -> None:
+        """Heal the network, unless the fault period is over already."""
         if self._may_start_fault:
             self._end_faults(self.run.scheduler.now)
 
@@ -261,6 +292,7 @@ class DeposedServerAdversary(TimedAdversary):
         return "delay" in self._model.faults and (longest is None or longest >= failover)
 
     def _withhold_answer(self, event: RawEvent) -> None:
+        """Keep an answer from the stalled client: hold it back if possible, or else block it."""
         if self._can_hold_answers:
             self.hold(event, self._model.longest_delay)
             self._withheld_answers.append(event)
@@ -270,11 +302,12 @@ class DeposedServerAdversary(TimedAdversary):
     def _block_message(self, event: RawEvent) -> None:
         """Lose or delay a message, unless the partition takes care of it."""
         _, _, sender, envelope = event
-        sides = {self._side_of.get(sender), self._side_of.get(envelope[DESTINATION])}
-        is_partitioned = len(sides) == 2 and None not in sides
-        if is_partitioned:
+        sender_side = self._side_of.get(sender)
+        destination_side = self._side_of.get(envelope[DESTINATION])
+        are_both_in_partition = sender_side is not None and destination_side is not None
+        if are_both_in_partition and sender_side != destination_side:
             return
-        if _allows_any_loss(self._model):
+        if _allows_unlimited_loss(self._model):
             self.lose(event)
         elif "delay" in self._model.faults:
             self.hold(event, self._model.longest_delay)
@@ -291,7 +324,12 @@ class DeposedServerAdversary(TimedAdversary):
                 self.cut(*sides)
 
     def _partition_sides(self) -> list[list[int]]:
-        """Return the sides of a partition that cuts as many of the links as the model allows."""
+        """Return the sides of a partition that isolates the deposed server, or an empty list.
+
+        The list is empty if the model allows no such partition. Where the model allows it, a client
+        that is not free is cut off together with the server. A stalled client is put on a side of
+        its own if its answers cannot be held back.
+        """
         model = self._model
         if "partition" not in model.faults or self._server not in model.victims:
             return []

@@ -88,7 +88,10 @@ class IdleDetector:
         return self._budget <= 0
 
     def update_if_due(self, run: Simulation) -> bool:
-        """Update `is_at_rest` and `is_budget_spent` if it is time to, and return whether it was."""
+        """Update `is_at_rest` and `is_budget_spent`, and return whether they were updated.
+
+        An update happens only after a repeated message, and only a few times per timeout.
+        """
         now = run.scheduler.now
         if now < self._next_update or not self.is_repetition:
             return False

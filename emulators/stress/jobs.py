@@ -33,7 +33,8 @@ def _localize_series(series: Series, paths: BundlePaths) -> Series:
     """Prepare the lecture's data, and return the series with the paths of this worker's copies."""
     paths.prepare_lecture_data(series.models[0].config)
     models = [replace(model, config=paths.localize_config(model.config)) for model in series.models]
-    return series._replace(models=models) if paths.bundle.files else series
+    has_copied_files = bool(paths.bundle.files)
+    return series._replace(models=models) if has_copied_files else series
 
 
 def _restore_paths(

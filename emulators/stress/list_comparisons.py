@@ -72,7 +72,7 @@ class ListHistory:
         self._timestamps = count()
 
     def note(self, device: Any) -> None:
-        """Record the current contents of a device's lists."""
+        """Record the current contents of a device's lists, and timestamp the items that are new."""
         for name, items in _lists_of(device).items():
             key = (device._id, name)
             previous = self._last_contents.get(key, [])
@@ -88,12 +88,12 @@ class ListHistory:
 
         An item that is new gets the next timestamp. Items need not be hashable.
         """
-        seen = self._seen_items[name, index]
-        for other, timestamp in seen:
+        seen_items = self._seen_items[name, index]
+        for other, timestamp in seen_items:
             if other is item or safe_equals(other, item):
                 return timestamp
         timestamp = next(self._timestamps)
-        seen.append((item, timestamp))
+        seen_items.append((item, timestamp))
         return timestamp
 
     def has_lost_items(self, device: Any) -> bool:
@@ -122,24 +122,24 @@ class ListHistory:
         longer without being newer. The result caps these counts and usually omits the device, so
         that many concrete states count as the same one.
         """
-        newer = 0
-        outdated = 0
+        newer_count = 0
+        outdated_count = 0
         for other in others:
             if _common_prefix_length(items, other) == min(len(items), len(other)):
                 continue  # one is a prefix of the other, which is no conflict
             other_timestamp = self._stamp_item(name, len(other) - 1, other[-1])
             timestamp = self._stamp_item(name, len(items) - 1, items[-1])
             if other_timestamp > timestamp:
-                newer += 1
+                newer_count += 1
             elif len(other) > len(items):
-                outdated += 1
+                outdated_count += 1
         has_lost_items = len(items) < self._max_lengths[device_index, name]
         return ListComparison(
             name=name,
-            device=device_index if has_lost_items and outdated else None,
+            device=device_index if has_lost_items and outdated_count else None,
             has_lost_items=has_lost_items,
-            newer_conflicts=min(newer, 1),
-            outdated_conflicts=min(outdated, 2),
+            newer_conflicts=min(newer_count, 1),
+            outdated_conflicts=min(outdated_count, 2),
         )
 
 

@@ -73,8 +73,8 @@ def create_timed_adversary(
 
 def _long_outage_faults(model: FailureModel, calibration: Calibration) -> list[str]:
     """Return the faults with which the model allows a long outage."""
-    shortest = min(_OUTAGE_TIMEOUTS) * calibration.timeout
-    if model.longest_outage is not None and model.longest_outage < shortest:
+    shortest_outage = min(_OUTAGE_TIMEOUTS) * calibration.timeout
+    if model.longest_outage is not None and model.longest_outage < shortest_outage:
         return []
     faults = []
     if "partition" in model.faults and model.victims:
@@ -103,6 +103,11 @@ class LongOutageAdversary(TimedAdversary):
         rng: Random,
     ) -> None:
         # These lengths, all in ticks, come first because the base class calls `_build_config`.
+        """Plan a run with one long outage, whose length and start are drawn from `rng`.
+
+        `fault` is "partition", "restart" or "loss". The other arguments are those of
+        `TimedAdversary`.
+        """
         self._time_limit = ticks(time_limit_of(model.config))
         self._planned_length = ticks(rng.choice(_OUTAGE_TIMEOUTS) * calibration.timeout)
         self._max_length = 2 * self._planned_length
@@ -139,9 +144,11 @@ class LongOutageAdversary(TimedAdversary):
             max_recovery = self._max_length // _SHORT_RECOVERY_DIVISOR
         else:
             max_recovery = _RECOVERY_FACTOR * self._max_length
-        extra = self._max_length + max_recovery + ROUND
+        extra_ticks = self._max_length + max_recovery + ROUND
         config = super()._build_config(seed)
-        return extend_limits(config, ceil(extra / ROUND), seconds(extra), self._max_messages)
+        return extend_limits(
+            config, ceil(extra_ticks / ROUND), seconds(extra_ticks), self._max_messages
+        )
 
     # -- the beginning of the outage
 
@@ -155,7 +162,11 @@ class LongOutageAdversary(TimedAdversary):
         super().on_send(event)
 
     def _begin_outage_if_due(self, event: RawEvent) -> None:
-        """Begin the outage at the message being sent, if its time has come and the model allows."""
+        """Begin the long outage on the link of the message being sent, if it is due.
+
+        It is due a few sends after its earliest start. If the model does not allow the fault on
+        this link, the next send is tried.
+        """
         _, now, sender, envelope = event
         destination = envelope[DESTINATION]
         if now < self._earliest_start or sender == destination or not self._may_start_fault:
@@ -209,7 +220,7 @@ class LongOutageAdversary(TimedAdversary):
         self._schedule_review(self._heal_time)
 
     def _end_faults(self, now: int) -> None:
-        """End the faults ahead of time. Once the outage has begun, only its own end does that."""
+        """End the faults ahead of time, unless the long outage has begun and must continue."""
         if not self._dead_links:
             super()._end_faults(now)
 
@@ -269,7 +280,11 @@ class LongOutageAdversary(TimedAdversary):
         return is_long_enough and not self._is_backing_off(length)
 
     def _is_backing_off(self, length: int) -> bool:
-        """Return whether some device still retries, but rarely, in an outage of this length."""
+        """Return whether some device seems to increase the pauses between its retries.
+
+        Such a device has retried only a few times, but at least once, in the last three quarters of
+        the outage, which has lasted `length` ticks.
+        """
         after_first_quarter = self._start_time + length // 4
         for times in self._retry_times.values():
             recent_retries = len(times) - bisect_left(times, after_first_quarter)
@@ -280,15 +295,16 @@ class LongOutageAdversary(TimedAdversary):
     def _set_recovery_time(self, heal_time: int) -> None:
         """Set how long the run may continue if the outage ends at `heal_time`.
 
-        It gets its usual time limit, plus extra time that grows with the length of the outage.
-        That is much more if the pauses between retries have grown, and the model allows them to.
+        The run gets its usual time limit, plus extra time in proportion to the outage's length. It
+        gets much more extra time if the pauses between retries have grown, and the model allows an
+        uncapped back-off.
         """
         length = heal_time - self._start_time if self._dead_links else 0
         if not self._model.capped_back_off and self._is_backing_off(length):
-            extra = _RECOVERY_FACTOR * length
+            extra_ticks = _RECOVERY_FACTOR * length
         else:
-            extra = length // _SHORT_RECOVERY_DIVISOR
-        self._injector.limit_recovery_time(self._time_limit + extra)
+            extra_ticks = length // _SHORT_RECOVERY_DIVISOR
+        self._injector.limit_recovery_time(self._time_limit + extra_ticks)
 
     def _heal_at(self, time: int) -> None:
         """End the outage and all other faults at `time`, for good."""

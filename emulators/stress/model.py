@@ -63,7 +63,7 @@ def models_of(
     for index, (candidate, device_class) in enumerate(_iter_runnable(candidates)):
         model = build_failure_model(candidate, device_class, allowed_faults, victims, assumptions)
         # Some corner cases need a number of devices of their own, and thus a model of that size.
-        resized = {
+        models_by_device_count = {
             count: build_failure_model(
                 replace(candidate, devices=count),
                 device_class,
@@ -74,7 +74,9 @@ def models_of(
             for count in corner_case_counts
         }
         rank = (candidate.devices, index)
-        models.append(replace(model, rank=rank, corners=corner_cases, by_device_count=resized))
+        models.append(
+            replace(model, rank=rank, corners=corner_cases, by_device_count=models_by_device_count)
+        )
     return models
 
 
@@ -88,6 +90,7 @@ def resolve_check_names(config: RunConfig) -> tuple[str, ...]:
         return config.promises
     config.chosen_properties(config.checks)  # raises if a name is unknown
     names: list[str] = []
+    # Each entry may itself be a comma-separated list of names.
     for text in ",".join(config.checks).split(","):
         name = text.strip()
         if name == "all":

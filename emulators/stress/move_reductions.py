@@ -28,24 +28,27 @@ _MIN_TAIL_GROWTH = 8
 
 
 def causal_past(moves: list[Move]) -> list[Move]:
-    """Return the moves that can have influenced the last move, or one that shows the violation.
+    """Return the moves that can have influenced the last move or a move that shows the violation.
 
-    A move influences the later moves of its device, and those that receive its messages.
+    A move is one step of a device. It influences the later moves of the same device, and the moves
+    that receive its messages. The moves keep their order.
     """
     if not moves:
         return []
     relevant_devices = {moves[-1].device}
-    sending_moves = set()
-    kept = []
+    sending_move_numbers = set()
+    kept_moves = []
     for move in reversed(moves):
-        influences_kept_move = move.device in relevant_devices or move.number in sending_moves
+        influences_kept_move = (
+            move.device in relevant_devices or move.number in sending_move_numbers
+        )
         if influences_kept_move or move.shows_violation:
-            kept.append(move)
+            kept_moves.append(move)
             relevant_devices.add(move.device)
             if move.message is not None:
-                sending_moves.add(move.message.sending_move)
-    kept.reverse()
-    return kept
+                sending_move_numbers.add(move.message.sending_move)
+    kept_moves.reverse()
+    return kept_moves
 
 
 def keep_causal_past(moves: list[Move]) -> Iterator[list[Move]]:
@@ -61,7 +64,7 @@ def drop_switches(moves: list[Move]) -> Iterator[list[Move]]:
 
 
 def drop_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without the receipts that bring nothing new, and then without timeouts."""
+    """Propose the run without receipts of repeated messages, and then without timeouts."""
     yield from _drop_idle_moves(moves, lambda move: move.repeats_message)
     yield from _drop_idle_moves(moves, lambda move: move.kind == "wake" and move.wait > 0)
 
@@ -99,17 +102,17 @@ def _without_idle_moves(
 
     An idle move stays if it shows the violation, or if a remaining move receives its message.
     """
-    sending_moves = set()
-    kept = []
+    sending_move_numbers = set()
+    kept_moves = []
     for move in reversed(moves):
-        is_needed = move.shows_violation or move.number in sending_moves
+        is_needed = move.shows_violation or move.number in sending_move_numbers
         is_droppable = not is_needed and move.device in devices and is_idle(move)
         if not is_droppable:
-            kept.append(move)
+            kept_moves.append(move)
             if move.message is not None:
-                sending_moves.add(move.message.sending_move)
-    kept.reverse()
-    return kept
+                sending_move_numbers.add(move.message.sending_move)
+    kept_moves.reverse()
+    return kept_moves
 
 
 def drop_waits(moves: list[Move]) -> Iterator[list[Move]]:
@@ -124,8 +127,8 @@ def drop_beginning(moves: list[Move]) -> Iterator[list[Move]]:
     first move is a placeholder for the construction of the devices, and always stays.
     """
     length = len(moves)
-    offending = [index for index, move in enumerate(moves) if move.shows_violation]
-    tail_length = length - offending[0] if offending else 1
+    offending_indices = [index for index, move in enumerate(moves) if move.shows_violation]
+    tail_length = length - offending_indices[0] if offending_indices else 1
     while 3 * tail_length < 2 * length:
         yield [moves[0], *moves[-tail_length:]]
         if len(moves) != length:  # the shrinker has accepted it, and shortened `moves` in place
@@ -172,12 +175,15 @@ def drop_small_parts(moves: list[Move]) -> Iterator[list[Move]]:
             if index + length < len(moves):
                 yield moves[:index] + moves[index + length :]
         numbers_of_device = [later.number for later in moves[index:] if later.device == move.device]
-        dropped_numbers = numbers_of_device[:2]
+        dropped_numbers = numbers_of_device[:2]  # this move and the next one of its device
         yield [other for other in moves if other.number not in dropped_numbers]
 
 
 def _drop_faults_of_move(before: list[Move], move: Move, after: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without the crash of `move`, and then without each of its thread switches."""
+    """Propose the run without the crash of `move`, and then without each of its thread switches.
+
+    `before` and `after` are the moves of the run that precede and follow `move`.
+    """
     if move.crash_after_sends or move.kind == "crash":
         # The next move of a crashed device is its restart, which has to go too.
         restart = next((later for later in after if later.device == move.device), None)

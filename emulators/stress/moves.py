@@ -113,7 +113,10 @@ class Move(NamedTuple):
 
 
 def cue_calls_of(attack: Attack | None) -> dict[str, CueCall]:
-    """Return the calls that the cues of an attack make, by the line that the run logs for each."""
+    """Return the method call of each cue in an attack, keyed by the line that the cue logs.
+
+    A cue is a scheduled call of a device's method. The result is empty without an attack.
+    """
     if attack is None:
         return {}
     candidates: list[Cue | AttackStep] = list(attack.cues)
@@ -194,7 +197,7 @@ class MoveRecorder(Observer):
         """Add a scheduler step's random draws and thread switch points to its device's latest move.
 
         `resumed` is what the scheduler has just run. If the device's clock has advanced since its
-        latest move, the draws and points are left for its next one.
+        latest move, the draws and points are left for its next move.
         """
         owner = getattr(resumed, "owner", None)
         device = getattr(owner, "index", None)
@@ -299,7 +302,11 @@ class MoveRecorder(Observer):
         self._last_event_kind = kind
 
     def _record_receipt(self, device: int, envelope: RawEnvelope) -> None:
-        """Begin a move in which a device receives a message, and note if that is a repetition."""
+        """Begin a move in which a device receives a message.
+
+        The move is marked as a repetition if the previous message of the same kind on the same
+        channel had the same content.
+        """
         origin = self._origin_by_serial[serial_of(envelope)]
         self._begin_move("receive", device, origin)
         content = frozen(fields_of(envelope))
@@ -374,7 +381,11 @@ class MovePlayer(Observer):
         longest_wait: int,
         loose: bool,
     ) -> None:
-        """A `loose` player may substitute messages, and extend waits to `longest_wait` ticks."""
+        """Prepare to replay `moves` within `model`, and to queue their draws in `draws`.
+
+        A `loose` player replaces a missing message with a similar one, and extends the wait for a
+        timeout to `longest_wait` ticks.
+        """
         self._moves = moves
         self._draws = draws
         self._longest_wait = longest_wait
@@ -412,9 +423,11 @@ class MovePlayer(Observer):
         The group is one move, or several whose messages arrive together. This also records the
         arrival of those messages, and queues the random draws of the moves.
         """
-        first = group[0]
-        last = group[-1]
-        if first.kind == "receive" and not can_receive(run.ports[first.device], run.scheduler):
+        first_move = group[0]
+        last_move = group[-1]
+        if first_move.kind == "receive" and not can_receive(
+            run.ports[first_move.device], run.scheduler
+        ):
             return None
         serials = []
         for move in group:
@@ -422,24 +435,24 @@ class MovePlayer(Observer):
             if envelope is not None and self._channels.may_arrive(envelope):
                 self._channels.record_arrival(serial_of(envelope))
                 serials.append(serial_of(envelope))
-        is_forged = first.invention is not None
+        is_forged = first_move.invention is not None
         has_message = bool(serials) or is_forged
-        if first.kind == "receive" and not has_message:
+        if first_move.kind == "receive" and not has_message:
             return None
-        may_crash = self._channels.may_crash(first.device)
-        if first.kind == "crash" and not may_crash:
+        may_crash = self._channels.may_crash(first_move.device)
+        if first_move.kind == "crash" and not may_crash:
             return None
 
-        self._current_move = last.number
-        self._draws.queue_draws(first.device, [move.draws for move in group])
-        method, arguments = first.call
+        self._current_move = last_move.number
+        self._draws.queue_draws(first_move.device, [move.draws for move in group])
+        method, arguments = first_move.call
         return AttackStep(
-            kind=first.kind,
-            device=first.device,
-            wait=self._wait_before(first),
+            kind=first_move.kind,
+            device=first_move.device,
+            wait=self._wait_before(first_move),
             messages=tuple(serials),
-            sends=last.crash_after_sends if may_crash else 0,
-            invention=first.invention,
+            sends=last_move.crash_after_sends if may_crash else 0,
+            invention=first_move.invention,
             switches=tuple(switch for move in group for switch in move.switches),
             method=method,
             arguments=arguments,
@@ -475,11 +488,13 @@ class MovePlayer(Observer):
 def _group_joint_arrivals(moves: Iterable[Move]) -> list[list[Move]]:
     """Group the moves whose messages reach a device together. Any other move stands alone."""
     groups: list[list[Move]] = []
+    previous: Move | None = None
     for move in moves:
-        if groups and _arrives_together(groups[-1][-1], move):
+        if previous is not None and _arrives_together(previous, move):
             groups[-1].append(move)
         else:
             groups.append([move])
+        previous = move
     return groups
 
 

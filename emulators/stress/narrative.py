@@ -81,12 +81,12 @@ class RunNarrative(NamedTuple):
     def format_lines(self, in_full: bool = False) -> Iterator[str]:
         """Yield the numbered lines. The middle of a long run is omitted unless `in_full` is set."""
         texts = self._format_all_lines()
-        omitted = len(texts) - _HEAD_LINES - _TAIL_LINES
-        if in_full or omitted < _MIN_OMITTED_LINES:
+        omitted_count = len(texts) - _HEAD_LINES - _TAIL_LINES
+        if in_full or omitted_count < _MIN_OMITTED_LINES:
             yield from texts
         else:
             yield from texts[:_HEAD_LINES]
-            yield f"       ... {omitted:,} more steps (--show-all prints them)"
+            yield f"       ... {omitted_count:,} more steps (--show-all prints them)"
             yield from texts[-_TAIL_LINES:]
 
     def format_fault_lines(self) -> list[str]:
@@ -124,14 +124,14 @@ class _Sent(NamedTuple):
     envelope: RawEnvelope
 
 
-class _Told(NamedTuple):
+class _DeferredEvent(NamedTuple):
     """An event that is put into words after the run, followed by a `remark` in parentheses."""
 
     event: RawEvent
     remark: str = ""
 
 
-_Action = str | _Sent | _Told
+_Action = str | _Sent | _DeferredEvent
 """A part of a step. A string is a finished phrase."""
 
 
@@ -237,7 +237,9 @@ class _Narrator(Observer):
         waited = self._advance_local_clock(device)
         if cause is not None:
             # A long wait is mentioned, because the device may have been waiting for this message.
-            is_receipt = isinstance(cause, _Told) and as_event(cause.event).kind == "receive"
+            is_receipt = (
+                isinstance(cause, _DeferredEvent) and as_event(cause.event).kind == "receive"
+            )
             if waited >= _LONG_WAIT_TICKS and is_receipt:
                 step.actions.append(f"waits {seconds(waited):.3g} s {LOCAL_WAIT_TEXT}")
             step.actions.append(cause)
@@ -300,10 +302,10 @@ class _Narrator(Observer):
         if kind == "log" and subject in self._cues:
             self._begin_step(device, time, subject)
         elif kind in _FAULT_EVENTS:
-            step = self._begin_step(device, time, _Told(event))
+            step = self._begin_step(device, time, _DeferredEvent(event))
             step.has_fault = True
         elif kind in _DEVICE_ACTIONS or (kind == "fail" and device is not None):
-            self._ensure_step(device, time).actions.append(_Told(event))
+            self._ensure_step(device, time).actions.append(_DeferredEvent(event))
 
     def on_send(self, event: RawEvent) -> None:
         """Add a message to its sender's step. A forged one is mentioned only where it arrives."""
@@ -322,7 +324,7 @@ class _Narrator(Observer):
         _, time, device, _ = event
         step = self._ensure_step(device, time)
         location = self._run.diagnostics.current_location()
-        step.actions.append(_Told(event, f"line {location.line}" if location else ""))
+        step.actions.append(_DeferredEvent(event, f"line {location.line}" if location else ""))
         step.has_fault = True
 
     def _is_crashing_mid_step(self) -> bool:
@@ -334,7 +336,7 @@ class _Narrator(Observer):
         self._record_state_change(device, time)  # any change so far belongs to the previous step
         faults = self._describe_message_faults(envelope)
         self._received.add(self._original_serial(serial_of(envelope)))
-        step = self._begin_step(device, time, _Told(event, "; ".join(faults)))
+        step = self._begin_step(device, time, _DeferredEvent(event, "; ".join(faults)))
         step.has_fault = bool(faults)
 
     def _describe_message_faults(self, envelope: RawEnvelope) -> list[str]:
@@ -345,11 +347,11 @@ class _Narrator(Observer):
         if serial in self._received:
             phrases.append("again")
         elif serial != serial_of(envelope):
-            phrases.append(
-                f"first sent {self._preposition} {sent_when}"
-                if sent_when
-                else "before the original"
-            )
+            # This is a duplicate, and it is the first copy to arrive.
+            if sent_when:
+                phrases.append(f"first sent {self._preposition} {sent_when}")
+            else:  # there is no shared clock
+                phrases.append("before the original")
         if type(original) is ForgedEnvelope:
             phrases.append("a lie: made up")
         phrases.extend(_describe_changed_fields(fields_of(original), fields_of(envelope)))
@@ -359,6 +361,7 @@ class _Narrator(Observer):
 
     @property
     def _preposition(self) -> str:
+        """The word before a point in time: "in" a round, but "at" a number of seconds."""
         return "in" if self._round else "at"
 
     def _original_serial(self, serial: int) -> int:
@@ -391,13 +394,14 @@ class _Narrator(Observer):
         text = ", ".join(self._describe_actions(step.actions)) or "continues"
         if step.device is not None:
             name = device_name(step.device, self._describer.names)
-            text = (
-                f"{name}'s {text.removeprefix('its ')}"
-                if text.startswith("its ")
-                else f"{name} {text}"
-            )
+            if text.startswith("its "):
+                text = f"{name}'s {text.removeprefix('its ')}"
+            else:
+                text = f"{name} {text}"
         sends = [action.envelope for action in step.actions if isinstance(action, _Sent)]
-        has_faulty_send = any(self._fate_of(serial_of(sent)) in (_LOST, _HELD) for sent in sends)
+        has_faulty_send = any(
+            self._describe_fate(serial_of(sent)) in (_LOST, _HELD) for sent in sends
+        )
         has_fault = step.has_fault or has_faulty_send
         return NarrativeLine(step.when, step.device, text, step.state, has_fault)
 
@@ -415,15 +419,16 @@ class _Narrator(Observer):
         if sends:
             yield self._describe_sends(sends)
 
-    def _describe_event(self, told: _Told) -> str:
-        """Describe an event in one line, without the device, with which its step's line begins."""
-        text = _one_line(self._describer.predicate(told.event))
-        return f"{text} ({told.remark})" if told.remark else text
+    def _describe_event(self, action: _DeferredEvent) -> str:
+        """Describe an event in one line, such as "crashes", without naming its device."""
+        text = _one_line(self._describer.predicate(action.event))
+        return f"{text} ({action.remark})" if action.remark else text
 
-    def _fate_of(self, serial: int) -> str | None:
-        """Return the suffix that tells what became of a sent message, empty if it was received.
+    def _describe_fate(self, serial: int) -> str | None:
+        """Return a suffix that says what became of a sent message, such as " (lost)".
 
-        The result is None for a message that is simply still in transit, and is only counted.
+        The suffix is empty if the message was received. The result is None if the message is still
+        in transit without any fault.
         """
         if serial in self._received:
             return ""
@@ -439,7 +444,7 @@ class _Narrator(Observer):
         groups: dict[tuple[str, str], list[int]] = {}  # destinations, by class name and fate
         in_transit = 0
         for envelope in map(as_envelope, envelopes):
-            fate = self._fate_of(envelope.serial)
+            fate = self._describe_fate(envelope.serial)
             if fate is None:
                 in_transit += 1
             else:
@@ -462,7 +467,7 @@ class _Narrator(Observer):
 def _format_send_group(class_name: str, destinations: list[int], fate: str, names: Names) -> str:
     """Return a phrase such as "Vote to device 1 (lost)" or "Vote to devices 1 and 2"."""
     if len(destinations) > 1:
-        fate = fate.replace("(", "(each ", 1)
+        fate = fate.replace("(", "(each ", 1)  # " (lost)" becomes " (each lost)"
     return f"{class_name} to {list_devices(destinations, names)}{fate}"
 
 

@@ -81,8 +81,9 @@ def find_repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> li
 def _novel_times(events: Sequence[RawEvent], last_quarter: int) -> set[int]:
     """Return the times at which a run changes its behavior.
 
-    It does so when something happens for the first time, or for the last time before the
-    `last_quarter` of the run begins. Counters, such as the number of a heartbeat, are ignored.
+    A run changes when some event happens for the first time. It also changes when an event happens
+    for the last time, unless that is after the time `last_quarter`, near the end of the run. Events
+    that differ only in counters, such as the number of a heartbeat, are the same.
     """
     counters = _find_counter_fields(events, last_quarter)
     novel_times = set()
@@ -101,7 +102,10 @@ def _novel_times(events: Sequence[RawEvent], last_quarter: int) -> set[int]:
 
 
 def _find_counter_fields(events: Iterable[RawEvent], last_quarter: int) -> set[MessageField]:
-    """Return the fields that have had many values, and still get new ones in the last quarter."""
+    """Return the message fields that seem to be counters, such as the number of a heartbeat.
+
+    Such a field has had many values, and still gets new values after the time `last_quarter`.
+    """
     values_by_field: dict[MessageField, set[Hashable]] = defaultdict(set)
     counters = set()
     for kind, time, _, subject in events:
@@ -150,15 +154,15 @@ def is_same_violation(early: Violation, final: Violation, is_endless: bool) -> b
     """
     early_reason, _, _ = early.reason.partition("\n")
     final_reason, _, _ = final.reason.partition("\n")
-    if is_endless:
-        if _concern_same_value(early, final):
-            return _without_numbers(early_reason) == _without_numbers(final_reason)
-        return early_reason == final_reason
-    return early_reason == final_reason and _have_same_evidence(early, final)
+    if not is_endless:
+        return early_reason == final_reason and _have_same_evidence(early, final)
+    if _concern_same_value(early, final):
+        return _without_numbers(early_reason) == _without_numbers(final_reason)
+    return early_reason == final_reason
 
 
 def _concern_same_value(early: Violation, final: Violation) -> bool:
-    """Return whether the final violation is mainly about a value that the early one names too."""
+    """Return whether the main subject of `final` is a value that `early` is also about."""
     if not final.about:
         return False
     main_subject = final.about[0]
@@ -216,7 +220,11 @@ def truncate_at_repetition(counterexample: StressCounterexample) -> StressCounte
 
 
 def _find_same_violation(trial: Trial, final: Violation, is_endless: bool) -> Violation | None:
-    """Return the violation of a truncated trial that matches the `final` one of the whole run."""
+    """Return the violation of a truncated trial that matches `final`, or None if there is none.
+
+    `final` is the violation of the whole run. `is_endless` says whether that run repeats itself
+    until it hits a limit.
+    """
     for guard in trial.emulator.properties:
         violation: Violation | None = guard.checker.violation
         if violation is not None and is_same_violation(violation, final, is_endless):

@@ -58,7 +58,10 @@ class ReplayableDraws:
         return cls(Seeded(seed), given)
 
     def queue_draws(self, owner: Hashable, drawn: Iterable[DrawsByKind]) -> None:
-        """Make `drawn` the next draws of an owner, discarding any that are still queued."""
+        """Replace the queue of an owner, such as a device, with the earlier results in `drawn`.
+
+        The owner's next draws of each kind repeat these results in order.
+        """
         queues: dict[Hashable, deque[Any]] = defaultdict(deque)
         for draws in drawn:
             for kind, values in draws.items():
@@ -66,7 +69,7 @@ class ReplayableDraws:
         self._queues[owner] = queues
 
     def move_to(self, drawn: DrawsByKind, owner: Hashable) -> None:
-        """Take an owner's draws so far out of `by_owner`, and append them to `drawn`."""
+        """Move the draws that are recorded for `owner` out of `by_owner`, and into `drawn`."""
         for kind, values in self.by_owner.pop(owner, {}).items():
             drawn.setdefault(kind, []).extend(values)
 

@@ -54,7 +54,10 @@ class _PropertyCoverage(NamedTuple):
 
 
 def verdict_of(answer: StressOutcome) -> str:
-    """Return `BROKEN` or `NOT_BROKEN`, or `UNKNOWN` if the search could not check anything."""
+    """Return the verdict for the outcome of a search: `BROKEN`, `NOT_BROKEN` or `UNKNOWN`.
+
+    It is `UNKNOWN` if the exercise is unfinished, or if the search could not check anything.
+    """
     if answer.found is not None or answer.lost_worker is not None:
         return BROKEN
     tally = answer.tally
@@ -66,13 +69,20 @@ def verdict_of(answer: StressOutcome) -> str:
 
 
 def _is_vacuous(outcome: StressOutcome) -> bool:
-    """Return whether the search had neither properties nor faults, without ``--check none``."""
+    """Return whether the search had no property to check and no fault to try.
+
+    An explicit ``--check none`` counts as a check, so such a search is not vacuous.
+    """
     model = outcome.models[0]
     return not model.config.checks and not model.faults
 
 
 def severity_of(answer: StressOutcome) -> str:
-    """Return the severity of the summary. `GOOD` requires properties, and none in doubt."""
+    """Return the severity with which the outcome of a search is shown.
+
+    A search that found nothing is `GOOD` only if it had properties to check, and left none of them
+    unchecked. Otherwise it is `OPEN`.
+    """
     verdict = verdict_of(answer)
     if verdict == NOT_BROKEN and (not _requested_checks(answer) or _unchecked_properties(answer)):
         return OPEN
@@ -97,10 +107,10 @@ def format_summary(answer: StressOutcome) -> str:
     summary = f"Not broken in {runs}. That proves nothing: other runs may fail."
     if not _requested_checks(answer):
         return f"{summary} Only failures and deadlocks were checked."
-    if unchecked := _unchecked_properties(answer):
-        summary += f" {NOT_CHECKED.capitalize()}: {listed(unchecked)}."
-    if idle := _idle_properties(answer):
-        summary += f" {describe_nothing_to_check(count_properties(len(idle)))}."
+    if unchecked_names := _unchecked_properties(answer):
+        summary += f" {NOT_CHECKED.capitalize()}: {listed(unchecked_names)}."
+    if idle_names := _idle_properties(answer):
+        summary += f" {describe_nothing_to_check(count_properties(len(idle_names)))}."
     return summary
 
 
@@ -145,7 +155,10 @@ def format_endless_loop(location: SourceLocation) -> str:
 
 
 def summarize_counterexample(find: StressCounterexample, beginning: str = "Broken") -> str:
-    """Return one line that says what is wrong with a run, and how far the run was shrunk."""
+    """Return one line that says what is wrong with a run, and how far the run was shrunk.
+
+    The line describes the counterexample `find`, and starts with the text `beginning`.
+    """
     violation = find.run.defect.violation
     reason, _, _ = violation.reason.strip().partition("\n")
     # A leading "it" refers to the property, whose name does not come before it in this line.
@@ -168,9 +181,9 @@ def describe_counterexample(
     in_full: bool = False,
     why: Why | None = None,
 ) -> Iterator[str]:
-    """Yield the lines that describe a counterexample: its violation, the cause, and its run.
+    """Yield the lines that describe the counterexample `find`: its violation, cause and run.
 
-    `story` has the steps of the run, which is not described without it. `why` is the chain of
+    `story` has the steps of the run. If it is None, the run is not described. `why` is the chain of
     causes that leads to the violation. If there is such a chain, it takes the place of the steps,
     unless `in_full` is set.
     """
@@ -199,7 +212,11 @@ def describe_counterexample(
 def _describe_run(
     config: RunConfig, narrative: RunNarrative, in_full: bool, shows_steps: bool
 ) -> Iterator[str]:
-    """Yield the setup of a run, and its steps or only their number."""
+    """Yield the lines that describe a run: its setup, its timing, and its steps.
+
+    Without `shows_steps`, only the number of steps is given. `in_full` keeps the middle of a long
+    run from being omitted.
+    """
     if shows_steps:
         yield f"The run, with {_format_setup(config)}:"
     else:
@@ -366,7 +383,7 @@ def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
 
 
 def counterexample_to_json(find: StressCounterexample, story: RunNarrative) -> dict[str, Any]:
-    """Return a counterexample and the steps of its run, as a dictionary for JSON."""
+    """Return the counterexample `find` and its steps, `story`, as a dictionary for JSON."""
     violation = find.run.defect.violation
     return {
         "property": violation.property,

@@ -78,9 +78,10 @@ def draw_outage_factor(seed: int) -> int:
 
 
 def uses_random_walk(model: FailureModel, calibration: Calibration, seed: int) -> bool:
-    """Return whether the step adversary takes a random walk in this run, instead of episodes.
+    """Return whether the step adversary chooses each step at random in the run with this seed.
 
-    Episodes do better if the program has roles or clients. Without those, walks are more frequent.
+    Otherwise it follows planned episodes. Those work best if the program has roles or clients, so
+    random walks are three times as likely for any other program.
     """
     has_clients = len(model.victims) < model.config.devices
     weight = 1 if calibration.role_attributes or has_clients else 3
@@ -201,13 +202,17 @@ class StaleReplyAdversary(SideAdversary):
                 self._replies[request].append(event)
 
     def _answer_with_stale_replies(self, request: RawEvent, request_class: type) -> None:
-        """Repeat a few replies to earlier requests of this class, and drop this one if allowed."""
+        """Answer a request with copies of a few replies to earlier requests of the same class.
+
+        The request itself is dropped if the model allows unlimited loss. Nothing happens if no
+        earlier reply is recent enough for the model's longest delay.
+        """
         _, now, requester, _ = request
         model = self._model
         replies = self._replies[requester, request_class][-_RECENT_REPLIES:]
         if model.longest_delay is not None:
-            too_old = now - ticks(model.longest_delay)
-            replies = [reply for reply in replies if as_event(reply).time > too_old]
+            cutoff_time = now - ticks(model.longest_delay)
+            replies = [reply for reply in replies if as_event(reply).time > cutoff_time]
         if not replies:
             return
         self._attacks_left[request_class] -= 1

@@ -129,7 +129,12 @@ class _Search:
         self._local_runs = 0
 
     def run(self) -> None:
-        """Perform the search, and fill in the outcome."""
+        """Perform the search, and fill in the outcome.
+
+        Each iteration does the most urgent thing: it repeats a series that has raised an error in a
+        worker, waits for series that can still affect the outcome, or performs a new series in this
+        process. The search ends when none of these is left to do.
+        """
         while True:
             self._poll()
             if self._failed_in_worker:
@@ -190,7 +195,11 @@ class _Search:
                 self._failed_in_worker.append((series, error))
 
     def _stop_if_due(self) -> None:
-        """Stop the search if the caller asks for that, or if time is up with nothing decided."""
+        """Stop the search if the caller asks for that, or if the deadline has passed.
+
+        The deadline no longer applies once some series has ended the search, because the earlier
+        series must still finish.
+        """
         if self._is_stopped:
             return
         is_overdue = time.monotonic() >= self._deadline and self._decisive_result is None
@@ -204,9 +213,13 @@ class _Search:
         return not self._is_stopped and series.offset < self._decisive_offset
 
     def _run_locally(self, series: Series) -> SeriesResult | Exception:
-        """Perform a series in this process, and keep serving the pool between its runs."""
+        """Perform a series in this process, and keep serving the pool between its runs.
+
+        The result is recorded, and also returned. A `UsageError` is returned rather than raised.
+        """
 
         def before_each_run() -> bool:
+            """Serve the pool, and return whether the series should continue."""
             self._poll()
             self._local_runs += 1
             return self._is_relevant(series)

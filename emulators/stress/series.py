@@ -102,10 +102,11 @@ class StressTally:
     """The number of runs in which the adversary was throttled."""
 
     def add_trial(self, trial: Trial, is_at_rest: bool = False) -> None:
-        """Add a finished run.
+        """Add a finished run to the totals.
 
         If the adversary has cut the run off, the properties that are checked only at the end are
-        not counted, unless the run `is_at_rest`.
+        not counted. The exception is a run that `is_at_rest`: its devices only repeated themselves,
+        so it had in effect reached its end.
         """
         emulator = trial.emulator
         self.runs += 1

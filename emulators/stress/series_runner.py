@@ -70,15 +70,16 @@ class SeriesRunner:
         self._calibrations: dict[str, Calibration] = {}
 
     def calibration_for(self, model: FailureModel) -> Calibration:
-        """Return the calibration for a model.
+        """Return the calibration for a model, and measure it on first use.
 
-        All models with the same type of network share one, which is measured on the middle one.
+        All models with the same type of network share a calibration. It is measured on the model of
+        median size among them.
         """
         network_type = model.config.type
         if network_type not in self._calibrations:
-            similar = [other for other in self.models if other.config.type == network_type]
-            typical = similar[len(similar) // 2] if similar else model
-            self._calibrations[network_type] = calibrate(typical, self.program)
+            similar_models = [other for other in self.models if other.config.type == network_type]
+            median_model = similar_models[len(similar_models) // 2] if similar_models else model
+            self._calibrations[network_type] = calibrate(median_model, self.program)
         return self._calibrations[network_type]
 
     def run_series(self, series: Series, go_on: Callable[[], bool] = lambda: True) -> SeriesResult:
@@ -209,15 +210,17 @@ class SeriesRunner:
     ) -> tuple[FailureModel, Trial]:
         """Return the model with a random workload, and a trial that a step adversary will drive.
 
-        With an `archive`, the run may resume from one of its states, and adds those it reaches.
+        With an `archive`, the run may resume from an archived state, and it archives the states
+        that it reaches. `level` says how far the adversary backs off, and `throttle` observes the
+        run to choose later levels.
         """
-        stored = None if archive is None else archive.choose_prefix(rng)
-        if stored is None:
+        archived_prefix = None if archive is None else archive.choose_prefix(rng)
+        if archived_prefix is None:
             seed = rng.getrandbits(32)
             prefix = []
         else:
-            seed = stored.seed
-            prefix = stored.steps[: stored.length]
+            seed = archived_prefix.seed
+            prefix = archived_prefix.steps[: archived_prefix.length]
         model = model.with_drawn_mix(seed)
         calibration = self.calibration_for(model)
         if prefix:
@@ -253,12 +256,16 @@ class SeriesRunner:
 
 def _draw_model_index(rng: Random, model_count: int) -> int:
     """Draw the index of a run's model, with a bias toward the first ones, whose runs are short."""
-    draws = rng.choice((1, 1, 2))
-    return min(rng.randrange(model_count) for _ in range(draws))
+    # A third of the runs take the smaller of two indices.
+    draw_count = rng.choice((1, 1, 2))
+    return min(rng.randrange(model_count) for _ in range(draw_count))
 
 
 def _deposes_server(model: FailureModel, calibration: Calibration, seed: int, number: int) -> bool:
-    """Return whether the run with this number, in the search with this seed, deposes a server."""
+    """Return whether run `number` of the search with this `seed` uses `DeposedServerAdversary`.
+
+    The first run never does, because it has no faults.
+    """
     if number == 1 or not can_depose_server(model, calibration):
         return False
     weight = 1 if number <= RUNS_BEFORE_RESUMING else _LATE_DEPOSING_WEIGHT
@@ -313,8 +320,8 @@ class _StateArchive:
         candidates = sorted([*self._prefixes[state], prefix], key=by_length)
         # For variety, each seed keeps only its shortest prefix, which overwrites the longer ones.
         shortest_by_seed = {candidate.seed: candidate for candidate in reversed(candidates)}
-        distinct = sorted(shortest_by_seed.values(), key=by_length)
-        self._prefixes[state] = distinct[:_MAX_PREFIXES_PER_STATE]
+        distinct_prefixes = sorted(shortest_by_seed.values(), key=by_length)
+        self._prefixes[state] = distinct_prefixes[:_MAX_PREFIXES_PER_STATE]
 
     def choose_prefix(self, rng: Random) -> _Prefix | None:
         """Choose a prefix to resume from, or return None to start from the beginning.

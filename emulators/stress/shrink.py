@@ -94,12 +94,12 @@ class _Reproduction(NamedTuple):
 
     @property
     def size_in_moves(self) -> tuple[int, ...]:
-        """What the removal of moves minimizes: messages and faults first, and then moves."""
+        """The key that is minimized when moves are removed: messages and faults, then moves."""
         return (self.run.size.total, len(self.moves))
 
     @property
     def size_in_causes(self) -> tuple[int, ...]:
-        """What the removal of causes minimizes, as the tuple that `minimize` expects."""
+        """The key that is minimized when causes are removed: the run's weight, as a tuple."""
         return (self.run.size.weight,)
 
 
@@ -158,7 +158,7 @@ class Shrinker:
         """Identifies the defect that every variant must have. With None, any defect will do."""
 
     def reproduce(self, config: RunConfig) -> FailingRun | None:
-        """Perform a run, and return it if it has any defect."""
+        """Perform a run, and return it if it has any defect, or else None."""
         self._signature = None
         result = self._try_config(config)
         return None if result is None else result.run
@@ -173,12 +173,13 @@ class Shrinker:
             return failing
 
         best = self._remove_corner_cases(failing._replace(config=config))
-        reduced = self._remove_moves_or_causes(best)
-        if reduced is not None:
-            best = reduced.run
+        reproduction = self._remove_moves_or_causes(best)
+        if reproduction is not None:
+            best = reproduction.run
         is_unchanged = best.config is config
+        # Sizes are compared by two measures, so a run can have both grown and shrunk.
         has_grown = failing.size.is_smaller_than(best.size)
-        has_shrunk = best.size.is_smaller_than(failing.size)  # by another measure, perhaps
+        has_shrunk = best.size.is_smaller_than(failing.size)
         if is_unchanged or (has_grown and not has_shrunk):
             return failing
         return best._replace(config=replace(best.config, checks=all_checks))
@@ -209,6 +210,7 @@ class Shrinker:
             if best is not None:
                 return best
         has_faults = run.size.faults.total() > 0
+        # The list of causes always has a placeholder, even if there is no real cause.
         has_causes = has_faults or list_causes(config, faulty_messages=[]) != [PLACEHOLDER_CAUSE]
         can_remove_causes = has_causes and not config.has_own_clocks
         if can_remove_causes and self._budget > 0:
@@ -234,7 +236,11 @@ class Shrinker:
     # -- performing one variant
 
     def _try_config(self, config: RunConfig, record_moves: bool = False) -> _Reproduction | None:
-        """Perform a run with the random decisions of its configuration; see `_try_variant`."""
+        """Perform a run with the random decisions that its configuration specifies.
+
+        The result is None unless the run has the defect that is being shrunk. With `record_moves`,
+        the result includes the steps that happened.
+        """
         return self._try_variant(config, _original_draws(config), record_moves=record_moves)
 
     def _try_variant(
@@ -244,12 +250,12 @@ class Shrinker:
         player: MovePlayer | None = None,
         record_moves: bool = False,
     ) -> _Reproduction | None:
-        """Perform a run and charge it to the budget. Return it if it has the defect to keep.
+        """Perform a run, charge it to the budget, and return it if it has the defect being shrunk.
 
         The result is None if the run does not fail, fails in another way, has overlapping
-        operations of one client, or is not confirmed. A `player` supplies the steps of a run in
-        which each device has its own clock. With `record_moves`, the result has the steps that
-        happened.
+        operations of one client, or is rejected by `_confirms`. A `player` supplies the steps of a
+        run in which each device has its own clock. With `record_moves`, the result has the steps
+        that happened.
         """
         if config.attack is None and not _is_untimed_or_real(config):
             config = replace(config, attack=Attack())  # its injector gives the messages names
@@ -279,8 +285,8 @@ class Shrinker:
             self._budget -= trial_cost(trial)  # `_confirms` performs the run once more
             if not self._confirms(replay_config):
                 return None
-        failing = FailingRun(replay_config, defect, trial.size)
-        return _Reproduction(failing, draws.by_owner, moves, _faulty_messages(trial))
+        failing_run = FailingRun(replay_config, defect, trial.size)
+        return _Reproduction(failing_run, draws.by_owner, moves, _faulty_messages(trial))
 
     def _may_continue(self) -> bool:
         """Return whether there is budget left, and the caller still wants more variants."""
@@ -316,7 +322,11 @@ class Shrinker:
         best: _Reproduction | None = None
 
         def replay(moves: list[Move], loose: bool) -> tuple[tuple[int, ...], list[Move]] | None:
-            """Play some moves. If they fail, return the size and the moves that really happened."""
+            """Play some moves, and update `best` if the run still violates safety and is no larger.
+
+            Return the run's size and the moves that really happened, or None if it does not violate
+            safety.
+            """
             nonlocal best
             draws = ReplayableDraws.replaying(setup_draws, config.seed or 0)
             real_moves = moves[1:]  # the first is a placeholder that `minimize` never removes
@@ -348,7 +358,10 @@ class Shrinker:
         best = original
 
         def replay(causes: list[Cause]) -> tuple[tuple[int, ...], list[Cause]] | None:
-            """Run with only some causes. If that is an improvement, return its size and causes."""
+            """Run with only some causes, and update `best` if the run still fails and is no larger.
+
+            Return the size and the causes of the new best run, or None if it was not updated.
+            """
             nonlocal best
             # A message that loses its recorded draws gets harmless ones, and so has no fault.
             spared_messages = set(best.faulty_messages) - set(items_from(causes, "draws"))
@@ -390,10 +403,10 @@ def checks_that_detect(checks: tuple[str, ...], flaw: Defect) -> tuple[str, ...]
 def restrict_to_causal_past(
     model: FailureModel, config: RunConfig, violation: Violation
 ) -> RunConfig | None:
-    """Return a run of only those moves that lead to a violation, or None if the run has rounds.
+    """Return the configuration of a run with only the steps that lead to a violation.
 
-    No device can tell the result from the beginning of the original run, so this is sound whatever
-    bounds the `model` has.
+    The result is None if the run has rounds. No device can distinguish the shorter run from the
+    beginning of the original run, so this is sound whatever bounds the `model` has.
     """
     if not _has_no_rounds(config):
         return None
@@ -463,15 +476,20 @@ def _faulty_messages(trial: Trial) -> list[MessageName]:
     if injector is None:
         return []
     names = injector.message_names
-    faulty = [names[serial] for serial in trial.size_observer.faulty_serials if serial in names]
-    return list(dict.fromkeys(faulty))
+    faulty_names = [
+        names[serial] for serial in trial.size_observer.faulty_serials if serial in names
+    ]
+    return list(dict.fromkeys(faulty_names))
 
 
 # -- runs as moves
 
 
 def _is_untimed_or_real(config: RunConfig) -> bool:
-    """Return whether a run follows the plan of a search, or replays a run in real processes."""
+    """Return whether a run is directed by something other than the simulation's clock.
+
+    Such a run follows a plan from the model checker, or replays a run of real processes.
+    """
     return config.latest_plan is not None or config.real_run is not None
 
 

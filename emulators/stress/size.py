@@ -37,9 +37,9 @@ class RunSize(NamedTuple):
         return self.messages + _FAULT_WEIGHT * self.faults.total()
 
     def is_smaller_than(self, other: RunSize) -> bool:
-        """Return whether this run has a lower total or a lower weight than the other one.
+        """Return whether this run has a lower `total` or a lower `weight` than the other run.
 
-        Two runs can each be smaller than the other.
+        This is not an ordering: if the two measures disagree, each run is smaller than the other.
         """
         return self.total < other.total or self.weight < other.weight
 
@@ -98,6 +98,7 @@ class SizeObserver(Observer):
         self._count_message_fault("byzantine", envelope)
 
     def _count_message_fault(self, kind: str, envelope: RawEnvelope) -> None:
+        """Record a fault of this `kind`, with the sender and serial number of its message."""
         self._message_faults.append((kind, envelope[SENDER]))
         self.faulty_serials.append(envelope[SERIAL])
 
@@ -133,6 +134,6 @@ class SizeObserver(Observer):
             for kind, sender in self._message_faults:
                 faults["byzantine" if sender in byzantine_devices else kind] += 1
         if run.attack_injector is not None:
-            injected = run.attack_injector.attack.faults
-            faults["delay"] = sum(1 for fault in injected if fault.kind == "hold")
+            injected_faults = run.attack_injector.attack.faults
+            faults["delay"] = sum(1 for fault in injected_faults if fault.kind == "hold")
         return RunSize(self._received, faults + self._other_faults, len(run.ids))

@@ -115,8 +115,10 @@ class StepAdversary(Observer):
     ) -> None:
         """Draw the style of a run, and prepare its configuration.
 
-        `survey` is the calibration, and `luck` is the generator for the adversary's choices.
-        `first` has the steps to resume from. `reached` is told the state after each episode.
+        `survey` is the calibration. `seed` decides what the devices draw, and the generator `luck`
+        decides what the adversary does. To resume from a state of an earlier run, pass the steps
+        that lead there as `first`. After each episode, `reached` is called with the state and the
+        number of steps so far.
         """
         self._model = model
         self._calibration = survey
@@ -209,8 +211,9 @@ class StepAdversary(Observer):
     def _run_episodes(self) -> StepIterator:
         """Yield the steps of all episodes, and report the state after each.
 
-        If the favored device had lost items of a list, such as entries of its log, and has still
-        reached a turning point, one more episode follows before the report.
+        In an episode, one favored device tries to lead. If that device had lost items of a list,
+        such as entries of its log, and has still reached a turning point, such as winning an
+        election, an extra episode follows before the report.
         """
         episodes = self._style.episodes
         if self._are_victims_passive:
@@ -252,10 +255,10 @@ class StepAdversary(Observer):
             yield from self._follow_plan()
 
     def _crash_and_restart_victims(self) -> StepIterator:
-        """Crash some victims, and restart most of those that are down.
+        """Between two episodes, crash some victims, and restart most of those that are down.
 
-        A crash is most likely for a device that has heard from the last favored device, because it
-        has something to forget.
+        A crash is most likely for a device that has heard from the favored device of the last
+        episode, because it has something to forget.
         """
         for device in self._victims:
             crash_rate = self._style.crash_rate
@@ -282,9 +285,11 @@ class StepAdversary(Observer):
         self._favored_role = self._role_of(self._favored)
 
     def _choose_favored(self, running_victims: list[int]) -> None:
-        """Choose the next favored device, usually another one of the style's candidates.
+        """Choose the favored device, which gets the timeouts and requests of the next episode.
 
-        A victim that has lost items of a list is preferred, but not in two episodes in a row.
+        It is usually one of the style's candidates, other than the current favored device. A victim
+        that has lost items of a list, such as entries of its log, is preferred, but not in two
+        episodes in a row.
         """
         rng = self._rng
         able_to_act = [
@@ -308,7 +313,11 @@ class StepAdversary(Observer):
         self._favored_had_lost_items = may_prefer_lost_items and self._favored in with_lost_items
 
     def _order_peers(self, running_victims: list[int], previous_favored: int) -> list[int]:
-        """Return the victims other than the favored one, in the order they may join its group."""
+        """Return the running victims other than the favored device, in a biased random order.
+
+        The first of them will form the favored device's group, and the last will miss the episode.
+        `previous_favored` is the favored device of the previous episode.
+        """
         rng = self._rng
         peers = rng.sample(running_victims, len(running_victims))
         peers.remove(self._favored)
@@ -335,7 +344,10 @@ class StepAdversary(Observer):
         return count
 
     def _draw_plan(self) -> EpisodePlan:
-        """Draw the plan of an episode: mostly that of the style, perhaps with other requests."""
+        """Draw the plan of an episode.
+
+        It is usually the plan of the run's style. A small number of requests is sometimes redrawn.
+        """
         rng = self._rng
         plan = self._style.plan
         if rng.random() < self._style.new_plan_rate:
@@ -372,7 +384,11 @@ class StepAdversary(Observer):
         yield from self._deliver_new_messages()
 
     def _follow_plan(self) -> StepIterator:
-        """Give the favored device the timeouts and requests of the plan, then stale messages."""
+        """Give the favored device the timeouts and requests of the episode's plan.
+
+        A device without timeouts gets a single request instead. Afterward, one member of its
+        initial group may get stale messages.
+        """
         plan = self._plan
         if self._acts_on_its_own(self._favored):
             for _ in range(plan.timeouts_before):
@@ -392,7 +408,8 @@ class StepAdversary(Observer):
     def _serve_requests(self, count: int, with_heartbeats: bool) -> StepIterator:
         """Let the favored device handle `count` requests, if the program has clients.
 
-        `with_heartbeats` lets it time out in between, if it is idle and will not be cut off.
+        If `with_heartbeats` is set, the device sometimes times out between two requests, provided
+        that no request is waiting and the plan does not cut the device off.
         """
         if not self._clients:
             return
@@ -406,11 +423,12 @@ class StepAdversary(Observer):
                 yield from self._run_heartbeat()
 
     def _answer_one_request(self) -> StepIterator:
-        """Give a passive favored device a request, and only as many peers as it needs to answer.
+        """Give the favored device a request, and only as many peers as it needs to answer.
 
-        The peers join its group one by one, until it has answered or the plan has cut it off.
+        This is for devices that never act on their own. The peers join its group one by one, until
+        it has answered or the plan has cut it off.
         """
-        last_old_serial = self._run.sent
+        last_old_serial = self._run.sent  # messages are numbered in the order they are sent
         self._new_messages.clear()
         cut_choices = list(_CUTS_DURING_ANSWER) + [NO_CUT] * self._style.no_cut_weight
         self._plan = self._plan._replace(cut_at_turn=self._rng.choice(cut_choices))
@@ -429,7 +447,10 @@ class StepAdversary(Observer):
             yield from self._deliver_new_messages()
 
     def _run_heartbeat(self) -> StepIterator:
-        """Let the favored device time out and deliver what follows, unless it is all alone."""
+        """Let the favored device time out, and deliver the messages that this causes.
+
+        Nothing happens if the device has no peer left in its group.
+        """
         if len(self._group) > 1:
             yield from self._wake(self._favored)
             yield from self._deliver_new_messages()
@@ -470,7 +491,11 @@ class StepAdversary(Observer):
                 yield from self._deliver(self._channels.next_deliverable(envelope))
 
     def _gets_through(self, envelope: RawEnvelope) -> bool:
-        """Decide whether a new message arrives now. Those to clients and to oneself always do."""
+        """Decide whether a new message arrives now, or stays in transit.
+
+        A message always arrives if it goes to a client or to its own sender. Any other message
+        needs both of its ends in the favored device's group, and may still be delayed at random.
+        """
         sender = envelope[SENDER]
         destination = envelope[DESTINATION]
         if sender == destination or destination in self._clients:
@@ -503,10 +528,12 @@ class StepAdversary(Observer):
             yield from self._deliver_to_clients()
             if any(self._is_running(victim) and self._requests_for(victim) for victim in victims):
                 return
-            running = [client for client in clients if self._is_running(client)]
-            if running:
-                answered = [client for client in running if client not in self._awaiting_reply]
-                yield from self._wake(self._rng.choice(answered or running))
+            running_clients = [client for client in clients if self._is_running(client)]
+            if running_clients:
+                idle_clients = [
+                    client for client in running_clients if client not in self._awaiting_reply
+                ]
+                yield from self._wake(self._rng.choice(idle_clients or running_clients))
 
     def _deliver_to_clients(self) -> StepIterator:
         """Deliver the new messages that are addressed to clients, and leave the others queued."""
@@ -518,6 +545,7 @@ class StepAdversary(Observer):
             yield from self._deliver(envelope)
 
     def _first_message_for_client(self) -> RawEnvelope | None:
+        """Return the oldest new message that is addressed to a client, or None."""
         for envelope in self._new_messages:
             if destination_of(envelope) in self._clients:
                 return envelope
@@ -555,6 +583,7 @@ class StepAdversary(Observer):
         return self._is_resumed and self._list_history.has_lost_items(self._run.device_at(device))
 
     def _in_transit_to(self, device: int) -> list[RawEnvelope]:
+        """Return the messages that are on their way to a device. The list is not a copy."""
         return self._run.ports[device].arriving
 
     def _requests_for(self, device: int) -> list[RawEnvelope]:
@@ -590,7 +619,7 @@ class StepAdversary(Observer):
         for _ in range(MAX_CLOCK_READS):
             if not scheduler.timers:
                 break
-            next_timer_due, _, _ = scheduler.timers[0]
+            next_timer_due, _, _ = scheduler.timers[0]  # the earliest timer comes first
             if next_timer_due > scheduler.now + CLOCK_READ_TICKS:
                 break
             clock_read = AttackStep("wake", step.device, wait=CLOCK_READ_TICKS)
@@ -635,7 +664,10 @@ class StepAdversary(Observer):
             yield from self._take_step(step)
 
     def _wake(self, device: int, min_seconds: float = 0) -> StepIterator:
-        """Advance the clock of a running device far enough for it to time out."""
+        """Advance a device's clock by at least `min_seconds`, and far enough for it to time out.
+
+        Nothing happens if the device is not running.
+        """
         if self._is_running(device):
             wake_delay = self._calibration.wake_delay_of(self._run.device_at(device))
             wait = ticks(max(min_seconds, wake_delay))
@@ -650,6 +682,7 @@ class StepAdversary(Observer):
         return 0
 
     def _may_crash(self, device: int) -> bool:
+        """Return whether a device is a running victim, and the model allows one more crash."""
         return device in self._model.victims and self._channels.may_crash(device)
 
     def _restart(self, device: int) -> StepIterator:

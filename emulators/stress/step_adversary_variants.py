@@ -121,18 +121,24 @@ class RandomWalkAdversary(StepAdversary):
     def _take_random_step(
         self, style: _WalkStyle, on_time: list[RawEnvelope], late: list[RawEnvelope]
     ) -> StepIterator:
-        """Crash a device, duplicate a message, deliver a waiting one, or cause timeouts."""
+        """Crash a device, duplicate a message, deliver a waiting message, or cause timeouts.
+
+        `on_time` and `late` hold the waiting messages, and a delivered message is removed from its
+        list. The options are tried in turn, each with its rate in `style`. If none is chosen,
+        random devices time out.
+        """
         rng = self._rng
         device = rng.choice(self._devices)
-        delivered = self._channels.delivered[device]
+        delivered_messages = self._channels.delivered[device]
         last_device = self.steps_taken[-1].device
         late_rate = _LATE_DELIVERY_RATE_IF_BUSY if on_time else _LATE_DELIVERY_RATE
-        waiting = late if late and rng.random() < late_rate else on_time
+        uses_late_messages = bool(late) and rng.random() < late_rate
+        waiting = late if uses_late_messages else on_time
 
         if rng.random() < style.crash_rate and self._may_crash(device):
             yield from self._take_step(AttackStep("crash", device))
-        elif rng.random() < style.duplicate_rate and delivered:
-            yield from self._deliver(rng.choice(delivered))
+        elif rng.random() < style.duplicate_rate and delivered_messages:
+            yield from self._deliver(rng.choice(delivered_messages))
         elif last_device in self._awaiting_reply and rng.random() < style.timeout_rate:
             yield from self._time_out_or_restart(last_device)
         elif waiting and rng.random() >= style.timeout_rate / _RANDOM_TIMEOUT_DIVISOR:
@@ -140,11 +146,15 @@ class RandomWalkAdversary(StepAdversary):
         else:
             is_joint = rng.random() < style.joint_timeout_rate
             count = rng.randint(2, len(self._devices)) if is_joint else 1
-            for chosen in rng.sample(self._devices, count):
-                yield from self._time_out_or_restart(chosen)
+            for timed_out_device in rng.sample(self._devices, count):
+                yield from self._time_out_or_restart(timed_out_device)
 
     def _deliver_one_of(self, waiting: list[RawEnvelope], style: _WalkStyle) -> StepIterator:
-        """Deliver a message and remove it from `waiting`, unless FIFO order puts another first."""
+        """Choose one of the `waiting` messages, deliver it, and remove it from the list.
+
+        If FIFO order requires an earlier message to arrive first, that message is delivered
+        instead, and the chosen message stays in the list.
+        """
         if self._rng.random() < style.reorder_rate:
             index = self._rng.randrange(len(waiting))
         else:
@@ -214,7 +224,11 @@ class ThrottledStepAdversary(StepAdversary):
         self._new_messages.clear()
 
     def _iter_delivery_waves(self) -> Iterator[RawEnvelope]:
-        """Yield all messages in transit, then all that are in transit after that, and so on."""
+        """Yield the messages to deliver, in a few waves.
+
+        A wave consists of all messages in transit. The caller delivers each message before it asks
+        for the next, so a wave contains the replies to the previous wave.
+        """
         for _ in range(_DELIVERY_WAVES_PER_TURN):
             wave = []  # a copy, because each delivery changes what is in transit
             for device in self._devices:
@@ -231,7 +245,10 @@ class ExtraStepFaults:
     def __init__(
         self, collusion: CollusionStrategy | None = None, races: RaceInjector | None = None
     ) -> None:
-        """`collusion` directs the Byzantine devices, and `races` switches threads, if given."""
+        """Combine the optional extra faults of a run.
+
+        `collusion` directs the Byzantine devices, and `races` switches between threads.
+        """
         self._races = races
         self._byzantine_devices: Sequence[int] = ()
         self.observers: list[StepCollusionInjector] = []

@@ -56,6 +56,8 @@ class RaceInjector:
 
         `has_rival` says whether another thread of the device could run now. Returns the ticks for
         which the thread stalls, 0 if it only yields to its rivals, or None if it continues.
+
+        `device` is part of the callback's signature, and does not affect the decision.
         """
         if has_rival and self._switches_left and self._rng.random() < self._switch_rate:
             self._switches_left -= 1

@@ -94,7 +94,10 @@ class _Trigger(NamedTuple):
 
 
 def extend_limits(config: RunConfig, rounds: int, duration: float, messages: int) -> RunConfig:
-    """Return the configuration with each limit that it has raised by the given amount."""
+    """Return the configuration with its limits raised by `rounds`, `duration` and `messages`.
+
+    `duration` is in seconds. A limit that is not set stays unset.
+    """
     max_rounds, max_time, max_messages = config.limits
     if max_rounds:
         max_rounds += rounds
@@ -192,9 +195,11 @@ class TimedAdversary(Adversary):
 
     def _draw_faults(self) -> list[str]:
         """Draw a subset of the model's faults. If that comes out empty, the run gets them all."""
-        allowed = sorted(self._model.faults)
-        chosen = [fault for fault in allowed if self._rng.random() < _FAULT_INCLUSION_RATE]
-        return chosen or allowed
+        allowed_faults = sorted(self._model.faults)
+        chosen_faults = [
+            fault for fault in allowed_faults if self._rng.random() < _FAULT_INCLUSION_RATE
+        ]
+        return chosen_faults or allowed_faults
 
     def _draw_time_scale(self, seed: int) -> None:
         """Draw and store how many seconds delays, outages and the whole fault period last.
@@ -213,15 +218,20 @@ class TimedAdversary(Adversary):
     def _draw_byzantine_devices(self) -> list[int]:
         """Draw the victims that become Byzantine: mostly as many as the model still allows."""
         already_byzantine = self._calibration.byzantine_devices
-        honest = [victim for victim in self._model.victims if victim not in already_byzantine]
-        max_count = min(self._model.most_liars - len(already_byzantine), len(honest))
+        honest_victims = [
+            victim for victim in self._model.victims if victim not in already_byzantine
+        ]
+        max_count = min(self._model.most_liars - len(already_byzantine), len(honest_victims))
         if "byzantine" not in self._faults or max_count <= 0:
             return []
         count = self._rng.choice((max_count, max_count, self._rng.randint(1, max_count)))
-        return sorted(self._rng.sample(honest, count))
+        return sorted(self._rng.sample(honest_victims, count))
 
     def _draw_features(self, seed: int) -> None:
-        """Draw the optional features. A collusion brings its own choice of Byzantine devices."""
+        """Draw the run's optional features, such as thread races or a fixed latency.
+
+        If Byzantine devices collude, their strategy replaces the earlier choice of these devices.
+        """
         model = self._model
         calibration = self._calibration
         self._collusion = CollusionStrategy.from_seed(
@@ -251,7 +261,10 @@ class TimedAdversary(Adversary):
             self._fault_seconds += calm_seconds
 
     def _build_config(self, seed: int) -> RunConfig:
-        """Return the run's configuration, which leaves the usual limits for after the faults."""
+        """Return the run's configuration, with its limits extended by the fault period.
+
+        A correct program thus has its usual time and messages left after the faults.
+        """
         config = replace(self._model.config, seed=seed)
         config = add_byzantine_devices(config, self._byzantine_devices)
         if not self._has_fault_period:
@@ -351,7 +364,11 @@ class TimedAdversary(Adversary):
             self._inject_faults(event)
 
     def _inject_faults(self, event: RawEvent) -> None:
-        """Decide what happens to a message that is being sent, and to its sender."""
+        """Decide what happens to a message that is being sent, and to its sender.
+
+        The message may be lost, duplicated or delayed. A sender that is a victim may crash or be
+        cut off, either at random or because this send is a rare event for it.
+        """
         _, now, sender, envelope = event
         destination = envelope[DESTINATION]
         style = self._style
@@ -462,7 +479,7 @@ class TimedAdversary(Adversary):
                 self.repeat(event)
         elif fault == "delay":
             self._delay_message(event, severity)
-        elif max_losses is None or self._losses < max_losses:
+        elif max_losses is None or self._losses < max_losses:  # the fault is "loss"
             self._losses += 1
             self.lose(event)
 
@@ -474,11 +491,11 @@ class TimedAdversary(Adversary):
         """Hold a message back, from one latency at `severity` 0 to the longest delay at 1."""
         _, _, _, raw_envelope = event
         envelope = as_envelope(raw_envelope)
-        longest = self._model.longest_delay
-        if longest is None:
-            longest = self._default_longest_delay
+        max_delay = self._model.longest_delay
+        if max_delay is None:
+            max_delay = self._default_longest_delay
         # Squaring makes short delays more common than long ones.
-        duration = min(longest, self._calibration.latency + severity * severity * longest)
+        duration = min(max_delay, self._calibration.latency + severity * severity * max_delay)
         self.hold(event, duration)
         if self._idle_detector is not None and not self._idle_detector.is_repetition:
             self._idle_detector.note_activity(envelope.arrives + ticks(duration))
@@ -504,8 +521,8 @@ class TimedAdversary(Adversary):
             return
 
         if self._rng.random() < _RELEASE_HELD_RATE:
-            for held in self._held_messages.pop(device, ()):
-                self.release(held)
+            for held_event in self._held_messages.pop(device, ()):
+                self.release(held_event)
         if self._rng.random() < self._style.stale_message_rate:
             self._repeat_some_old_messages(device)
         if self._style.outage_faults and device in self._model.victims:
@@ -541,12 +558,15 @@ class TimedAdversary(Adversary):
     def _repeat_if_allowed(self, send_event: RawEvent) -> None:
         """Duplicate an old message, unless the copy would exceed the model's longest delay."""
         _, sent_at, _, _ = send_event
-        longest = self._model.longest_delay
-        if longest is None or self.run.scheduler.now - sent_at < ticks(longest):
+        max_delay = self._model.longest_delay
+        if max_delay is None or self.run.scheduler.now - sent_at < ticks(max_delay):
             self.repeat(send_event)
 
     def _repeat_to_silent_devices(self) -> None:
-        """Repeat old messages to the devices that have sent nothing, and so had no rare event."""
+        """Send duplicates of old messages to the running devices that have sent nothing.
+
+        Other devices get such duplicates after a rare send, which a silent device never has.
+        """
         if not self._may_start_fault:
             return
         # A device gets its first snapshot when it sends something.
@@ -575,29 +595,33 @@ class TimedAdversary(Adversary):
         self.after(self._time_scale * rng.uniform(0.3, 1), self._continue_random_outages)
 
     def _start_outage(self, device: int, fault: str) -> None:
-        """Crash a victim or cut it off, unless the last outage has had no time to take effect."""
+        """Crash a victim or cut it off, depending on `fault`.
+
+        `fault` is "crash", "restart" or "partition". Nothing happens if the device is not a victim,
+        if the last outage is too recent, or if the model allows no further crash.
+        """
         now = seconds(self.run.scheduler.now)
         is_too_soon = now < self._last_outage_seconds + self._style.outage_gap
         if is_too_soon or device not in self._model.victims:
             return
-        longest = self._model.longest_outage
-        if longest is None:
-            longest = _DEFAULT_OUTAGE_SCALES * self._time_scale
+        max_duration = self._model.longest_outage
+        if max_duration is None:
+            max_duration = _DEFAULT_OUTAGE_SCALES * self._time_scale
         if fault == "partition":
             self._last_outage_seconds = now
-            self._isolate(device, longest * self._rng.uniform(0.3, 1))
+            self._isolate(device, max_duration * self._rng.uniform(0.3, 1))
         elif self._may_crash(device):
             self._last_outage_seconds = now
             self._crashed.add(device)
             # Half of all restarts are immediate.
-            downtime = longest * self._rng.choice((0, self._rng.random()))
+            downtime = max_duration * self._rng.choice((0, self._rng.random()))
             self.crash(device, restart_after=downtime if fault == "restart" else None)
 
     def _may_crash(self, device: int) -> bool:
         """Return whether a device is running, and the model allows one more faulty device."""
         is_running = device not in self._crashed and not self.run.ports[device].ended
-        faulty = len(self._crashed) + len(self._byzantine_devices) + self._calibration.crashes
-        return is_running and faulty < self._model.most_crashes
+        faulty_count = len(self._crashed) + len(self._byzantine_devices) + self._calibration.crashes
+        return is_running and faulty_count < self._model.most_crashes
 
     def _isolate(self, device: int, duration: float) -> None:
         """Cut off a minority of the victims that includes `device`, replacing any partition."""
@@ -606,9 +630,10 @@ class TimedAdversary(Adversary):
             self.cut(*self._draw_partition_sides(minority, self._rng), heal_after=duration)
 
     def _try_heal_last_partition(self) -> bool:
-        """Heal the current partition to make way for a new one. Return whether that is allowed.
+        """Heal the current partition to make way for a new one, and return True if that is allowed.
 
-        It is not if outages are bounded, because two partitions in a row could exceed the bound.
+        If outages are bounded and a partition is still open, nothing is healed and the result is
+        False, because two partitions in a row could exceed the bound.
         """
         if self._model.longest_outage is not None and self._injector.open_faults("cut"):
             return False
@@ -618,9 +643,9 @@ class TimedAdversary(Adversary):
     def _draw_minority(self, device: int, rng: Random) -> list[int]:
         """Draw a set of victims that includes `device` and, if possible, is no more than half."""
         victims = self._model.victims
-        others = [victim for victim in victims if victim != device]
-        companions = rng.randrange(max(1, len(victims) // 2))
-        return [device, *rng.sample(others, companions)]
+        other_victims = [victim for victim in victims if victim != device]
+        companion_count = rng.randrange(max(1, len(victims) // 2))
+        return [device, *rng.sample(other_victims, companion_count)]
 
     def _draw_partition_sides(self, minority: list[int], rng: Random) -> list[list[int]]:
         """Return the two sides of a partition that cuts off a minority of the victims.

@@ -81,6 +81,11 @@ class Trial:
         adversary: Adversary | None = None,
         observers: Iterable[object] = (),
     ) -> None:
+        """Prepare a run of `config`, which an optional `adversary` and `observers` will watch.
+
+        `program` caches the compiled files between trials. `choices` replaces the random decisions
+        of the configuration.
+        """
         notify_run_started()
         self._config = config
         self._program = program
@@ -136,7 +141,11 @@ class Trial:
             self.scheduler.stop("interrupted")
 
     def run(self) -> Defect | None:
-        """Perform the run, and return its first defect. An unfinished program has none."""
+        """Perform the run, and return its first defect, or None if it has none.
+
+        A program with unfinished parts has no defect. A bug in the framework or in a property is
+        raised instead of being blamed on the program.
+        """
         with capture_output(_DiscardedOutput()), activate_scheduler(self.scheduler):
             self.emulator.run()
         self.size: RunSize = self.size_observer.size_of(self.emulator)
@@ -175,9 +184,10 @@ class Trial:
         return None
 
     def _find_defect_at_end(self) -> Defect | None:
-        """Return what is wrong with the end of the run, unless the run was cut off.
+        """Return a defect that shows at the end of the run, or None if there is none.
 
-        A deadlock counts as a defect only if there are no properties.
+        A run that was cut off has no such defect. A deadlock counts as a defect only if there are
+        no properties.
         """
         # The reason "moves" means that the trial or its adversary has cut the run off.
         if self.emulator.stopped_by == "moves":

@@ -196,8 +196,9 @@ class CollusionStrategy:
     def are_on_opposite_sides(self, device: int, other: int) -> bool:
         """Return whether the run's first lie puts two honest voters into different groups.
 
-        Each lie divides the ordered voters into a front group and the rest. Before the first lie,
-        and for devices that do not vote, the answer is no.
+        A voter is an honest device that the model allows to fail. Each lie divides the ordered
+        voters into a front group and the rest. The result is False before the first lie, and for
+        devices that do not vote.
         """
         voters = self._order[: self._voter_count]
         if not self._audiences or device not in voters or other not in voters:
@@ -218,30 +219,31 @@ class CollusionStrategy:
         - random: each topic is treated independently.
         """
         rng = self.rng
-        voters = self._voter_count
+        voter_count = self._voter_count
         # Typical sizes of the front. A size that is listed several times is that much more likely.
-        large = max(1, voters - len(self.byzantine_devices))
-        half = (voters + rng.randrange(2)) // 2  # rounded up or down
+        large_size = max(1, voter_count - len(self.byzantine_devices))
+        half_size = (voter_count + rng.randrange(2)) // 2  # rounded up or down
+        # The audience of the most recent topic, or None if this is the first topic.
         previous = next(reversed(self._audiences.values()), None)
 
         if self._strategy == "split":
             if previous is not None:
                 return previous
-            return _Audience(rng.choice([half] * 5 + [large, 0]), _FIRST, _SECOND)
+            return _Audience(rng.choice([half_size] * 5 + [large_size, 0]), _FIRST, _SECOND)
         if self._strategy == "withhold":
             if previous is None:
-                sizes = [large] * 5 + [voters, half]
+                sizes = [large_size] * 5 + [voter_count, half_size]
             else:
                 sizes = [1] * 3 + [previous.front_size] * 2
-            sizes.append(rng.randint(1, voters))
+            sizes.append(rng.randint(1, voter_count))
             return _Audience(rng.choice(sizes), _FIRST, _NOTHING)
         if self._strategy == "both":
             if previous is None:
-                return _Audience(half, _BOTH, _BOTH_REVERSED)
+                return _Audience(half_size, _BOTH, _BOTH_REVERSED)
             size = rng.choice((1, previous.front_size, previous.front_size))
             return _Audience(size, _FIRST, rng.choice((_SECOND, _NOTHING)))
         return _Audience(
-            front_size=rng.choice((1, half, large, rng.randint(0, voters))),
+            front_size=rng.choice((1, half_size, large_size, rng.randint(0, voter_count))),
             front_versions=rng.choice((_FIRST, _FIRST, _BOTH)),
             rest_versions=rng.choice((_NOTHING, _SECOND, _SECOND, _BOTH_REVERSED)),
         )
@@ -275,9 +277,10 @@ class CollusionStrategy:
     def _changes_for_version(
         self, version: int, field: Hashable, parts: list[_TargetPart]
     ) -> FieldChanges:
-        """Return the changes that give the `parts` of a field their values in one version.
+        """Return the changes that turn a message into version 0 or version 1.
 
-        Byzantine devices tell two stories about each message, so `version` is 0 or 1.
+        Byzantine devices send two versions of a message, which differ in one `field`. `parts` are
+        the occurrences of that field in the message. A part that keeps its true value is omitted.
         """
         changes = {}
         for part in parts:
@@ -377,7 +380,11 @@ class CollusionStrategy:
                 yield apply_field_changes(message, {**address_changes, **changes})
 
     def _iter_routes(self, kind: str, run: Simulation) -> Iterator[tuple[int, int]]:
-        """Yield each Byzantine sender and honest destination for which a kind of message fits."""
+        """Yield each Byzantine sender and honest destination for a forged message of this `kind`.
+
+        The destination must be of a class that receives such messages. If lies must be plausible,
+        the sender must also be of a class that sends them.
+        """
         for sender in self.byzantine_devices:
             if self._model.plausible_lies:
                 sender_class = device_class_name(run, sender)

@@ -66,15 +66,15 @@ class TimedCollusionInjector:
             self._react_to_honest_message(name, envelope)
 
     def _react_to_honest_message(self, name: MessageName, envelope: RawEnvelope) -> None:
-        """Send imitations of an honest message, and delay it if it could expose a lie.
+        """Send imitations of an honest message, and delay the message if it could expose a lie.
 
-        It could if its sender and its destination are on opposite sides, which are told different
-        things.
+        The Byzantine devices tell different things to two sides of the honest devices. A message
+        from one side to the other could reveal that, so some strategies hold it back.
         """
         strategy = self._strategy
         delay = self._reaction_delay
         if delay and self._run.in_rounds:
-            delay = ROUND
+            delay = ROUND  # with rounds, a delayed reaction always comes one round later
         self._send_forgeries(strategy.react_to(envelope, self._run), delay)
         if not strategy.delays_between_sides:
             return
@@ -82,9 +82,10 @@ class TimedCollusionInjector:
             self._injector.plan(Fault("hold", lasts=self._timeout, message=name))
 
     def _replace_with_versions(self, name: MessageName, envelope: RawEnvelope) -> None:
-        """Change a message into its destination's first version, and forge any second one.
+        """Replace a Byzantine device's message with the versions that its destination is to get.
 
-        The message is dropped if its destination is to get nothing.
+        The message itself is changed into the first version, and any further version is sent as a
+        forgery. If there is no version, the message is dropped.
         """
         versions = self._strategy.versions_for(name.kind, fields_of(envelope), name.destination)
         if not versions:
@@ -122,7 +123,12 @@ class StepCollusionInjector(Observer):
             self._byzantine_messages[serial_of(envelope)] = envelope
 
     def apply_to(self, steps: Iterable[AttackStep], run: Simulation) -> Iterator[AttackStep]:
-        """Yield the steps with Byzantine messages replaced, and with forged ones in between."""
+        """Yield the steps of a step adversary, with the Byzantine devices' lies worked in.
+
+        A step that delivers a Byzantine device's message is replaced with steps that deliver its
+        altered versions. Forged messages are delivered between the steps, in order, once their
+        destination has started.
+        """
         strategy = self._strategy
         forgeries = deque(strategy.opening_messages(run))
         # Steps have no common clock, so a delayed reaction is one that waits for more steps.

@@ -110,8 +110,11 @@ class MessageCatalog:
         return all(known_kind != kind for known_kind, _, _ in self._routes)
 
     def address_fields(self, kind: str, fields: dict[str, Any]) -> dict[PartPath, str]:
-        """Return the fields that always hold an address, each with "sender" or "destination"."""
-        ends: dict[PartPath, str] = {}
+        """Return the fields of a message that always repeat its sender or its destination.
+
+        The result maps the path of each such field to "sender" or "destination".
+        """
+        end_by_path: dict[PartPath, str] = {}
         for path, _ in iter_message_parts(fields):
             if len(path) != 1:  # only top-level fields are tracked
                 continue
@@ -119,8 +122,8 @@ class MessageCatalog:
                 addresses = self._address_values.get((kind, path, end))
                 # A single value could be a constant that happens to equal an address.
                 if addresses is not None and len(addresses) > 1:
-                    ends[path] = end
-        return ends
+                    end_by_path[path] = end
+        return end_by_path
 
     def likely_leaders(self, victims: tuple[int, ...]) -> list[int]:
         """Guess which of the `victims`, the devices that may fail, lead the protocol.

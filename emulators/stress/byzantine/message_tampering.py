@@ -43,25 +43,26 @@ class ObservedValues(dict[FieldKey, list[Scalar]]):
         fields = envelope[FIELDS]
         for key, _, value in iter_keyed_parts(message_class.__name__, fields):
             if type(value) in SCALAR_TYPES:
-                known = self.get(key, [])
-                if len(known) < _MAX_VALUES_PER_FIELD and value not in known:
+                seen_values = self.get(key, [])
+                if len(seen_values) < _MAX_VALUES_PER_FIELD and value not in seen_values:
                     # A new list, because each run's copy shares its lists with the calibration.
-                    self[key] = [*known, value]
+                    self[key] = [*seen_values, value]
 
     def candidates_for(self, key: FieldKey, value: Any, plausible: bool) -> list[Scalar]:
-        """Return what a Byzantine device may send in place of `value`, possibly including that.
+        """Return the values that a Byzantine device may send in the field `key`.
 
-        These are normally the values that have been seen in the field `key`. If there is only one,
-        a similar one is made up. A `plausible` lie never uses a made-up value.
+        These are normally the values that have been seen in that field, and may include the true
+        `value`. If only one has been seen, a similar value is made up, unless lies must be
+        `plausible`. The result is empty if `value` is not a scalar.
         """
         if type(value) is bool:
             return [False, True]
         if type(value) not in SCALAR_TYPES:
             return []
-        known = self.get(key, [value])
+        seen_values = self.get(key, [value])
         can_make_up_value = not plausible and value is not None
-        if len(known) > 1 or not can_make_up_value:
-            return known
+        if len(seen_values) > 1 or not can_make_up_value:
+            return seen_values
         if type(value) is str:
             return [value, f"{value}?"]
         neighbor = value - 1 if value > 0 else value + 1
@@ -149,10 +150,10 @@ class MessageTamperer:
         A field inside a list occurs once for each item. The random number `salt` decides whether
         all occurrences change or only one, and which value they get.
         """
-        changeable = self._changeable_parts(name.kind, fields)
+        changeable = self._find_changeable_parts(name.kind, fields)
         if not changeable:
             return
-        key = self._target_field(name.kind, list(changeable))
+        key = self._choose_target_field(name.kind, list(changeable))
         occurrences = changeable[key]
         # The divisions extract several choices from one salt, so that equal salts give equal lies.
         changes_all_occurrences = salt % 3 == 0  # for one salt in three
@@ -169,7 +170,7 @@ class MessageTamperer:
             if new_value != value:
                 yield Fault("change", message=name, path=path, value=new_value)
 
-    def _changeable_parts(
+    def _find_changeable_parts(
         self, kind: str, fields: dict[str, Any]
     ) -> dict[FieldKey, list[tuple[PartPath, Any]]]:
         """Return the path and value of each part that can be shortened or replaced, by field."""
@@ -184,7 +185,7 @@ class MessageTamperer:
                 parts.setdefault(key, []).append((path, value))
         return parts
 
-    def _target_field(self, kind: str, keys: list[FieldKey]) -> FieldKey:
+    def _choose_target_field(self, kind: str, keys: list[FieldKey]) -> FieldKey:
         """Choose the field to change in a class of messages, the same one throughout a run.
 
         The choice is stored as a relative position, because the changeable fields can vary.
