@@ -54,9 +54,12 @@ def _first_todo_location(run: Simulation) -> SourceLocation | None:
 
 
 def _first_waiting_location(run: object) -> SourceLocation | None:
-    """Return a line at which a device is waiting. Only a simulated run knows one."""
+    """Return the line at which the first unfinished device is waiting, or None.
+
+    A run in real processes does not know these lines, so it always gives None.
+    """
     if isinstance(run, Simulation):
-        waiting_locations = run.standing  # by device
+        waiting_locations = run.standing  # maps each unfinished device to its line, if known
         for location in waiting_locations.values():
             if location is not None:
                 return location
@@ -64,7 +67,10 @@ def _first_waiting_location(run: object) -> SourceLocation | None:
 
 
 def _message_limit_location(run: object) -> SourceLocation | None:
-    """Return the line whose `send` reached the message limit. Only a simulated run knows it."""
+    """Return the line whose `send` reached the message limit, or None if no line did.
+
+    A run in real processes does not know this line, so it always gives None.
+    """
     if not isinstance(run, Simulation) or run.diagnostics.message_limit_sender is None:
         return None
     _device, location = run.diagnostics.message_limit_sender

@@ -49,7 +49,7 @@ def describe_broken_assumptions(config: RunConfig, run: Simulation, has_failed: 
     assumptions = declared.assumes or Assumptions()
     try:
         model = build_failure_model(
-            config, observer.device_class, faults, named=None, assumes=assumptions
+            config, observer.device_class, faults, requested_victims=None, assumes=assumptions
         )
     except UsageError:  # the program has other roles, so it is unknown which devices may fail
         return ""
@@ -156,8 +156,8 @@ def _broken_fault_bounds(
 
     victims = set(model.victims)
     if any(_affects_non_victim(action, victims, model.config.devices) for action in actions):
-        who = f"only {devices(victims)}" if victims else "no device"
-        yield f"{who} can crash or be cut off"
+        allowed_victims = f"only {devices(victims)}" if victims else "no device"
+        yield f"{allowed_victims} can crash or be cut off"
 
     has_crashes = "crash" in fault_names or "restart" in fault_names
     if has_crashes and _max_devices_down(trace) > model.most_crashes:
@@ -228,7 +228,8 @@ def _ends_partitioned(trace: Trace) -> bool:
 def _time_of_last_action(actions: list[Action], trace: Trace) -> int:
     """Return the time, in ticks, at which the user took the last of the actions.
 
-    An action stores only how many steps came before it, so this is the time of the latest of those.
+    An action stores no time, only the number of steps that came before it. The time of the
+    preceding step is therefore used. `actions` must not be empty.
     """
     step_count = max(action.step for action in actions)
     all_steps = (event for event in trace if is_step_event(event))

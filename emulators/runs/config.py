@@ -160,17 +160,23 @@ class RunConfig(ConfigOptions):
 
     @property
     def takeover(self) -> Takeover | None:
-        """The schedule of a search that continues this run from a situation, if there is one."""
+        """The schedule with which a search continues this run, or None if no search does.
+
+        If several searches have continued the run, this is the schedule of the last one.
+        """
         takeovers = [action.takeover for action in self.actions if action.takeover is not None]
         return takeovers[-1] if takeovers else None
 
     def with_takeover(self, **changes: Any) -> RunConfig:
-        """Return the configuration in which these fields of `takeover` are changed."""
+        """Return a copy in which the fields of `takeover` are replaced by `changes`.
+
+        The configuration must have a takeover.
+        """
         takeover = self.takeover
         assert takeover is not None
-        changed = replace(takeover, **changes)
+        new_takeover = replace(takeover, **changes)
         actions = [
-            replace(action, takeover=changed) if action.takeover is takeover else action
+            replace(action, takeover=new_takeover) if action.takeover is takeover else action
             for action in self.actions
         ]
         return replace(self, actions=tuple(actions))
@@ -185,7 +191,9 @@ class RunConfig(ConfigOptions):
     def becomes_untimed(self) -> bool:
         """Whether a search schedules this run, or its end, with neither a clock nor rounds."""
         takeover = self.takeover
-        return self.plan is not None if takeover is None else not takeover.in_rounds
+        if takeover is not None:  # a search continues the run, either in rounds or without time
+            return not takeover.in_rounds
+        return self.plan is not None  # a search schedules the run from its start
 
     @property
     def counts_operations(self) -> bool:
@@ -226,7 +234,7 @@ class RunConfig(ConfigOptions):
 
         They are the lecture, the name of the class, and a function that finds the exercise file.
         """
-        # A class that stands for a published one has the promises and properties of that one.
+        # `stands_for` names a published class whose promises and properties the algorithm shares.
         class_name = self.stands_for or self.algorithm
         find_file = _exercise_file_finder(self.lecture, self.exercises)
         return self.lecture, class_name, find_file

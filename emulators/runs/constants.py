@@ -26,8 +26,10 @@ def apply_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> No
 
 def apply_known_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> None:
     """Like `apply_settings`, but skip the constants that the exercise does not define."""
-    known = {name: value for name, value in settings.items() if _find_all_owners(modules, name)}
-    apply_settings(known, modules)
+    known_settings = {
+        name: value for name, value in settings.items() if _find_all_owners(modules, name)
+    }
+    apply_settings(known_settings, modules)
 
 
 def _set_constant(modules: list[ModuleType], name: str, value: Any) -> None:
@@ -41,7 +43,7 @@ def _set_constant(modules: list[ModuleType], name: str, value: Any) -> None:
 
 
 def _unknown_constant_error(modules: list[ModuleType], name: str) -> UsageError:
-    """Return the error for a name that is no constant, with the most similar one as a hint."""
+    """Return the error for an unknown constant, which suggests the most similar name."""
     constants = [
         global_name
         for module in modules
@@ -61,21 +63,21 @@ def _convert_value(name: str, value: Any, old_value: Any) -> Any:
     """
     # The command line has read "1,5" as a tuple. Recover the text that the user typed.
     is_tuple = isinstance(value, tuple)
-    entered = ",".join(map(str, value)) if is_tuple else value
+    typed_value = ",".join(map(str, value)) if is_tuple else value
 
     if isinstance(old_value, bool):
-        flag = _BOOLEAN_WORDS.get(entered.lower()) if isinstance(entered, str) else value
+        flag = _BOOLEAN_WORDS.get(typed_value.lower()) if isinstance(typed_value, str) else value
         if flag not in (True, False):  # 1 and 0 are accepted too, since they equal these
-            raise UsageError(f"--set {name}={entered}: {name} is True or False")
+            raise UsageError(f"--set {name}={typed_value}: {name} is True or False")
         return bool(flag)
 
-    if type(old_value) in (int, float) and isinstance(entered, str):
+    if type(old_value) in (int, float) and isinstance(typed_value, str):
         try:
-            return float(entered)
+            return float(typed_value)
         except ValueError:
             hint = ", with a decimal point, not a comma" if is_tuple else ""
             raise UsageError(
-                f"--set {name}={entered}: {name} is a number, as in {name}={old_value}{hint}"
+                f"--set {name}={typed_value}: {name} is a number, as in {name}={old_value}{hint}"
             ) from None
 
     return value
@@ -87,7 +89,10 @@ def _find_all_owners(modules: list[ModuleType], name: str) -> list[Any]:
 
 
 def find_constant_owners(module: ModuleType, name: str) -> Iterator[Any]:
-    """Yield the classes of a module that define a constant, and then the module if it does too."""
+    """Yield each class of a module that defines the constant `name`.
+
+    The module itself comes last, if it has a global of that name that is not a class or a module.
+    """
     namespace = vars(module)
     for value in list(namespace.values()):
         is_local_class = isinstance(value, type) and value.__module__ == module.__name__

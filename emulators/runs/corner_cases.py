@@ -28,7 +28,8 @@ def declared_corner_cases(
 
     Each keeps only the constants that the program defines and that `config` has not set.
     """
-    assumes = assumes or _declared_assumptions(config)
+    if assumes is None:
+        assumes = _declared_assumptions(config)
     corner_cases = {}
     for name, corner in assumes.corners.items():
         constants = {
@@ -115,7 +116,8 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
         corners = {name: corner._replace(limits=None) for name, corner in corners.items()}
     if may_resize:
         needed_devices = max(corners[name].devices or 0 for name in names)
-        config = replace(config, devices=needed_devices or config.devices)
+        if needed_devices:
+            config = replace(config, devices=needed_devices)
     return with_mix(config, names, corners)
 
 
@@ -148,7 +150,10 @@ def _has_explicit_limits(config: RunConfig) -> bool:
 
 
 def _with_network_defaults(config: RunConfig, defaults: Mapping[str, Any]) -> RunConfig:
-    """Return a configuration with these scenario keys, except those that its network has set."""
+    """Return a configuration whose network has the scenario keys in `defaults`.
+
+    A key that the configuration's own network has set keeps its value.
+    """
     table = dict(defaults)
     if config.network is not None:
         table.update(config.network.as_overrides(defaults))

@@ -31,7 +31,11 @@ def with_default_checks(config: RunConfig) -> RunConfig:
 
 
 def promised_properties(config: RunConfig, modules: list[ModuleType]) -> Iterator[Property]:
-    """Yield the properties that the algorithm promises, with a placeholder for any that fails."""
+    """Yield the properties that the algorithm promises.
+
+    If a property cannot be created, a placeholder is yielded instead, which reports the error when
+    the run begins. `modules` are the loaded modules of the exercise.
+    """
     names = config.promises
     # Looking up all names at once is faster. If that fails, the loop looks up each name again, so
     # that the error goes to the property that caused it.
@@ -76,9 +80,10 @@ class _UnavailableProperty(Property):
 
 
 def without_clock(checker: Property) -> Property:
-    """Return what checks a property in a run that a search takes over, and whose clock stops.
+    """Adapt a property to a run that a search takes over, which stops the clock.
 
-    That is the property itself, unless it measures time. It would then report false violations.
+    A property that measures time would report false violations in such a run, so it is replaced by
+    a placeholder. Any other property is returned unchanged.
     """
     return _PropertyWithoutClock(checker) if checker.needs_clock else checker
 

@@ -30,29 +30,32 @@ from emulators.stand_ins.output_capture import suppress_output
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-_endless_runs: WeakSet[Simulation] = WeakSet()
-"""The runs in which reading the names did not end. Such a loop is waited for only once."""
+_unresponsive_runs: WeakSet[Simulation] = WeakSet()
+"""The runs whose code hung while the names were being read. They are not asked again."""
 
 
 def read_device_names(run: Simulation, picture: Picture) -> Names:
-    """Return the present names of a run's devices, with a label after the Byzantine ones.
+    """Return the current names of a run's devices, with a label after the Byzantine ones.
 
-    This does not affect the run. A device whose `appearance` fails is named as if it had none.
+    This calls the student's code, but does not affect the run. A device whose `appearance` raises
+    is named as if it had no such method. If the code hangs, only the Byzantine labels are returned,
+    now and in later calls.
     """
-    if run in _endless_runs:
+    if run in _unresponsive_runs:
         return label_byzantine({}, run.liars)
     devices = run.devices
     names = {}
     with suppress_output(), beside_run(run.scheduler), run.watchdog:
         try:
             # Roles are by position, which is the index only if every device could be constructed.
-            roles = LectureLayout(picture).roles(devices) if len(devices) == len(run.ids) else {}
+            has_all_devices = len(devices) == len(run.ids)
+            roles = LectureLayout(picture).roles(devices) if has_all_devices else {}
             for device in devices:
                 index = device._id
                 declared_name = _declared_name(device, picture)
                 names[index] = choose_name(index, declared_name, roles.get(index, ""))
         except Unresponsive:
-            _endless_runs.add(run)
+            _unresponsive_runs.add(run)
             names.clear()
     return label_byzantine(make_unique(names), run.liars)
 
@@ -64,23 +67,26 @@ class CurrentDescriber:
         self._run = run
         self._picture = picture
         self._describer = EventDescriber(declared=picture.sentences)
-        self._read_at: int | None = None
-        self._may_change = True
+        self._last_read_time: int | None = None
+        self._names_may_change = True
 
     def get(self) -> EventDescriber:
         """Return the describer. The names are read at most once for each instant of the run."""
         now = self._run.scheduler.now
-        if self._may_change and now != self._read_at:
-            self._read_at = now
+        if self._names_may_change and now != self._last_read_time:
+            self._last_read_time = now
             names = read_device_names(self._run, self._picture)
             self._describer.names = names
-            # A device may get a number of its own later, but one that goes by its index keeps that.
+            # Names that are based on the devices' indices never change. Other names may, such as
+            # an address that a device gets during the run.
             has_addresses = self._picture.address is not None
-            self._may_change = has_addresses or any(hides_index(index, names) for index in names)
+            has_custom_names = any(hides_index(index, names) for index in names)
+            self._names_may_change = has_addresses or has_custom_names
         return self._describer
 
 
 def _declared_name(device: Device, picture: Picture) -> str:
+    """Return the name from a device's `appearance` or the lecture's `marks`, or ""."""
     with only_reading(device):
         name = _name_in_appearance(type(device).appearance, device)
     if not name and picture.marks is not None:
@@ -91,8 +97,10 @@ def _declared_name(device: Device, picture: Picture) -> str:
 def _name_in_appearance(
     get_appearance: Callable[[Any], Mapping[str, Any] | None], device: Device
 ) -> str:
+    """Return the entry "name" of `get_appearance(device)`, or "" if it is missing or raises."""
     try:
-        name = (get_appearance(device) or {}).get("name")
+        appearance = get_appearance(device) or {}
+        name = appearance.get("name")
         return format_phrase(name) if name else ""
     except (Exception, SystemExit, GeneratorExit):  # The window reports this beside the device.
         return ""

@@ -293,7 +293,10 @@ class DeviceProcess:
                 self._order_arrived.wait()
 
     def _stop(self, reason: str) -> None:
-        """Stop the run, whether the main thread is waiting for an order or running the device."""
+        """Stop the run, whether the main thread is waiting for an order or running the device.
+
+        This is called in the thread that reads the orders.
+        """
         with self._order_arrived:
             self._stop_reason = reason
             self._order_arrived.notify()
@@ -306,7 +309,7 @@ class DeviceProcess:
         threading.Thread(target=_interrupt_busy_code, args=(timing,), daemon=True).start()
 
     def _exit_as_orphan(self) -> None:
-        """Exit at once, and remove the sockets, because the supervisor is gone and cannot."""
+        """Exit at once because the supervisor is gone, and remove the sockets in its place."""
         if self._socket_folder is not None:
             shutil.rmtree(self._socket_folder, ignore_errors=True)
         os._exit(1)
@@ -372,9 +375,10 @@ def _flush_output() -> None:
 
 def _load_exercise(job: pipes.DeviceJob) -> LoadedExercise:
     """Execute the exercise file of a job, and return its device class and its modules."""
+    # The job carries the path and the settings as text.
     fields = {
         **job.config,
-        "type": "async",
+        "type": "async",  # real processes have no rounds
         "exercises": Path(job.config["exercises"]),
         "settings": ast.literal_eval(job.config["settings"]),
     }
@@ -412,7 +416,7 @@ class ForwardedOutput(TextCapture):
         self.other_stream: ForwardedOutput | None = None
 
     def isatty(self) -> bool:
-        """Return whether the supervisor writes to a terminal."""
+        """Return whether the supervisor shows colors, so that this counts as a terminal."""
         return self._color
 
     def write(self, text: str) -> int:

@@ -19,7 +19,7 @@ def capture_results(emulator: Simulation) -> Iterator[tuple[str, bool]]:
         for line in _capture_lines(emulator.print_result):
             yield line, False
         return
-    # Capture each stretch of correct or of Byzantine devices separately, to tell their lines apart.
+    # Neighboring devices of the same kind print together, so each line has a known kind of device.
     groups = groupby(emulator.devices, key=lambda device: device._id in byzantine_ids)
     for is_byzantine, group in groups:
         for line in _capture_lines(partial(emulator.print_result, group)):

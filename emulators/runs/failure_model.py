@@ -53,16 +53,17 @@ class FailureModel:
         if not mix:
             return self
         needed_devices = max(self.corners[name].devices or 0 for name in mix)
-        resized = self.by_device_count.get(needed_devices, self)
-        device_count = resized.config.devices
+        # A mix that needs no particular number of devices keeps the size of this model.
+        resized_model = self.by_device_count.get(needed_devices, self)
+        device_count = resized_model.config.devices
         # `rank` orders models by size. With corner cases, a model counts as larger than without.
         _, workload_rank = self.rank
         return replace(
             self,
             config=with_mix(replace(self.config, devices=device_count), mix, self.corners),
-            victims=resized.victims,
-            most_crashes=resized.most_crashes,
-            most_liars=resized.most_liars,
+            victims=resized_model.victims,
+            most_crashes=resized_model.most_crashes,
+            most_liars=resized_model.most_liars,
             rank=(device_count, workload_rank + 1),
             corners={},  # so that no second mix is drawn
         )
@@ -78,18 +79,18 @@ class FailureModel:
 
 def build_failure_model(
     config: RunConfig,
-    kind: object,
+    device_class: object,
     faults: frozenset[str],
-    named: Collection[int] | None,
+    requested_victims: Collection[int | str] | None,
     assumes: Assumptions,
 ) -> FailureModel:
     """Work out what an algorithm's assumptions mean for one configuration.
 
-    `kind` is the class of the devices. `named` are the victims, the devices that may fail, as
-    indices or as names of roles. With None, the assumptions choose them. Raises `UsageError` if no
-    device has such a role.
+    `faults` names the kinds of faults that may happen. `requested_victims` are the devices that may
+    fail, either as indices or as names of roles. If it is None, the assumptions choose them. Raises
+    `UsageError` if no device has such a role.
     """
-    victims = _choose_victims(config, kind, named, assumes)
+    victims = _choose_victims(config, device_class, requested_victims, assumes)
 
     longest_delay = assumes.longest_delay
     if callable(longest_delay):  # it depends on constants of the exercise
@@ -118,7 +119,10 @@ def build_failure_model(
 
 
 def _choose_victims(
-    config: RunConfig, device_class: object, requested: Collection[int] | None, assumes: Assumptions
+    config: RunConfig,
+    device_class: object,
+    requested: Collection[int | str] | None,
+    assumes: Assumptions,
 ) -> tuple[int, ...]:
     """Return the sorted indices of the devices that may fail.
 
@@ -127,17 +131,18 @@ def _choose_victims(
     """
     candidates: Iterable[int]
     if requested is not None:
-        candidates = requested
         if any(isinstance(victim, str) for victim in requested):
             candidates = devices_with_roles(device_class, config.devices, map(str, requested))
+        else:
+            candidates = [index for index in requested if not isinstance(index, str)]
     elif callable(assumes.victims):
         candidates = assumes.victims(config.devices, partial(_read_constant, config))
     elif isinstance(assumes.victims, (tuple, list)):
         candidates = devices_with_roles(device_class, config.devices, assumes.victims)
     else:
         candidates = range(config.devices)
-    existing = {device for device in candidates if 0 <= device < config.devices}
-    return tuple(sorted(existing))
+    valid_indices = {device for device in candidates if 0 <= device < config.devices}
+    return tuple(sorted(valid_indices))
 
 
 def _read_constant(config: RunConfig, name: str, default: Any) -> Any:

@@ -26,10 +26,12 @@ def runs_reference_solution(config: RunConfig) -> bool:
 
 
 def _is_in_solutions_folder(file: Path) -> bool:
+    """Return whether a file lies below the folder `tests/solutions` of some course."""
     # The file may be a link into that folder, or a link in that folder to somewhere else.
     for path in (file.resolve(), file.parent.resolve() / file.name):
         for folder in path.parents:
-            if folder.parts[-2:] == _SOLUTIONS_FOLDER and _is_course(folder.parents[1]):
+            has_solutions_path = folder.parts[-2:] == _SOLUTIONS_FOLDER
+            if has_solutions_path and _is_course(folder.parents[1]):  # the parent of `tests`
                 return True
     return False
 
@@ -41,16 +43,19 @@ def _is_course(folder: Path) -> bool:
 
 
 def _is_copy_of_solution(file: Path, lecture: int) -> bool:
+    """Return whether a file has the same content as the reference solution of a lecture."""
     course = current_course()
     if lecture not in course:
         return False
-    content = _read(file)
-    is_template = content == _read(course.template_path(lecture))
-    return bool(content) and not is_template and content == _read(course.solution_path(lecture))
+    content = _read_normalized(file)
+    is_template = content == _read_normalized(course.template_path(lecture))
+    if not content or is_template:  # a template is public, even if it equals the solution
+        return False
+    return content == _read_normalized(course.solution_path(lecture))
 
 
-def _read(file: Path) -> bytes:
-    """Return the content of a file with Unix line endings, or nothing if it cannot be read."""
+def _read_normalized(file: Path) -> bytes:
+    """Return the content of a file with Unix line endings, or b"" if it cannot be read."""
     try:
         return file.read_bytes().replace(b"\r\n", b"\n")
     except OSError:

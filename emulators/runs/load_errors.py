@@ -121,8 +121,10 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
     suggests the most similar name.
     """
     name = config.algorithm
-    searched = config.exercises.name if config.exercises.is_file() else f"lecture {config.lecture}"
-    message = f"{searched} has no algorithm {name!r}"
+    searched_in = (
+        config.exercises.name if config.exercises.is_file() else f"lecture {config.lecture}"
+    )
+    message = f"{searched_in} has no algorithm {name!r}"
     if module := _find_module_that_template_imports(name, config.lecture):
         return UnknownAlgorithm(f"{message}: restore the import `from {module} import {name}`")
     other_lecture = _find_lecture_with_class(name, config) if name else None
@@ -144,9 +146,10 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
 
 
 def _find_module_that_template_imports(name: str, lecture: int) -> str | None:
-    """Return the per-run module from which a lecture's template imports a name, or None.
+    """Return the module of provided code from which a lecture's template imports a name.
 
-    Editors offer to remove such an import, because nothing in the file uses it.
+    Returns None if the template has no such import. Students lose these imports easily: nothing in
+    the file uses them, so editors offer to remove them.
     """
     # Imported here, so that an ordinary run starts faster.
     from emulators.course.provided_templates import template_editions
@@ -156,7 +159,8 @@ def _find_module_that_template_imports(name: str, lecture: int) -> str | None:
     if lecture not in course:
         return None
     try:
-        statements = import_statements(template_editions(course, lecture)[0])
+        newest_template, *_ = template_editions(course, lecture)
+        statements = import_statements(newest_template)
     except (OSError, SyntaxError):
         return None
     for statement in statements:

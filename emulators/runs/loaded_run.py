@@ -147,7 +147,10 @@ class LoadedRun:
 
 
 def _name_devices_on(console: ConsolePrinter, emulator: Simulation, config: RunConfig) -> None:
-    """Let a console call the devices by their names, which are read only once a line needs one."""
+    """Make a console show the names of the devices instead of their indices.
+
+    Reading the names runs the student's code, so it is put off until a printed line needs them.
+    """
 
     @cache
     def create_describer() -> CurrentDescriber:
@@ -159,7 +162,10 @@ def _name_devices_on(console: ConsolePrinter, emulator: Simulation, config: RunC
 
 
 def _announce_takeovers_on(console: ConsolePrinter, emulator: Simulation) -> None:
-    """Let a console say where a search takes over, which is no event of the run."""
+    """Make a console print a heading when a search takes over the run.
+
+    A takeover is not an event, so the console would not notice it otherwise.
+    """
     from emulators.scenarios.takeover import TAKEOVER_NOTE
     from emulators.simulation.stepping_emulator import SteppingEmulator
 
@@ -184,14 +190,15 @@ def _create_checks(
     """
     is_default = config.uses_default_checks
     if is_default:
-        configured = list(promised_properties(config, loader.modules()))
+        selected_properties = list(promised_properties(config, loader.modules()))
     else:
-        configured = make_properties(config.chosen_properties(config.checks), loader.modules())
+        factories = config.chosen_properties(config.checks)
+        selected_properties = make_properties(factories, loader.modules())
 
     if config.takeover is not None and config.becomes_untimed:
-        configured = [without_clock(checker) for checker in configured]
+        selected_properties = [without_clock(checker) for checker in selected_properties]
 
-    properties = [*extra_properties, *configured]
+    properties = [*extra_properties, *selected_properties]
     if config.finding is not None:
         from emulators.runs.recorded_violation import RecordedViolation
 
@@ -209,7 +216,7 @@ def _create_checks(
 
     timeout = DEFAULT_CHECK_TIMEOUT if is_default else None
     guards = [PropertyGuard(checker, guard_modules, patience=timeout) for checker in properties]
-    if not configured and config.finding is None:
+    if not selected_properties and config.finding is None:
         return guards, None
     locator = FirstSourceLocations() if is_default else EventLocator()
     return guards, locator

@@ -107,7 +107,7 @@ class Result:
         return read_device_names(self.emulator, picture)
 
     def name_devices_in(self, text: str) -> str:
-        """Return prose about this run with the names of the devices that it mentions."""
+        """Return a text about this run in which the devices are called by their names."""
         if not mentions_devices(text):  # A run that passes rarely needs the names.
             return text
         from emulators.base.device_names import with_names
@@ -129,9 +129,10 @@ class Result:
     def has_stored_violation(self) -> bool:
         """Whether the first property reports a violation that a search or a test case has found.
 
-        This asks the run and not `config`, because the branches of a stepper differ in it.
+        `config.finding` cannot answer this, because each branch of a stepper has its own finding.
         """
         properties = self.properties
+        # Only a `RecordedViolation` has `is_stored`, and it always comes first.
         return bool(properties) and getattr(properties[0], "is_stored", False)
 
     @property
@@ -350,7 +351,10 @@ def _prepare_replay(config: RunConfig, recorded: Recorded) -> tuple[RunConfig, R
 
 
 def _stop_diverged_run(scheduler: Scheduler) -> None:
-    """Stop a run that differs from its recording, without returning to the running device."""
+    """Stop a run that differs from its recording.
+
+    If a device is running, this call never returns, so the device cannot carry on.
+    """
     scheduler.stop("departed")
     if scheduler.current_task() is not None:
         scheduler.suspend()

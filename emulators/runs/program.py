@@ -86,29 +86,45 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
 
 
 def _attach_labels(labels: Mapping[str, Label], modules: list[ModuleType]) -> None:
-    """Give a lecture's labels to the classes of these modules and of its code that they use."""
+    """Register the lecture's label for each class that the program defines or imports.
+
+    `labels` is keyed by class name. The search starts in `modules`, and follows their imports into
+    the package `lectures`, which holds the provided code.
+    """
     pending = list(modules)
     seen = {module.__name__ for module in modules}
     while pending:
         module = pending.pop()
         for value in list(vars(module).values()):
-            home = _home_module(value)
-            if home == module.__name__:
-                if issubclass(type(value), type) and (label := _find_label(value, labels)):
+            origin = _defining_module_name(value)
+            if origin == module.__name__:
+                # Unlike `isinstance`, this cannot run a `__class__` property of the program.
+                is_class = issubclass(type(value), type)
+                if is_class and (label := _find_label(value, labels)):
                     LABEL_BY_CLASS[value] = label
-            elif home.startswith("lectures.") and home not in seen and home in sys.modules:
-                seen.add(home)
-                pending.append(sys.modules[home])
+            elif origin.startswith("lectures.") and origin not in seen and origin in sys.modules:
+                seen.add(origin)
+                pending.append(sys.modules[origin])
 
 
 def _find_label(cls: type, labels: Mapping[str, Label]) -> Label | None:
-    """Return the label of a class, or else the nearest one that is declared as ``"Base+"``."""
-    keys = [cls.__name__, *(f"{base.__name__}+" for base in cls.__mro__)]
-    return next((labels[key] for key in keys if key in labels), None)
+    """Return the label of a class, or None if it has none.
+
+    The key ``"Name"`` labels just that class, and takes precedence. The key ``"Name+"`` also labels
+    its subclasses, and the nearest base class wins.
+    """
+    inherited_keys = [f"{base.__name__}+" for base in cls.__mro__]
+    for key in [cls.__name__, *inherited_keys]:
+        if key in labels:
+            return labels[key]
+    return None
 
 
-def _home_module(value: Any) -> str:
-    """Return the name of a module, or of the one that defines a class or a function, or ""."""
+def _defining_module_name(value: Any) -> str:
+    """Return the name of the module that defines a class or a function.
+
+    For a module, return its own name. For any other value, return an empty string.
+    """
     if type(value) is ModuleType:
         return value.__name__
     if issubclass(type(value), (type, FunctionType)):
@@ -184,7 +200,10 @@ def _describe_unmet_requirement(config: RunConfig, devices: int, module: ModuleT
     problem = requirement(devices, module) if requirement else ""
     if problem:
         return problem
-    return device_class.misfit(devices) if is_system(device_class) else ""
+    if is_system(device_class):  # it has several roles, which each need some of the devices
+        unmet_role: str = device_class.misfit(devices)
+        return unmet_role
+    return ""
 
 
 def default_network_type(config: RunConfig) -> str:
@@ -198,8 +217,9 @@ def default_device_count(config: RunConfig, at_least: int = 0) -> int:
     `at_least` raises the number from which the search starts. What suits the algorithm may depend
     on constants of the exercise file. In that case the file is executed.
     """
-    fewest, most = config.declared_algorithm.devices or (DEFAULT_DEVICES, DEFAULT_DEVICES)
-    default_in_range = min(max(DEFAULT_DEVICES, fewest), most)
+    declared_range = config.declared_algorithm.devices
+    min_devices, max_devices = declared_range or (DEFAULT_DEVICES, DEFAULT_DEVICES)
+    default_in_range = min(max(DEFAULT_DEVICES, min_devices), max_devices)
     preferred = max(at_least, default_in_range)
     try:
         path = exercise_file(config)
@@ -216,9 +236,10 @@ def default_device_count(config: RunConfig, at_least: int = 0) -> int:
 
 
 def _find_suitable_device_count(config: RunConfig, module: ModuleType, preferred: int) -> int:
-    """Return the first count that suits the algorithm: `preferred`, a larger or a smaller one.
+    """Return a number of devices with which the algorithm can run.
 
-    If none does, return `preferred`.
+    Try `preferred` first, then larger numbers, and then smaller ones. If no number is suitable,
+    return `preferred`, so that loading the run reports the problem.
     """
     larger = range(preferred, _DEVICE_COUNT_LIMIT)
     smaller = range(_MIN_DEVICE_COUNT, min(preferred, _DEVICE_COUNT_LIMIT))

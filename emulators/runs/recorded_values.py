@@ -83,7 +83,7 @@ def _format_collection_or_repr(value: Any, parents: tuple[object, ...], max_leng
 
 
 def _join_until_full(items: Iterator[str], max_length: int) -> str:
-    """Join items with commas, and stop after the one that takes the text beyond `max_length`."""
+    """Join items with commas, and stop as soon as the text is longer than `max_length`."""
     included = []
     length = 0
     for item in items:
@@ -115,14 +115,18 @@ def _format_object(value: Any, parents: tuple[object, ...], max_length: int) -> 
     attributes = variables_of(value)
     if is_opaque or not attributes or _is_too_deep_or_cyclic(value, parents):
         return f"<{cls.__name__}>"
-    shown = {
+    visible_attributes = {
         name: item
         for name, item in attributes.items()
         if name not in _FRAMEWORK_ATTRIBUTES and not isinstance(item, (Device, Medium))
     }
-    scalars_first = sorted(shown, key=lambda name: type(shown[name]) not in _SCALAR_TYPES)
+    scalars = {
+        name: item for name, item in visible_attributes.items() if type(item) in _SCALAR_TYPES
+    }
+    scalars_first = scalars | visible_attributes  # the scalars keep their positions
     item_parents = (*parents, value)
     arguments = ", ".join(
-        f"{name}={_format_nested(shown[name], item_parents, max_length)}" for name in scalars_first
+        f"{name}={_format_nested(item, item_parents, max_length)}"
+        for name, item in scalars_first.items()
     )
     return f"{cls.__name__}({arguments})"

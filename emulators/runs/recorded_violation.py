@@ -60,9 +60,10 @@ def serialize_violation(violation: Violation, program: str) -> StoredViolation:
 
 
 def _describe_call(event: RawEvent) -> _CallText | None:
-    """Return the method and the value of a call event, or None for any other event.
+    """Return the method name and the value of a call event as texts, or None for other events.
 
-    A device may make several calls at the same time, so `event_key` cannot tell them apart.
+    These identify the call in a replay. `event_key` is not enough, because a device may make
+    several calls at the same time.
     """
     kind, _time, _device, subject = event
     if kind != CALL:

@@ -90,9 +90,10 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
 
 
 def recordable_checks(checks: Iterable[str]) -> list[str]:
-    """Return the single names in some arguments of ``--check``, if a recording can store them all.
+    """Split arguments of ``--check`` into the names of properties, for a recording to store.
 
-    It cannot store a property from a file, and the result is then empty.
+    A recording cannot store a property that comes from a file. If there is such a property, the
+    result is an empty list.
     """
     from emulators.events.header_schema import PROPERTY_NAME
 
@@ -112,7 +113,7 @@ def _changed_options(config: RunConfig) -> dict[str, object]:
 
 
 def _network_options(config: RunConfig) -> dict[str, object]:
-    """Return the header's entry for the network of a run, or nothing for the default network."""
+    """Return the header's entry for the network of a run, or {} for the default network."""
     network = config.network
     if network is None:
         return {}
@@ -191,10 +192,10 @@ def _has_program(header: RecordingHeader, exercises: Path) -> bool:
 
 def with_recorded_checks(config: RunConfig, header: RecordingHeader) -> RunConfig:
     """Return a configuration with the checks stored in the header, unless the user chose others."""
-    stored = tuple(header.options.get("checks", ()))
-    is_open = not config.checks or config.uses_default_checks or config.checks == stored
-    if stored and is_open:
-        return replace(config, checks=stored, records_checks=True)
+    stored_checks = tuple(header.options.get("checks", ()))
+    has_user_checks = bool(config.checks) and not config.uses_default_checks
+    if stored_checks and (not has_user_checks or config.checks == stored_checks):
+        return replace(config, checks=stored_checks, records_checks=True)
     return config
 
 

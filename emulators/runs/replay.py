@@ -110,8 +110,9 @@ class Replay(Observer):
         return expected is not None and expected.e == kind  # `e` is the file's key for the kind
 
     def skip_failure_of_run(self) -> None:
-        """Pass over the next recorded event if it is a failure of no device, such as a deadlock."""
+        """Skip the next recorded event if it is a failure of the whole run, such as a deadlock."""
         expected = self._peek_event()
+        # In the file format, `e` is the kind of event and `d` is the device.
         if expected is not None and expected.e == "fail" and expected.d is None:
             self._expected_events.popleft()
 
@@ -171,7 +172,7 @@ class Replay(Observer):
         """Return how the recorded run ended, or None if no ``finish`` line has been read."""
         if self._finish_line is None:
             return None
-        outcome: str = self._finish_line.s[0]  # the first item of the line's subject
+        outcome: str = self._finish_line.s[0]  # `s` is the subject, which starts with the outcome
         return outcome
 
     def _skip_to_last_line(self) -> None:
@@ -233,6 +234,8 @@ def describe_recorded_event(line: RecordingLine) -> str:
 
     The subject is always shown as it is stored, because two lines may differ in nothing else.
     """
+    # In the file format, `e` is the kind of event, `t` the time, `d` the device and `s` the
+    # subject. A message has its number in `m`, and its fields in `f`.
     kind = line.e
     when = f"at {seconds(line.t):.6g} s"
     if kind == "round":

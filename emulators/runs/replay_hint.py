@@ -19,9 +19,10 @@ def replay_hint_lines(
 
 
 def format_replay_command(recording: Path, exercises: Path, checks: Sequence[str]) -> str:
-    """Return the command that replays a recording of a failure, made with `records_checks`.
+    """Return the command that replays the recording of a failed run with the same checks.
 
-    It names only what the recording cannot: where the program is, and properties from a file.
+    The recording must have been made with `records_checks`. The command then only has to name the
+    program's location, and any properties that come from a file.
     """
     arguments = ["--replay", display_path(str(recording)), *exercise_arguments(exercises)]
     if checks and not recordable_checks(checks):

@@ -144,7 +144,7 @@ class RealRun:
         self.config = config
         self.replay_config: RunConfig | None = None
         self.device_names: Names = {}
-        """Those of the replay, if the run went wrong. The real devices cannot be asked."""
+        """The names from the replay, if the run went wrong. The real devices cannot be asked."""
         self._has_checks = _has_checks(config, here)
         self._local_device = here
         self._quiet = quiet
@@ -251,7 +251,7 @@ class RealRun:
         )
 
     def _rendezvous_options(self) -> pipes.RendezvousOptions | None:
-        """Return the addresses and keys for reaching the other machines, or None without any."""
+        """Return the addresses and keys of the other machines, or None if all devices run here."""
         if self._local_device is None:
             return None
         hosts = self._local_device.hosts
@@ -413,9 +413,9 @@ class RealRun:
         )
 
     def _is_reproduced_by(self, replay: Result) -> bool:
-        """Return whether a replay went as this run did, with the same devices failing.
+        """Return whether a replay has repeated this run, with the same devices failing.
 
-        It may not, because a process that died does not die in the simulator.
+        A replay can differ because the simulator does not repeat the death of a process.
         """
         if replay.departure or replay.ended == "interrupted":
             return False
@@ -424,7 +424,10 @@ class RealRun:
         return failed_here == failed_in_replay
 
     def _sort_failures_like(self, replay: Result) -> None:
-        """Put the failures in the order of a replay, not that in which their reports arrived."""
+        """Sort the failures into the order that they have in a replay.
+
+        Until then, they are in the order in which their reports arrived, which is arbitrary.
+        """
         # `index` finds the first occurrence, so devices that did not fail in the replay come last.
         device_order = [failure.device for failure in replay.failures + self.failures]
         self.failures.sort(key=lambda failure: device_order.index(failure.device))
@@ -545,7 +548,7 @@ def _require_zeromq() -> None:
 def _requested_network(config: RunConfig) -> Network:
     """Return the scenario of a run, with its ``--latency`` and ``--fifo`` options merged in."""
     network = config.network or Network()
-    if config.latency != DEFAULT_LATENCY:
+    if config.latency != DEFAULT_LATENCY:  # the user has chosen a latency
         low, high = config.latency
         network = replace(network, latency=Latency("uniform", low=f"{low}s", high=f"{high}s"))
     return replace(network, fifo=config.fifo or network.fifo)

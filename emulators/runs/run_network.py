@@ -34,9 +34,13 @@ def build_network(config: RunConfig, loader: Loader) -> Network | None:
 
 
 def _merge_with_lecture_network(config: RunConfig, loader: Loader) -> Network | None:
-    """Return the lecture's network, overridden by whatever the configuration sets."""
+    """Return the lecture's network, overridden by whatever the configuration sets.
+
+    Returns None if neither the lecture nor the configuration has a network.
+    """
 
     def read_constant(name: str, default: Any) -> Any:
+        """Return the value of a global of the exercise, or `default` if there is none."""
         for module in loader.modules():
             if name in vars(module):
                 return vars(module)[name]

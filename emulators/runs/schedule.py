@@ -68,7 +68,7 @@ class UntimedSchedule:
         self._plan = plan
 
     def emulator_factory(self, network_type: str) -> EmulatorFactory:
-        """Return the constructor of an emulator without time."""
+        """Return the constructor of an emulator without time, whatever the `network_type` is."""
         from emulators.simulation.timing.untimed import create_untimed_emulator
 
         return partial(create_untimed_emulator, plan=self._plan)

@@ -25,6 +25,7 @@ def interruptible(made: ActiveRun) -> Iterator[None]:
     """
 
     def interrupt(number: int, frame: FrameType | None) -> None:
+        """Stop the run. The parameters are those of any signal handler, and are not needed."""
         made.emulator.scheduler.stop("interrupted")
         recorder = getattr(made, "recorder", None)  # a stepped run has none
         # A recorder that is in the middle of writing postpones the interrupt until it is done.
@@ -60,6 +61,6 @@ def handle_signals(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterato
 
 
 def suspend_process(number: int, frame: FrameType | None) -> None:
-    """Signal handler for Ctrl-Z, which suspends this process."""
+    """Suspend this process. This is the signal handler for Ctrl-Z, and ignores its arguments."""
     watchdog.suspend_alarm()  # or else the watchdog would mistake the pause for a hang
     os.kill(os.getpid(), signal.SIGSTOP)

@@ -22,6 +22,7 @@ def describe_role_only(config: RunConfig) -> str:
         return ""
     if system is None:  # `system` names the algorithm to which the role belongs
         return ""
+    # A role that neither the file's system nor the lecture lists is a subclass of a listed role.
     if system in role_tables(path) or config.algorithm in lecture.algorithms[system].roles:
         return f"a role: run {system}"
     return f"a role: run the class that creates it, as {system} does"

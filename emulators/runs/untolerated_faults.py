@@ -25,10 +25,11 @@ if TYPE_CHECKING:  # not imported at run time, so that an ordinary run starts fa
 def describe_untolerated_faults(
     config: RunConfig, statistics: Statistics, liars: Collection[int], too_late: Iterable[str] = ()
 ) -> str:
-    """Return a note on the conditions of a run under which nothing is promised, or "".
+    """Return a note on the faults of a run that its algorithm need not survive, or "".
 
-    `liars` are the Byzantine devices. `too_late` are the kinds of events that first happened after
-    the run had already gone wrong, and so cannot be to blame.
+    The note also says if the algorithm needs rounds and the run had none. `liars` are the Byzantine
+    devices. `too_late` are the kinds of events that first happened after the run had already gone
+    wrong, and so cannot be to blame.
     """
     if config.lecture == NO_LECTURE or _is_run_of_story(config):
         return ""
@@ -69,11 +70,12 @@ def describe_untolerated_action(config: RunConfig, action: Action) -> str:
 
 
 def _is_run_of_story(config: RunConfig) -> bool:
-    """Return whether the story of a test case has directed a run, and nobody has changed it since.
+    """Return whether a run is exactly as the story of a test case has directed it.
 
-    The case demands that the program copes with the faults of this very run, even if it need not
-    survive such faults in general. So they are no excuse for a violation.
+    The test case demands that the program copes with the faults of this particular run, even if it
+    need not survive such faults in general. They therefore do not excuse a violation.
     """
+    # Only a story sets `stays_open`. Any action but the story's final search is the user's.
     has_story = config.attack is not None and config.attack.stays_open
     return has_story and all(action.ends_story for action in config.actions)
 
@@ -93,7 +95,7 @@ def _faults_in_run(
 
     The faults of the lecture's own network do not count, since its algorithms are made for them.
     """
-    requested = _requested_faults(config)
+    requested_faults = _requested_faults(config)
     user_faults = {action.fault_name for action in config.actions}
     # A fault that was requested counts only if the statistics show that it had a chance to matter.
     counts = {
@@ -104,7 +106,7 @@ def _faults_in_run(
         "crash": statistics.crashes,
         "restart": statistics.restarts,
     }
-    faults = {name for name, count in counts.items() if count and name in requested}
+    faults = {name for name, count in counts.items() if count and name in requested_faults}
     if "partition" in user_faults:  # the user's cuts count whatever the statistics show
         faults.add("partition")
     if any(action.kind == "timeout" for action in config.actions):
@@ -120,11 +122,11 @@ def _faults_in_run(
 
 def _requested_faults(config: RunConfig) -> set[str]:
     """Return the names of the faults that the user's actions, the scenario or the plan allow."""
-    requested = {action.fault_name for action in config.actions}
-    requested.update(_faults_in_scenario(config.network or Network()))
+    faults = {action.fault_name for action in config.actions}
+    faults.update(_faults_in_scenario(config.network or Network()))
     overrides = () if config.attack is None else config.attack.overrides
     if any((override.latency or 0) > ROUND for override in overrides):
-        requested.add("delay")
+        faults.add("delay")
     plans = [action.takeover.plan for action in config.actions if action.takeover is not None]
     if config.plan is not None:
         plans.append(config.plan)
@@ -135,10 +137,10 @@ def _requested_faults(config: RunConfig) -> set[str]:
             "crash": plan.crashes,
             "restart": plan.restarts,
         }
-        requested.update(name for name, budget in budgets.items() if budget)
-    if "crash" in requested:  # a crashed device may come back
-        requested.add("restart")
-    return requested
+        faults.update(name for name, budget in budgets.items() if budget)
+    if "crash" in faults:  # a crashed device may come back
+        faults.add("restart")
+    return faults
 
 
 def _faults_in_scenario(network: Network) -> Iterator[str]:

@@ -104,6 +104,7 @@ def verdict_of(result: Result) -> RunVerdict:
 
 
 def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
+    """Return a verdict whose texts call the devices by their names."""
     name_devices = result.name_devices_in
     return replace(
         verdict,
@@ -116,6 +117,11 @@ def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
 
 
 def _verdict_with_actions(result: Result) -> RunVerdict:
+    """Return the verdict of a run, with notes on the user's actions if there were any.
+
+    These notes name the user's open requests and the assumptions that the actions broke. They are
+    left out if the exercise is unfinished or the replay has diverged.
+    """
     verdict = _base_verdict(result)
     is_unfinished_or_diverged = bool(result.todos or result.departure)
     if not result.config.user_actions or is_unfinished_or_diverged:
@@ -190,7 +196,10 @@ def _base_verdict(result: Result) -> RunVerdict:
 
 
 def _list_violations(violated: Sequence[PropertyVerdict]) -> list[str]:
-    """Return a note that names the violated properties other than deadlock, or no note."""
+    """Return a list with one note that names the violated properties, or an empty list.
+
+    A deadlock is left out, because the verdict reports it separately.
+    """
     names = listed(judgement.name for judgement in violated if judgement.name != "deadlock")
     return [f"{VIOLATED}: {names}"] if names else []
 
@@ -236,18 +245,18 @@ def _violation_verdict(
     `fault_notes` name the faults of the run that the algorithm is not meant to survive.
     """
     violated = _violated_properties(judgements)
-    main = _recorded_violation(result, judgements) or violated[0]
-    reason = main.detail.splitlines()[0] if main.detail else ""
+    main_judgement = _recorded_violation(result, judgements) or violated[0]
+    reason = main_judgement.detail.splitlines()[0] if main_judgement.detail else ""
     outcome = _describe_outcome(result)
     conjunction = "and" if outcome.startswith(NOT_FINISHED) else "but"
 
     setbacks: list[str] = []
     notes: list[str] = []
-    if main.violation is not None and main.violation.at_end:
+    if main_judgement.violation is not None and main_judgement.violation.at_end:
         # Something never happened. A lost message or a crash may be the reason.
         setbacks = _describe_setbacks(result, devices_mentioned_in(reason))
         notes = setbacks + _describe_cut_off_messages(result)
-    other_names = [judgement.name for judgement in violated if judgement is not main]
+    other_names = [judgement.name for judgement in violated if judgement is not main_judgement]
     if other_names:
         notes.append(f"also {VIOLATED}: {listed(other_names)}")
     if exemptions := describe_exemptions(*judgements):
@@ -275,14 +284,16 @@ def _no_violation_verdict(
     property_notes = summarize_verdicts(judgements)
     notes = setbacks + property_notes
     if not judgements:
-        notes.append(f"nothing was checked ({_why_unchecked(result.config)})")
+        notes.append(f"nothing was checked ({_explain_lack_of_checks(result.config)})")
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
     notes += fault_notes
 
-    is_idle = bool(judgements) and all(judgement.had_nothing_to_check for judgement in judgements)
+    had_nothing_to_check = bool(judgements) and all(
+        judgement.had_nothing_to_check for judgement in judgements
+    )
     is_complete = not is_unfinished and not _is_cut_short(result)
-    is_good = is_complete and (is_idle or are_passing(judgements))
+    is_good = is_complete and (had_nothing_to_check or are_passing(judgements))
     # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
     return RunVerdict(
         tone=GOOD if is_good else OPEN,
@@ -299,12 +310,15 @@ def _no_violation_verdict(
 def _blocked_verdict(
     blocked: PropertyVerdict, judgements: Sequence[PropertyVerdict], fault_notes: Sequence[str]
 ) -> RunVerdict:
-    """Return the verdict of a run in which devices wait for good, as the algorithm allows."""
-    # The count includes the blocked property, so that it cannot claim that all properties hold.
-    said_in_headline = {str(other) for other in judgements if other.outcome == BLOCKED}
-    property_notes = [
-        note for note in summarize_verdicts(judgements) if note not in said_in_headline
-    ]
+    """Return the verdict of a run in which devices wait forever, which the algorithm allows.
+
+    `blocked` is the verdict of the property that reports this. `fault_notes` name the faults of the
+    run that the algorithm is not meant to survive.
+    """
+    # Blocked properties are summarized too, or else the summary could claim that all properties
+    # hold. Their own notes are then removed, because they would repeat the headline.
+    blocked_notes = {str(other) for other in judgements if other.outcome == BLOCKED}
+    property_notes = [note for note in summarize_verdicts(judgements) if note not in blocked_notes]
     headline = f"{BLOCKED.capitalize()}: {blocked.detail}"
     notes = [*property_notes, *fault_notes]
     return RunVerdict(OPEN, headline, notes, judgements, property_notes=property_notes)
@@ -366,7 +380,10 @@ def _blameless_fault_events(result: Result, violated: Sequence[PropertyVerdict])
 
 
 def _describe_cut_off_messages(result: Result) -> list[str]:
-    """Return a note if the servers were stopped while messages were in transit, or else no note."""
+    """Return a note on the messages that were still in transit when the servers were stopped.
+
+    The result is a list, which is empty if there were no such messages.
+    """
     if _ran_in_processes(result):
         return []
     count = result.emulator.server_monitor.messages_cut_off
@@ -436,7 +453,7 @@ class _JudgementAdjuster:
         """Return the verdict to show for a property, which is usually the property's own."""
         base_name = judgement.name.partition("=")[0]  # a name may have an argument after "="
         if base_name in self._waived_names and judgement.tone != GOOD:
-            return _not_judged(judgement, CLIENTS_OFF_REASON)
+            return _mark_not_judged(judgement, CLIENTS_OFF_REASON)
 
         # The run may have ended in a deadlock that the property itself has not noticed.
         if judgement.name == "deadlock" and self._is_deadlock and not self._has_todos:
@@ -455,7 +472,7 @@ class _JudgementAdjuster:
             reason = self._why_program_is_broken()
         else:
             reason = ""
-        return _not_judged(judgement, reason) if reason else judgement
+        return _mark_not_judged(judgement, reason) if reason else judgement
 
     def _may_excuse(self, violation: Violation | None) -> bool:
         """Return whether a violation may be due only to an unfinished program or an incomplete run.
@@ -489,7 +506,7 @@ class _JudgementAdjuster:
         return ""
 
 
-def _not_judged(judgement: PropertyVerdict, reason: str) -> PropertyVerdict:
+def _mark_not_judged(judgement: PropertyVerdict, reason: str) -> PropertyVerdict:
     """Return a verdict saying that the same property was not judged, and why."""
     return PropertyVerdict(judgement.name, judgement.sentence, NOT_JUDGED, reason)
 
@@ -521,11 +538,15 @@ def _violated_properties(judgements: Sequence[PropertyVerdict]) -> list[Property
 
 
 def violation_order(violation: Violation) -> tuple[bool, bool]:
-    """Return a sort key: what happens in a run, then what its end lacks, then that it has none."""
+    """Return a sort key that puts the most informative violation first.
+
+    Violations during the run come first, then those found at its end. Among each of these, a
+    violation of termination comes last.
+    """
     return violation.at_end, violation.property == "termination"
 
 
-def _why_unchecked(config: RunConfig) -> str:
+def _explain_lack_of_checks(config: RunConfig) -> str:
     """Return the reason why a run has checked no property."""
     if config.checks == (NO_CHECKS,):
         return f"--check {NO_CHECKS}"
@@ -583,7 +604,11 @@ def _failed_devices(result: Result) -> set[int]:
 
 
 def _unfinished_parts(result: Result) -> list[str]:
-    """Return the `todo`s that a run reached, or else the parts that are still the template's."""
+    """Return descriptions of the parts of the exercise that are not implemented yet.
+
+    These are the `todo`s that the run reached. If it reached none, they are the parts that the
+    student has not changed from the template.
+    """
     return result.todos or untouched_parts(result.config)
 
 
@@ -614,19 +639,21 @@ def _describe_outcome(result: Result) -> str:
     promises_to_end = config.must_end or "termination" in config.promises
     # A live run waits for the user's requests, so it is not expected to end by itself.
     should_have_ended = promises_to_end and not config.is_live
-    stopped = f"{NOT_FINISHED}: stopped" if should_have_ended else "Stopped"
-    return f"{stopped} after {amount} {unit}"
+    prefix = f"{NOT_FINISHED}: stopped" if should_have_ended else "Stopped"
+    return f"{prefix} after {amount} {unit}"
 
 
 def _limit_hint(result: Result) -> str:
     """Return a hint such as "--max-time sets another limit", or "" if no limit ended the run."""
     if _is_cut_short(result) or not result.ended.startswith("limit"):
         return ""
+    # `ended` reads like "limit: 1000 messages" or "limit: 2.5 virtual seconds".
     _amount, unit, *_ = result.ended.removeprefix("limit: ").split()
     return f"{_LIMIT_OPTIONS[unit]} sets another limit"
 
 
 def _with_limit_hint(outcome: str, result: Result) -> str:
+    """Return the outcome, with a hint on how to change the limit if a limit ended the run."""
     hint = _limit_hint(result)
     return f"{outcome} ({hint})" if hint else outcome
 

@@ -153,7 +153,7 @@ class Action:
 
     @property
     def ends_story(self) -> bool:
-        """Whether this is the takeover by the search that a test case starts after its story."""
+        """Whether this action starts the search that a test case runs after its story."""
         return self.takeover is not None and self.takeover.ends_story
 
     @property
@@ -218,7 +218,8 @@ def partition_sides(groups: Iterable[Iterable[int]], devices: Iterable[int]) -> 
     """Return the sides of a partition. A single group is cut off from all the other `devices`."""
     sides = [sorted(group) for group in groups]
     if len(sides) == 1:
-        others = [device for device in devices if device not in sides[0]]
+        (isolated_devices,) = sides
+        others = [device for device in devices if device not in isolated_devices]
         sides.append(others)
     return sides
 
@@ -231,7 +232,7 @@ def combine_partitions(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[i
     left out.
     """
     side_tables = [_index_sides(sides) for sides in splits]
-    ungrouped = sorted({device for side_of in side_tables for device in side_of})
+    ungrouped = sorted({device for side_by_device in side_tables for device in side_by_device})
     groups = []
     while ungrouped:
         group = []
@@ -260,8 +261,8 @@ def _find_reachable(
     affect the devices that it does not name.
     """
     reachable = set(candidates)
-    for side_of in side_tables:
-        if device in side_of:
-            side = side_of[device]
-            reachable = {other for other in reachable if side_of.get(other, side) == side}
+    for side_by_device in side_tables:
+        if device in side_by_device:
+            side = side_by_device[device]
+            reachable = {other for other in reachable if side_by_device.get(other, side) == side}
     return reachable

@@ -257,7 +257,7 @@ class Pretender(Device):
         """
         message.source = self.index
         message.destination = other
-        random_bit = self.medium._emulator.draw(2)
+        random_bit = self.medium._emulator.draw(2)  # drawn from the seed, so that the run replays
         set_payload(message, random_bit, self._scenario_values())
         self.medium.send(message)
 

@@ -40,7 +40,7 @@ def config_field(read: ValueReader, default: Any = MISSING, key: str = "") -> An
 
 
 def config_key(declared: Field[Any]) -> str:
-    """Return the key in a scenario file from which a field is read."""
+    """Return the key in a scenario file from which the dataclass field `declared` is read."""
     return str(declared.metadata["key"] or declared.name)
 
 
@@ -110,7 +110,10 @@ def _reject_unknown_keys(table: Mapping[Any, Any], known_keys: Collection[str], 
 
 
 def _read_field(declared: Field[Any], value: Any, where: str) -> Any:
-    """Apply a field's reader to a value. Its errors become a `UsageError` that says `where`."""
+    """Validate and convert a value with the reader of the field `declared`.
+
+    If the value is invalid, raise a `UsageError` whose message begins with `where`.
+    """
     if isinstance(value, ConfigTable):  # it has been read already
         return value
     read = declared.metadata["read"]
@@ -204,7 +207,8 @@ NumberRange = tuple[float, float]
 def number_or_range(most: float, allowed: str, example: str) -> ValueReader:
     """Return a reader for a number or a range ``[low, high]``, each from `-most` to `most`.
 
-    For the error message, `allowed` describes the valid numbers, and `example` shows a valid range.
+    `most` is thus the largest absolute value. For the error message, `allowed` describes the valid
+    numbers, and `example` shows a valid range.
     """
     read_number = number_between(-most, most)
     expected = f"{allowed}, or a range from low to high, such as {example}"

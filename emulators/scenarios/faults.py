@@ -133,8 +133,8 @@ class Partition(ConfigTable):
             middle = number_of_devices // 2
             return [list(devices[:middle]), list(devices[middle:])]
         if isinstance(self.groups, str):  # "random"
-            drawn = [device for device in devices if choices.below(2)]
-            return [drawn, sorted(set(devices) - set(drawn))]
+            first_side = [device for device in devices if choices.below(2)]
+            return [first_side, sorted(set(devices) - set(first_side))]
 
         sides = [sorted(group) for group in self.groups]
         grouped = {device for group in self.groups for device in group}
@@ -233,7 +233,11 @@ class Corruption(ConfigTable):
         return _matches_channel(self, source, destination)
 
     def corrupt(self, envelope: RawEnvelope, choices: DecisionSource) -> RawEnvelope | None:
-        """Return a copy of an envelope with one field changed, or None if the message is spared."""
+        """Return a copy of an envelope with one field changed, or None if the message is spared.
+
+        A message is spared if it has another class, if the random draw misses it, or if the change
+        would have no effect.
+        """
         arrives, serial, sender, destination, cls, fields, has_immutable_fields, sent = envelope
         required_class = self.message  # a class name, or "" for all messages
         if required_class and all(base.__name__ != required_class for base in cls.__mro__):
@@ -296,7 +300,7 @@ def corrupt_value(value: Any, choices: DecisionSource) -> Any:
         return value + distance if should_increase else value - distance
     if cls is float:
         scale = max(1.0, abs(value))  # at least 1, so that 0.0 changes too
-        return value + (choices.random() - 0.5) * scale
+        return value + (choices.random() - 0.5) * scale  # up to half the scale, either way
     if cls is str:
         suffixes = "?!#"
         return value + suffixes[choices.below(len(suffixes))]

@@ -71,6 +71,7 @@ class Latency(ConfigTable):
         if superfluous:
             return f"the model {self.model} has no key {superfluous[0]}; it has {', '.join(needed)}"
         if self.model == "uniform":
+            # The type of the run is not known yet, so times without a unit count as rounds.
             low = self._field_in_ticks("low", in_rounds=True)
             high = self._field_in_ticks("high", in_rounds=True)
             if low > high:
@@ -98,6 +99,7 @@ class Latency(ConfigTable):
         return draw_whole_rounds
 
     def _make_constant_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
+        """Return a sampler that always gives `value`. Unlike the others, it needs no `choices`."""
         value = self._field_in_ticks("value", in_rounds)
         return lambda: value
 

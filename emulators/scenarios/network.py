@@ -126,7 +126,7 @@ class Network(ConfigTable):
                 )
 
     def _devices_by_table(self) -> Iterator[tuple[str, Sequence[int]]]:
-        """Yield the names of the scenario's tables, with the device indices that they mention."""
+        """Yield each table's name for error messages, with the device indices that it mentions."""
         edges = () if self.topology is None else self.topology.edges
         yield "the topology", _flatten(edges)
         yield "[[crash]]", _fixed_devices(self.crashes)
@@ -250,16 +250,16 @@ def without_timing(network: Network | None) -> Network | None:
         for rule in network.links
         if rule.fifo is not None
     )
-    remaining = Network(
+    untimed_network = Network(
         title=network.title,
         topology=network.topology,
         fifo=network.fifo,
         links=fifo_rules,
         byzantine=network.byzantine,
     )
-    if not remaining:  # it is an ordinary reliable network
+    if not untimed_network:  # it is an ordinary reliable network
         return None
-    return remaining
+    return untimed_network
 
 
 def only_clocks(network: Network | None) -> Network | None:

@@ -59,9 +59,11 @@ def representative_draw(number: int, count: int, most: int) -> int:
 
 
 def representative_probability(probability: float) -> float:
-    """Return a probability at which the few floats that a search tries produce both outcomes.
+    """Return the probability that a search uses in place of the real one.
 
-    Otherwise it could miss the rarer one. 0 and 1 leave no choice, and stay as they are.
+    A search tries only a few random numbers, so it could miss a rare outcome. Any probability
+    between 0 and 1 therefore becomes one half. Exactly 0 and 1 leave no choice, and stay as they
+    are.
     """
     return probability if probability in (0.0, 1.0) else 0.5
 

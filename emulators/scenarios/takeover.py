@@ -18,7 +18,7 @@ TAKEOVER = "takeover"
 TAKEOVER_NOTE = "From here on, a search has chosen what happens"
 """What the reader of a run is told at that point."""
 MessageFilter = Callable[[Any], object]
-"""Receives a message, and returns whether it is meant."""
+"""A predicate that selects messages."""
 
 
 @dataclass(frozen=True)
@@ -38,11 +38,14 @@ class Takeover:
     A message from before the takeover is listed if the rules would drop its duplicates.
     """
     story_drops: MessageFilter | None = field(default=None, compare=False)
-    """Those rules. A recording cannot hold code, so it stores their effect in `lost` instead."""
+    """Selects the messages that the story drops. A recording stores only the result, in `lost`."""
 
     @property
     def ends_story(self) -> bool:
-        """Whether it comes at the end of a story. The step of its action then means nothing."""
+        """Whether the search begins at the end of a test case's story, rather than at a step.
+
+        Only such a takeover waits for a `time`. The step number of its action is then ignored.
+        """
         return self.time > 0
 
     def to_json(self) -> dict[str, Any]:

@@ -118,10 +118,12 @@ def _tree_layout(graph: TopologyGraph) -> Iterator[_Position]:
 
     height = max(1, depths[-1])  # the last device is on the lowest level
     level_sizes = Counter(depths)
-    placed: Counter[int] = Counter()
+    placed_count_by_depth: Counter[int] = Counter()
     for depth in depths:
-        yield (placed[depth] + 0.5) / level_sizes[depth], depth / height
-        placed[depth] += 1
+        # A level is divided into equal slots, and each device stands in the middle of its slot.
+        x = (placed_count_by_depth[depth] + 0.5) / level_sizes[depth]
+        yield x, depth / height
+        placed_count_by_depth[depth] += 1
 
 
 _LAYOUTS: dict[str, Callable[[TopologyGraph], Iterator[_Position]]] = {
@@ -259,28 +261,28 @@ def _draw_connected_edges(
     """
     draw = choices.random
     edges = [edge for edge in combinations(range(devices), 2) if draw() < probability]
-    connected, *other_components = _find_components(devices, edges)
+    connected_devices, *other_components = _find_components(devices, edges)
     for component in other_components:
-        inside = connected[choices.below(len(connected))]
+        inside = connected_devices[choices.below(len(connected_devices))]
         outside = component[choices.below(len(component))]
         edges.append((min(inside, outside), max(inside, outside)))
-        connected.extend(component)
+        connected_devices.extend(component)
     return tuple(sorted(edges))
 
 
 def _find_components(devices: int, edges: list[Edge]) -> list[list[int]]:
     """Return the connected components of a graph as sorted lists, ordered by their first device."""
     # All devices of a component share one list. An edge merges the smaller list into the larger.
-    component_of = {device: [device] for device in range(devices)}
+    component_by_device = {device: [device] for device in range(devices)}
     for first, second in edges:
-        if component_of[first] is component_of[second]:
+        if component_by_device[first] is component_by_device[second]:
             continue
-        smaller, larger = sorted([component_of[first], component_of[second]], key=len)
+        smaller, larger = sorted([component_by_device[first], component_by_device[second]], key=len)
         larger.extend(smaller)
         for device in smaller:
-            component_of[device] = larger
+            component_by_device[device] = larger
 
-    distinct_components = {id(component): component for component in component_of.values()}
+    distinct_components = {id(component): component for component in component_by_device.values()}
     return [sorted(component) for component in distinct_components.values()]
 
 

@@ -53,7 +53,7 @@ def watch_shared_variables(lecture: int) -> Iterator[set[str]]:
             return None
         return _Watcher(ProgramVariables(loader), is_provided, changed).attach_to
 
-    token = on_load.set(watch)
+    token = on_load.set(watch)  # `watch` is now called whenever a run has been loaded
     try:
         yield changed
     finally:
@@ -157,7 +157,11 @@ class _Watcher(Observer):
                     self._changed.add(f"{message_class.__name__}.{name}")
 
     def _after_step(self, item: object) -> None:
-        """Every few steps, and more often at first, check the variables likely to change."""
+        """Check the variables that are likely to change, every few steps and more often at first.
+
+        This is a hook of the scheduler, which passes the `item` that has just run. It is not
+        needed.
+        """
         self._step_count += 1
         if self._step_count >= self._next_check_step:
             interval = self._interval
@@ -167,13 +171,14 @@ class _Watcher(Observer):
             self._record_changes(self._likely_to_change)
 
     def _at_end(self) -> None:
-        """Check all variables. One that the run has created counts as changed."""
+        """Check all variables at the end of the run. Newly created variables count as changed."""
         self._record_changes(self._watched)
         for variable in self._variables.created():
             if not self._is_provided(variable):
                 self._changed.add(variable.name)
 
     def _record_changes(self, variables: list[_WatchedVariable]) -> None:
+        """Add the names of those `variables` that have changed to the set of changed variables."""
         for watched in variables:
             if watched.variable.name not in self._changed and watched.has_changed():
                 self._changed.add(watched.variable.name)

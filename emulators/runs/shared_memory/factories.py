@@ -59,13 +59,13 @@ def _possible_callees(function: FunctionType, factory: Any) -> list[Any]:
 
 
 def complete_member_list(initial: Any, copies: Mapping[int, Any]) -> None:
-    """Give every device the complete list or set of members, if the variable is one.
+    """If a variable is a list or set of members, give every device the complete collection.
 
-    A list of members starts out empty, and constructors add only their own index to it. Any other
-    variable is left alone, because what a constructor adds may be its device's input.
+    A collection of members starts out empty, and each constructor adds at most its own index. Any
+    other variable is left alone, because what a constructor adds may be its device's private input.
 
-    `initial` is the value before any constructor ran. `copies` has each device's copy as its
-    constructor left it. All are changed in place.
+    `initial` is the value before any constructor ran. `copies` maps each device to its copy, as its
+    constructor left it. Both `initial` and the copies are changed in place.
     """
     container_type = type(initial)
     if container_type not in (list, set) or len(initial) > 0:

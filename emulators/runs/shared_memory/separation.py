@@ -93,7 +93,10 @@ class SeparateMemory(Observer):
             self._replace_with_copies(vars(device), memo, seen=set())
 
     def on_crash(self, event: RawEvent) -> None:
-        """Note that a device has lost its memory. Checks may still read it until it restarts."""
+        """Mark a crashed device, so that its variables are reset when it restarts.
+
+        They are not reset now, because checks may still read them.
+        """
         self._crashed.add(as_event(event).device)
 
     def on_send(self, event: RawEvent) -> None:
@@ -107,11 +110,18 @@ class SeparateMemory(Observer):
     # -- switching
 
     def _after_step(self, item: object) -> None:
-        """Put the initial values back in place, because no device is running now."""
+        """Put the initial values back in place, because no device is running now.
+
+        This is a hook of the scheduler, which passes the `item` that has just run. It is not
+        needed.
+        """
         self._switch(device=None)
 
     def _on_switch(self, owner: object) -> None:
-        """Switch to the memory of the device that the scheduler is about to run, if it is one."""
+        """Switch the variables before the scheduler runs code that belongs to `owner`.
+
+        If the code is a device's, `owner` is the `Port` of that device.
+        """
         if not isinstance(owner, Port):  # Code outside the devices sees the initial values.
             self._switch(device=None)
             return
@@ -147,9 +157,10 @@ class SeparateMemory(Observer):
             self._switch(previous_device)
 
     def _switch_on_attribute_access(self, device_class: Any) -> None:
-        """Patch a class so that outsiders, such as checks, see each device's own variables.
+        """Patch a device class so that outside code, such as a check, sees each device's variables.
 
-        Reading an attribute of a device, or calling its methods, switches to its memory meanwhile.
+        While such code reads an attribute of a device or calls one of its methods, the separated
+        variables have the values of that device.
         """
         original_getattribute = device_class.__getattribute__
 
@@ -231,7 +242,10 @@ class _RemoteDevice:
 
 
 def _find_variables(names: Collection[str], program: ProgramVariables) -> list[ProgramVariable]:
-    """Return the variables with these names. Raises `UsageError` if one cannot exist."""
+    """Return the variables with these names, even if the program has yet to create them.
+
+    Raises `UsageError` if a name refers to a class or function that the program does not have.
+    """
     variables = []
     for name in dict.fromkeys(names):  # without duplicates, in order
         variable = program.find(name)

@@ -71,17 +71,21 @@ class TemplateVariables:
         return any(variable.attribute in self._renamed_variables(base) for base in bases)
 
     def _renamed_variables(self, student_class: type) -> list[str]:
-        """Return the names that a student has given to the shared variables of a provided class.
+        """Return the new names of the shared class variables that a student has renamed.
 
-        An added variable takes the place of a missing one if it has the same initial value.
+        A variable counts as renamed if it is missing from the student's class, and the student has
+        added another variable with the same initial value.
         """
-        added = self._added_variables(student_class)
+        added_variables = self._added_variables(student_class)
         new_names = []
         for initial in self._initial_values_of_missing(student_class):
-            matches = [name for name, value in added.items() if _equals_literal(value, initial)]
+            matches = [
+                name for name, value in added_variables.items() if _equals_literal(value, initial)
+            ]
             if matches:
-                new_names.append(matches[0])
-                del added[matches[0]]  # it cannot replace a second one
+                new_name = matches[0]
+                new_names.append(new_name)
+                del added_variables[new_name]  # it cannot replace a second variable
         return new_names
 
     def _added_variables(self, student_class: type) -> dict[str, object]:
@@ -96,7 +100,11 @@ class TemplateVariables:
         }
 
     def _initial_values_of_missing(self, student_class: type) -> list[object]:
-        """Return the literals that the template assigns to shared variables which a class lacks."""
+        """Return the initial values of the template's shared variables that a class lacks.
+
+        The student may have removed or renamed these variables. Values that are not literals are
+        skipped.
+        """
         class_name = student_class.__name__
         values = []
         for name, expression in self._class_assignments.get(class_name, {}).items():
@@ -109,7 +117,10 @@ class TemplateVariables:
         return values
 
     def _class_variables(self, class_name: str) -> set[str]:
-        """Return the shared variables of a template class, or of all if none has this name."""
+        """Return the names of the shared variables of a class in the template.
+
+        If the template has no class with this name, return the shared variables of all its classes.
+        """
         if class_name in self._shared_by_class:
             return self._shared_by_class[class_name]
         # Students copy provided classes under other names.
@@ -129,10 +140,13 @@ def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
     if lecture in course:
         templates.add(f"{course[lecture].file}.py")
     sources = (provided_template_text(template, file, course.roots) for template in templates)
-    return [_parse_template(source, *_modules_of(source)) for source in sources if source]
+    return [
+        _parse_template(source, *_per_run_sources_or_empty(source)) for source in sources if source
+    ]
 
 
-def _modules_of(template: bytes) -> list[bytes]:
+def _per_run_sources_or_empty(template: bytes) -> list[bytes]:
+    """Return the source code of the provided modules that a template imports."""
     try:
         return per_run_sources(template)
     except SyntaxError:  # A broken template is reported when it is loaded.

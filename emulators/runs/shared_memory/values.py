@@ -27,7 +27,7 @@ _NOT_DATA = (type, ModuleType, FunctionType, Enum, Scheduler, Random)
 
 Copies of a `Random` would draw the same numbers on all devices, unlike those of separate processes.
 """
-_MACHINERY_MODULES = ("logging", "typing", "typing_extensions", "pathlib")
+_INFRASTRUCTURE_MODULES = ("logging", "typing", "typing_extensions", "pathlib")
 """Modules whose objects change only to cache something."""
 _PLAIN_CONTAINERS = frozenset({dict, list, set})
 """These have no attributes, unlike their subclasses."""
@@ -56,7 +56,7 @@ class MutableStateSnapshot:
             if isinstance(part, (tuple, frozenset)):
                 pending.extend(part)
                 continue
-            state = _state_of(part)
+            state = _capture_state(part)
             if state is not None:
                 self._add(part, state)
                 pending.extend(state)
@@ -80,13 +80,13 @@ class MutableStateSnapshot:
                 return True
             if not self._objects:
                 return False
-            return list(map(_state_of, self._objects)) != self._object_states
+            return list(map(_capture_state, self._objects)) != self._object_states
         except Exception:
             # Python skips `__eq__` for identical items. If it raises, an item was replaced.
             return True
 
 
-def _state_of(value: Any) -> list[Any] | None:
+def _capture_state(value: Any) -> list[Any] | None:
     """Return a list that describes the current state of an object, or None if it cannot change.
 
     Usually the list has the object's items and attributes. For counters, caches and arrays, it has
@@ -115,17 +115,17 @@ def _state_of(value: Any) -> list[Any] | None:
 def _is_record(value: object) -> bool:
     """Return whether a value is data that consists of nothing but its attributes."""
     value_type = type(value)
-    if _is_machinery(value) or value_type is object:
+    if _is_infrastructure(value) or value_type is object:
         return False
     return is_written_in_python(value_type) or value_type is SimpleNamespace
 
 
-def _is_machinery(value: object) -> bool:
+def _is_infrastructure(value: object) -> bool:
     """Return whether a value is code or a library's infrastructure, rather than program data."""
     if isinstance(value, _NOT_DATA):
         return True
     package = type(value).__module__.partition(".")[0]
-    return package in _MACHINERY_MODULES
+    return package in _INFRASTRUCTURE_MODULES
 
 
 def private_copy(value: Any, memo: Memo) -> Any:
@@ -137,7 +137,7 @@ def private_copy(value: Any, memo: Memo) -> Any:
     if id(value) in memo:
         return memo[id(value)]
     is_immutable = type(value) in IMMUTABLE_TYPES or type(value) is object
-    if is_immutable or _is_machinery(value):
+    if is_immutable or _is_infrastructure(value):
         return value
     if type(value) in (tuple, frozenset):
         return type(value)(private_copy(item, memo) for item in value)

@@ -150,7 +150,8 @@ class ProgramVariables:
             file = module.__file__ or ""
             self.assigned_names |= _names_assigned_in_file(loader.code_of(module))
             # The exercise file comes first, and its variables need no prefix.
-            prefix = "" if module is modules[0] else module.__name__.rpartition(".")[2] + "."
+            _, _, short_name = module.__name__.rpartition(".")
+            prefix = "" if module is modules[0] else f"{short_name}."
             self._add_holder(prefix, file, module)
         # Imported holders come last, because they need the `assigned_names` of all files.
         for prefix, file, value in self._imported:
@@ -169,7 +170,11 @@ class ProgramVariables:
                     yield holder.variable(name)
 
     def find(self, name: str) -> ProgramVariable | None:
-        """Return the variable with this name, even if the program has yet to create it."""
+        """Return the variable with this name, even if the program has yet to create it.
+
+        Returns None if the name refers to a class, function or module that the program does not
+        have.
+        """
         for variable in self.existing:
             if variable.name == name:
                 return variable
@@ -217,7 +222,8 @@ class ProgramVariables:
             self._imported.append((f"{name}.", file, value))
         elif not issubclass(value, Enum):
             # A provided class belongs to its lecture's module, no matter which file imports it.
-            self._add_holder(f"{name}.", self._per_run_files.get(value.__module__, file), value)
+            defining_file = self._per_run_files.get(value.__module__, file)
+            self._add_holder(f"{name}.", defining_file, value)
 
     def _add_function(self, name: str, file: str, function: FunctionType) -> None:
         """Add the attributes, default arguments and closure variables of a program's function."""

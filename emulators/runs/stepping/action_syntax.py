@@ -115,7 +115,8 @@ def _with_duration(parse: _Parser) -> _Parser:
     """Extend a parser so that it also accepts ``for SECONDS`` at the end."""
 
     def parse_with_duration(words: list[str]) -> _ActionFields:
-        if len(words) < 2 or words[-2] != "for":
+        has_duration = len(words) >= 2 and words[-2] == "for"
+        if not has_duration:
             return parse(words)
         *arguments, _, duration = words
         return parse(arguments) | {"seconds": float(duration.removesuffix("s"))}
@@ -136,11 +137,11 @@ def _parse_cut(words: list[str]) -> _ActionFields:
         return fields
     if len(group) != 2:
         raise UsageError("cut takes the two ends of a link, or groups, as in: cut 0 1 | 2")
-    first, second = group
+    one_end, other_end = group
     # A link is packed into one number. If it has a duration or does not fit, use two groups.
-    if "seconds" in fields or second >= LINK_BASE:
-        return fields | {"groups": [[first], [second]]}
-    return {"subject": first * LINK_BASE + second}
+    if "seconds" in fields or other_end >= LINK_BASE:
+        return fields | {"groups": [[one_end], [other_end]]}
+    return {"subject": one_end * LINK_BASE + other_end}
 
 
 def _parse_value(word: str) -> Any:

@@ -80,8 +80,8 @@ def read_bookmarks(path: Path) -> BookmarkedRecording:
         bookmarks = tuple(_decode_bookmark(stored, recording) for stored in keys.bookmarks)
     except (msgspec.MsgspecError, UsageError, UnicodeDecodeError) as error:
         raise UsageError(f"{path}, line 1 is damaged: {_format_as_clause(error)}") from None
-    marked_steps = {bookmark.without_caption for bookmark in bookmarks}
-    if len(marked_steps) < len(bookmarks):
+    distinct_locations = {bookmark.without_caption for bookmark in bookmarks}
+    if len(distinct_locations) < len(bookmarks):
         raise UsageError(f"{path}, line 1: a step has two bookmarks; merge them into one")
     return recording._replace(bookmarks=bookmarks, story=keys.story)
 

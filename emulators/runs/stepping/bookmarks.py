@@ -103,20 +103,20 @@ class Bookmarks:
 
 @dataclass(frozen=True, slots=True)
 class BookmarksView:
-    """The bookmarks as they are seen from one step, and what the typed commands make of them.
+    """The bookmarks of a run relative to its current step, with helpers for the typed commands.
 
     It is an immutable copy, so that the window can use it outside the thread of the run.
     """
 
     here: Bookmark
-    """The bookmark of the step. If it has none, this is the one that it would get."""
+    """The bookmark of the current step, or a new one without a caption if the step has none."""
     on_branch: tuple[Bookmark, ...]
     on_other_branches: tuple[Bookmark, ...]
     are_saved: bool
 
     @classmethod
     def from_step(cls, bookmarks: Bookmarks, branch: BranchLike, step: int) -> BookmarksView:
-        """Return the view from a step of a branch."""
+        """Return the bookmarks as they appear to a user who is at `step` of `branch`."""
         here = bookmarks.at(branch, step) or Bookmark.at(branch, step)
         on_branch = tuple(bookmarks.on_branch(branch))
         on_other_branches = tuple(bookmark for bookmark in bookmarks if bookmark not in on_branch)
@@ -134,11 +134,17 @@ class BookmarksView:
         return self.here
 
     def make_captioned_bookmark(self, text: str) -> Bookmark:
-        """Return the result of ``bookmark TEXT``. Without a text, the old caption is kept."""
+        """Return the current step's bookmark with a new caption, for ``bookmark TEXT``.
+
+        If `text` is empty, the old caption is kept.
+        """
         return self.here.with_caption(text or self.here.text, self.here.answer)
 
     def make_answered_bookmark(self, answer: str) -> Bookmark:
-        """Return the result of ``answer TEXT``. Raises `UsageError` if the step has no bookmark."""
+        """Return the current step's bookmark with a new answer, for ``answer TEXT``.
+
+        Raises `UsageError` if the step has no bookmark.
+        """
         bookmark = self.require_bookmark()
         return bookmark.with_caption(bookmark.text, answer)
 

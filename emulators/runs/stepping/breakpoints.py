@@ -30,10 +30,13 @@ NameResolver = Callable[["SteppingEmulator", "Event | None"], Any]
 
 
 def violated_property_names(emulator: SteppingEmulator) -> list[str]:
-    """Return the names of the properties that the run has violated so far."""
+    """Return the names of the properties that the run has violated so far.
+
+    If the run has ended, this first runs the checks that apply to its end.
+    """
     if emulator.ended:
         emulator.run_final_checks()
-    return [checked.name for checked in emulator.properties if checked.violation is not None]
+    return [guard.name for guard in emulator.properties if guard.violation is not None]
 
 
 def _envelope_field_resolver(field: str) -> NameResolver:
@@ -86,10 +89,11 @@ _TYPO_SIMILARITY = 0.75
 
 
 def parse_annotation_name(text: str) -> str:
-    """Return the role or mark that a condition names, or an empty string if it is not such a name.
+    """Return the role or annotation that the text of a condition names, in lower case.
 
-    A mark is named by bare words that have no other meaning in a condition. Only the visualization
-    knows about marks, so `parse_condition` does not accept them.
+    Such a name consists of plain words that have no other meaning in a condition. For any other
+    text, return an empty string. Only the visualization knows about annotations, so
+    `parse_condition` does not accept their names.
     """
     text = " ".join(text.split())
     first_word, _, _ = text.partition(" ")
@@ -246,8 +250,9 @@ def parse_condition(
 ) -> BreakCondition:
     """Parse a typed condition. Raises `UsageError` if it is invalid.
 
-    The keys of `names` are the names that it may use. Their values always come from
-    `CONDITION_NAMES`, so evaluating any other name is an error, which `describe_error` reports.
+    The keys of `names` are the names that the condition may use. The values of `names` are ignored,
+    because names are always resolved through `CONDITION_NAMES`. A name that is missing there fails
+    during the evaluation, and `describe_error` reports it.
     """
     text = text.strip()
     if not text:

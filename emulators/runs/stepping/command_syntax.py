@@ -54,7 +54,11 @@ def _parse_optional_number(argument: str) -> int | None:
 
 
 def _parse_pick(argument: str) -> QueuePosition | int | None:
-    """Parse a device with a position in its queue, the number of a message, or nothing."""
+    """Parse the argument of ``pick``. Raises `ValueError` if it is malformed.
+
+    Two numbers give a `QueuePosition`, a single number is that of a message, and an empty argument
+    gives None.
+    """
     words = argument.split()
     if len(words) == 2:
         device, position = words

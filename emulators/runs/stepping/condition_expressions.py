@@ -167,7 +167,10 @@ class ConditionExpression:
         return evaluate_safely
 
     def _compile_constant(self, node: ast.Constant, loop_variables: frozenset[str]) -> Evaluator:
-        """Compile a number, a string, `True`, `False` or `None`."""
+        """Compile a number, a string, `True`, `False` or `None`.
+
+        `loop_variables` is unused, but all methods in `_COMPILERS` share one signature.
+        """
         value = node.value
         if not isinstance(value, (bool, int, float, str, type(None))):
             raise self._error_at(node, f"{ast.unparse(node)} is neither a number nor a string")
@@ -213,6 +216,7 @@ class ConditionExpression:
             if value is not MISSING:
                 evaluation.found_attributes.add(name)
             elif name not in evaluation.unknown_attributes or not is_placeholder(owner):
+                # A real object replaces a placeholder such as None: it shows the name to be wrong.
                 evaluation.unknown_attributes[name] = owner
             return value
 

@@ -19,7 +19,7 @@ def device_fields(device: object) -> dict[str, Any]:
 def format_attributes(device: object) -> dict[str, str]:
     """Return the attributes of a device as text, by name, without those of the framework.
 
-    Scripts compare these texts, so they do not follow the formatter for people.
+    Scripts compare these texts, so they use the stable format of recordings.
     """
     fields = device_fields(device)
     return {name: recorded_text(value) for name, value in fields.items()}

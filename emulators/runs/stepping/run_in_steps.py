@@ -85,9 +85,10 @@ def in_steps(
         seed: int, actions: list[Action], observers: list[object], program: ProgramCode
     ) -> SteppingEmulator:
         """Build the emulator for the branch with this seed and these actions."""
-        run = (seed, tuple(actions))
-        is_original = run == (config.seed, config.actions)
-        finding = search_results.get(run, config.finding)
+        branch_key = (seed, tuple(actions))
+        is_original = branch_key == (config.seed, config.actions)
+        # A branch that a search has found reports that search's violation.
+        finding = search_results.get(branch_key, config.finding)
         branch = replace(config, seed=seed, actions=tuple(actions), steps=None, finding=finding)
         try:
             scheduler = branch.create_scheduler(branch.decision_source(Seeded(seed)))
@@ -102,7 +103,7 @@ def in_steps(
             observers, quiet=quiet, console=console, source_lines=source_lines
         )
         assert isinstance(emulator, SteppingEmulator)
-        emulator.is_altered = not is_original and run not in search_results
+        emulator.is_altered = not is_original and branch_key not in search_results
         if to_limit and is_original:
             emulator.detects_deadlock = False
         return emulator
@@ -113,12 +114,16 @@ def in_steps(
 def config_with_branch(
     config: RunConfig, stepper: Stepper, actions: Iterable[Action] | None = None
 ) -> RunConfig:
-    """Return the configuration of the whole run of the stepper's branch, or one with `actions`."""
+    """Return a configuration that runs the stepper's current branch to its end.
+
+    If `actions` is given, it replaces the actions of the branch.
+    """
     seed = stepper.branch.seed
     actions = tuple(stepper.branch.actions if actions is None else actions)
     # A stored violation (`finding`) is valid only for the run in which it was found.
     is_original = (seed, actions) == (config.seed, config.actions)
-    finding = stepper.search_results.get((seed, actions), config.finding if is_original else None)
+    original_finding = config.finding if is_original else None
+    finding = stepper.search_results.get((seed, actions), original_finding)
     return replace(config, seed=seed, actions=actions, steps=None, finding=finding)
 
 
@@ -129,7 +134,7 @@ def config_of_branch(
 
     If `copy` is another emulator of the same branch, the step of that emulator counts instead.
     """
-    emulator = copy or stepper.emulator
+    emulator = stepper.emulator if copy is None else copy
     is_complete = emulator.ended and emulator.stopped_by != "interrupted"
     config = config_with_branch(config, stepper)
     if not is_complete:  # Only the whole run shows a stored violation.

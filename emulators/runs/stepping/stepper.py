@@ -62,8 +62,10 @@ class Branch:
         new_actions = [action for action in self.actions if action.step >= self.fork_step]
         if new_actions:
             # An action at the step of the fork may be one that the parent has too.
-            own_actions = [action for action in new_actions if action not in self.parent.actions]
-            return describe_action((own_actions or new_actions)[0])
+            for action in new_actions:
+                if action not in self.parent.actions:
+                    return describe_action(action)
+            return describe_action(new_actions[0])
         # With no action of its own, the branch may have come from undoing one of the parent's.
         omitted_actions = self.parent.actions[len(self.actions) :]
         if omitted_actions and omitted_actions[0].step == self.fork_step:
@@ -81,9 +83,12 @@ class Checkpoint:
     position: int
 
     def is_same_run(self, other: Checkpoint) -> bool:
-        """Return whether both lie in runs with the same seed, program and actions."""
-        mine = (self.branch.seed, self.branch.program, self.actions)
-        return mine == (other.branch.seed, other.branch.program, other.actions)
+        """Return whether two checkpoints lie in runs with the same seed, program and actions."""
+        return (
+            self.branch.seed == other.branch.seed
+            and self.branch.program == other.branch.program
+            and self.actions == other.actions
+        )
 
 
 _MAX_STEPS_TO_EFFECT = 10_000
@@ -209,11 +214,11 @@ class Stepper:
         """Go one step forward. Return False if the run was already over, or is waiting for the
         user.
         """
-        before = self.position
+        old_position = self.position
         if not self.ended:
             self._advance(self.emulator.steps + 1)
             self._record_progress()
-        return self.position > before
+        return self.position > old_position
 
     def back(self) -> bool:
         """Go one step back. Return False at the start of the run."""
@@ -263,10 +268,11 @@ class Stepper:
             self.run_until(lambda event: not self.emulator.awaits_effect, _MAX_STEPS_TO_EFFECT)
 
     def skip_set_up(self) -> None:
-        """Continue to the end of the set-up, if a live run is at its start and has one.
+        """Step past the set-up of the devices, such as their registration with a master.
 
-        This only moves, so the steps have the same numbers as without it. A program that fails
-        or never finishes its set-up stays at the start, from where you can watch it go wrong.
+        This applies only at the start of a live run whose lecture defines `Workload.is_set_up`. The
+        steps of the set-up are still taken and counted. If the program fails or never finishes its
+        set-up, the stepper returns to the start, so that you can watch it go wrong.
         """
         if self.position > 0 or self.branch.actions != [LIVE_FROM_START]:
             return
@@ -275,13 +281,19 @@ class Stepper:
         furthest_position = self.branch.steps
         with suppress_output():
             self._advance_until(self._is_set_up, _MAX_SET_UP_STEPS)
-        if self.ended or self.emulator.failures or not (self.is_idle or self._is_set_up()):
+        has_failed = self.ended or bool(self.emulator.failures)
+        is_ready = not has_failed and (self.is_idle or self._is_set_up())
+        if not is_ready:
             self.go_to(0)
             self.branch.steps = furthest_position
 
     def _is_set_up(self) -> bool:
+        """Return whether the devices have finished their set-up, or have none.
+
+        If the lecture's test raises an exception, the answer is False.
+        """
         is_set_up = self.emulator.workload().is_set_up
-        # The lecture's function reads a student's devices, which may lack anything.
+        # The test reads attributes that a student's devices may not have.
         with suppress(Exception), beside_run(self.emulator.scheduler):
             return is_set_up is None or bool(is_set_up(self.emulator.devices))
         return False
@@ -313,11 +325,11 @@ class Stepper:
         deadline = time.perf_counter() + seconds
         self._advance_until(lambda: time.perf_counter() >= deadline, most)
 
-    def _advance_until(self, should_stop: Callable[[], bool], most: float) -> None:
-        """Continue for at most `most` steps, and ask after each of them whether to stop."""
+    def _advance_until(self, should_stop: Callable[[], bool], max_steps: float) -> None:
+        """Continue for at most `max_steps` steps, and ask after each step whether to stop."""
         self.emulator.stop_condition = should_stop
         try:
-            self._advance(self.position + most)
+            self._advance(self.position + max_steps)
         finally:
             self.emulator.stop_condition = None
         self._record_progress()
@@ -415,7 +427,10 @@ class Stepper:
                 return self._apply_action(kind, subject, **details)
 
     def _is_at_takeover(self) -> bool:
-        """Return whether the schedule of a search continues the branch from the current step."""
+        """Return whether a search takes over the branch at the current step.
+
+        The search that a test case starts at the end of its story does not count.
+        """
         actions = self._actions_so_far()
         if not actions or actions[-1].step != self.position:
             return False
@@ -423,12 +438,16 @@ class Stepper:
         return takeover is not None and not takeover.ends_story
 
     def actions_leading_here(self) -> list[Action]:
-        """Return the actions that have made the current situation, but no search from it."""
+        """Return the actions up to the current step, without a search that takes over here."""
         actions = self._actions_so_far()
         return actions[:-1] if self._is_at_takeover() else actions
 
     def _act_in_place_of_takeover(self, kind: str, subject: int, **details: Any) -> Action:
-        """Act in a branch without the search that starts here, whose schedule would not fit."""
+        """Carry out an action at a step where a search takes over.
+
+        The search's schedule would no longer fit the changed run, so the action goes into a branch
+        without that search.
+        """
         with self._rollback_on_error():
             self._fork(self.position, self.actions_leading_here())
             return self.act(kind, subject, **details)
@@ -470,9 +489,11 @@ class Stepper:
 
     def _fork(self, position: int, actions: list[Action]) -> None:
         """Move to a position in a branch like the current one, but with these actions."""
-        self.go_to_branch(self._branch_like(self.branch, position, actions), position)
+        self.go_to_branch(self._find_or_open_branch(self.branch, position, actions), position)
 
-    def _branch_like(self, original: Branch, position: int, actions: list[Action]) -> Branch:
+    def _find_or_open_branch(
+        self, original: Branch, position: int, actions: list[Action]
+    ) -> Branch:
         """Return a branch with the seed and the program of `original`, but with these actions.
 
         An existing branch is reused if it has reached the position. Otherwise one is opened.
@@ -493,7 +514,7 @@ class Stepper:
         """Replay the run of a checkpoint up to its position. The run prints its output again."""
         actions = list(checkpoint.actions)
         self.close()
-        self.branch = self._branch_like(checkpoint.branch, checkpoint.position, actions)
+        self.branch = self._find_or_open_branch(checkpoint.branch, checkpoint.position, actions)
         self._start_emulator()
         self._advance(checkpoint.position)
         self._record_progress()
@@ -545,7 +566,8 @@ class Stepper:
     def follow_search(self, actions: Sequence[Action], violation: StoredViolation | None) -> None:
         """Open the branch that a search from the current step has found, and go to its end.
 
-        `actions` are all those of the branch. It reports `violation`, unless that is None.
+        `actions` lists all actions of that branch, from the start of the run. `violation` is what
+        the search found. It is None if the run's own properties detect the violation.
         """
         self.search_results[self.branch.seed, tuple(actions)] = violation
         self._fork(self.position, list(actions))
@@ -557,7 +579,9 @@ class Stepper:
         branch = self.branch
         current_program = ProgramCode()
         with suppress_output():
+            # Building an emulator reads the files again, and stores their code in the empty cache.
             self._make_emulator(branch.seed, list(branch.actions), [], current_program).close()
+        # A file that the branch has never loaded does not count as edited.
         return any(branch.program.get(path, code) != code for path, code in current_program.items())
 
     def go_to_branch(self, branch: Branch, position: int) -> None:
@@ -606,16 +630,16 @@ class Stepper:
 
     def branch_of(self, bookmark: Bookmark) -> Branch:
         """Return a branch that reaches a bookmark. If there is none, open one."""
-        matching = [branch for branch in self.branches() if bookmark.is_on(branch)]
-        branch = matching[0] if matching else self._new_branch_to(bookmark)
+        matching_branches = [branch for branch in self.branches() if bookmark.is_on(branch)]
+        branch = matching_branches[0] if matching_branches else self._new_branch_to(bookmark)
         branch.steps = max(branch.steps, bookmark.step)
         return branch
 
     def _new_branch_to(self, bookmark: Bookmark) -> Branch:
         """Open a branch that leads to a bookmark.
 
-        It leaves the root branch at the first action that only one of them has. With another seed,
-        or without such an action, it leaves at step 0.
+        The new branch leaves the root branch at the first action in which the two differ. If their
+        seeds differ, or their actions are the same, it leaves at step 0.
         """
         fork_step = 0
         if bookmark.seed == self.root.seed:

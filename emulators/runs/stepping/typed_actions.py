@@ -1,4 +1,4 @@
-"""Carries out an action that the user has typed or chosen, and words what they are told of it."""
+"""Carries out an action that the user has typed or chosen, and collects the feedback for it."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class PerformedAction(NamedTuple):
 
     @property
     def notes(self) -> list[str]:
-        """The side effect and the warning, as far as there are any."""
+        """The side effect and the warning, without those that are empty."""
         return [note for note in (self.side_effect, self.warning) if note]
 
     def format_confirmation(self, device_names: Names) -> str:

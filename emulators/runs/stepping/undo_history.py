@@ -54,19 +54,20 @@ class UndoHistory:
 
     @property
     def next_undo(self) -> Edit | None:
-        """The edit that `undo` would take back."""
+        """The edit that `undo` would take back, or None."""
         return self._done[-1] if self._done else self._last_recorded_action()
 
     @property
     def next_redo(self) -> Edit | None:
-        """The edit that `redo` would restore."""
+        """The edit that `redo` would restore, or None."""
         return self._undone[-1] if self._undone else None
 
     @contextmanager
     def editing_run(self, description: str = "") -> Iterator[None]:
-        """Context manager: make one edit of all that the block changes in the run, if anything.
+        """Context manager: record the block's changes to the run as a single edit.
 
-        By default, the edit is named after the last action of the run.
+        Nothing is recorded if the block leaves the run unchanged. Without a `description`, the edit
+        is named after the last action of the run.
         """
         before = self._stepper.checkpoint()
         try:
@@ -80,23 +81,24 @@ class UndoHistory:
 
     def put_bookmark(self, bookmark: Bookmark) -> None:
         """Add a bookmark, or replace the one at its step."""
-        old = self._stepper.bookmarks.at(bookmark, bookmark.step)
-        if old != bookmark:
-            what = "bookmark" if old is None else "caption"
-            self._replace_bookmark(old, bookmark)
-            self._add(BookmarkEdit(f"{what} at step {bookmark.step}", old, bookmark))
+        old_bookmark = self._stepper.bookmarks.at(bookmark, bookmark.step)
+        if old_bookmark != bookmark:
+            subject = "bookmark" if old_bookmark is None else "caption"
+            self._replace_bookmark(old_bookmark, bookmark)
+            self._add(BookmarkEdit(f"{subject} at step {bookmark.step}", old_bookmark, bookmark))
 
     def remove_bookmark(self, bookmark: Bookmark) -> None:
         """Remove the bookmark of a step, if it has one."""
-        old = self._stepper.bookmarks.at(bookmark, bookmark.step)
-        if old is not None:
-            self._replace_bookmark(old, None)
-            self._add(BookmarkEdit(f"removal of the bookmark at step {old.step}", old, None))
+        old_bookmark = self._stepper.bookmarks.at(bookmark, bookmark.step)
+        if old_bookmark is not None:
+            self._replace_bookmark(old_bookmark, None)
+            description = f"removal of the bookmark at step {old_bookmark.step}"
+            self._add(BookmarkEdit(description, before=old_bookmark, after=None))
 
     def undo(self) -> Edit:
         """Take back the last edit, and return it. Raises `UsageError` if there is none.
 
-        After an edit of the run, the stepper stands where the user stood when making it.
+        Undoing a change to the run moves the stepper to the step at which the user made it.
         """
         edit = self.next_undo
         if edit is None:
@@ -104,11 +106,12 @@ class UndoHistory:
         if isinstance(edit, BookmarkEdit):
             self._replace_bookmark(edit.after, edit.before)
         else:
+            # Remember the current step, so that `redo` can return to it.
             here = self._stepper.checkpoint()
             if here.is_same_run(edit.after):  # otherwise the user has gone to another branch
                 edit = replace(edit, after=here)
             self._stepper.return_to(edit.before)
-        if self._done:
+        if self._done:  # otherwise the edit was an action that came with a recording
             self._done.pop()
         self._undone.append(edit)
         return edit
@@ -116,7 +119,7 @@ class UndoHistory:
     def redo(self) -> Edit:
         """Restore the last edit that was undone, and return it. Raises `UsageError` without one.
 
-        After an edit of the run, the stepper stands where the user stood when undoing it.
+        Redoing a change to the run moves the stepper to the step at which the user undid it.
         """
         edit = self.next_redo
         if edit is None:
@@ -129,22 +132,30 @@ class UndoHistory:
         return edit
 
     def _add(self, edit: Edit) -> None:
+        """Record a new edit. The edits that were undone can then no longer be redone."""
         self._done.append(edit)
         self._undone.clear()
 
     def _replace_bookmark(self, old: Bookmark | None, new: Bookmark | None) -> None:
+        """Remove the bookmark `old` and add the bookmark `new`. Either may be None."""
         if old is not None:
             self._stepper.bookmarks.remove(old)
         if new is not None:
             self._stepper.bookmarks.put(new)
 
     def _last_recorded_action(self) -> RunEdit | None:
-        """Return the last action up to this step as an edit, for a run that was opened with it."""
+        """Return the last action up to the current step as an edit that can be undone, or None.
+
+        This lets the user undo the actions that came with a recording, which are not in the
+        history.
+        """
         here = self._stepper.checkpoint()
         actions = tuple(action for action in here.actions if action.step <= here.position)
-        if not actions or actions[-1] == LIVE_FROM_START:  # `--live` is an option, not an edit
+        if not actions:
             return None
-        if actions[-1].ends_story:  # Nobody has done that at its step.
+        last_action = actions[-1]
+        # The option `--live` and the search of a test case add actions that are not the user's.
+        if last_action == LIVE_FROM_START or last_action.ends_story:
             return None
-        before = Checkpoint(here.branch, actions[:-1], actions[-1].step)
-        return RunEdit(describe_action(actions[-1]), before, here)
+        before = Checkpoint(here.branch, actions[:-1], last_action.step)
+        return RunEdit(describe_action(last_action), before, here)
