@@ -79,7 +79,7 @@ Carrier = CoroutineBackend  # its published name
 
 
 def make_same_thread_test(ident: Callable[[], int]) -> Callable[[], bool]:
-    """Return a function that tests whether it is called in the thread that has created it.
+    """Return a function that tests whether it is called in the current thread.
 
     `ident` returns the identifier of the calling thread.
     """

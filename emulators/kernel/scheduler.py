@@ -306,8 +306,9 @@ class Scheduler:
     def _run_jobs(self, job: list[Any]) -> None:
         """Run one task after another in the same coroutine, for as long as it can be reused.
 
-        `job` is the list ``[task, function]``, which is shared with `spawn`. After the task has
-        ended, the coroutine empties the list and waits as a spare one, until `spawn` refills it.
+        `job` is the list ``[task, function]``. It is a list so that `spawn` can refill it: after a
+        task has ended, the coroutine empties the list and is suspended as a spare one. When it is
+        resumed, the list holds the next task.
         """
         coroutine = job[0].coroutine  # read it now, because a task that ends forgets its coroutine
         while True:

@@ -60,7 +60,10 @@ def student_call_stack(frame: FrameType | None) -> CallStack:
 
 
 def is_importing(frame: FrameType | None) -> bool:
-    """Return whether the student's innermost call has led to an import, which is under way."""
+    """Return whether a thread is in an import that the student's innermost call has started.
+
+    `frame` is the innermost frame of the thread.
+    """
     while frame is not None and not is_student_frame(frame):
         if frame.f_code.co_filename.startswith("<frozen importlib"):
             return True
@@ -81,7 +84,10 @@ def waits_for_user(frame: FrameType | None) -> bool:
 
 
 def may_have_real_threads() -> bool:
-    """Return whether the program may have another real thread, which could end a loop."""
+    """Return whether the program may have another real thread, which could end a loop.
+
+    A thread counts if it is a timer, or if it is running code of the student's.
+    """
     return any(
         isinstance(thread, threading.Timer) or student_call_stack(frame_of_thread(thread.ident))
         for thread in threading.enumerate()

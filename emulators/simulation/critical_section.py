@@ -71,12 +71,12 @@ class CriticalSection:
         `sees_others` is False if the devices run in separate processes. One process cannot know
         where the others are, so nothing is checked then.
         """
-        other = min(self.inside - {index}, default=None)
+        occupant = min(self.inside - {index}, default=None)
         self._observers.emit("enter", index)
-        if other is not None and sees_others:
+        if occupant is not None and sees_others:
             raise MutualExclusionViolated(
-                f"devices {other} and {index} are in the critical section at the same time",
-                f"find out what allowed device {index} to enter before device {other} had left",
+                f"devices {occupant} and {index} are in the critical section at the same time",
+                f"find out what allowed device {index} to enter before device {occupant} had left",
             )
         self.inside.add(index)
 

@@ -94,7 +94,9 @@ class DeadlockDetector:
         if not run.detects_deadlock or run.server_monitor.only_servers_remain:
             self.next_check_time = NEVER
             return False
-        return self._check_for_repetition() and self.handle_standstill()
+        if not self._check_for_repetition():
+            return False
+        return self.handle_standstill()
 
     def handle_standstill(self) -> bool:
         """Record that all devices wait forever. If that is a deadlock, report it and stop the run.
@@ -117,10 +119,11 @@ class DeadlockDetector:
         return bool(self._run.diagnostics.todos or self._run.critical_section.inside)
 
     def is_stuck_at_limit(self) -> bool:
-        """Return whether the run ran out of time with devices stuck before the critical section.
+        """Return whether the run has reached a limit while devices wait for the critical section.
 
         Devices that count rounds never repeat their state, so the usual check misses their
-        deadlock. They count as stuck after a `QUIET_PERIOD` without any event of mutual exclusion.
+        deadlock. They count as stuck if, for a `QUIET_PERIOD`, no device has asked to enter, left,
+        sent or received.
         """
         run = self._run
         requests = run.critical_section.requests
@@ -172,7 +175,10 @@ class DeadlockDetector:
         return False
 
     def _has_returned_to(self, snapshot: tuple[int, bytes]) -> bool:
-        """Return whether all sleeping tasks have run since a snapshot, yet the state is equal."""
+        """Return whether all sleeping tasks have run since a snapshot, yet the state is equal.
+
+        `snapshot` is an earlier result of `snapshot_state`.
+        """
         snapshot_serial, _state = snapshot
         # Serial numbers only grow, so a task that has slept again since then has a higher one.
         all_have_run = all(serial > snapshot_serial for _, serial, _ in self._run.scheduler.timers)
@@ -309,7 +315,10 @@ def _group_waiting_devices(run: _WatchedRun) -> _WaitingDevices:
 
 
 def _summarize_waits(groups: _WaitingDevices, number_of_devices: int) -> str:
-    """Return a phrase such as "all 3 devices wait for a message"."""
+    """Return a phrase such as "all 3 devices wait for a message".
+
+    `groups` has the indices of the waiting devices, keyed by what they wait for and where.
+    """
     waiting = [index for indices in groups.values() for index in indices]
     if number_of_devices > 1 and len(waiting) == number_of_devices:
         subject = f"all {number_of_devices} devices"

@@ -48,9 +48,10 @@ class DeviceCode:
         self._active_run = None  # the cached context does not know those files
 
     def run_context(self, emulator: EmulatorStub, scheduler: Scheduler) -> ActiveRun:
-        """Return the context manager in which the code can run.
+        """Return the context manager in which the code of the devices can run.
 
-        A run in steps enters it for every step, and reuses it. Any other run gets a new one.
+        A run in steps enters the context for every step, so it is cached there. In any other run,
+        each call creates a new context.
         """
         if self._active_run is None or not self._in_steps:
             patch = GlobalsPatch(self._definitions, self._stand_ins)

@@ -112,6 +112,7 @@ class DeviceLifecycle:
             self._spawn_main_task(port, port.run_main)
 
     def _spawn_main_task(self, port: Port, function: Callable[[], object]) -> None:
+        """Start `function` as the main task of a device."""
         port.main_task = self._simulation.scheduler.spawn(function, f"device {port.index}", port)
 
     @calls_program
@@ -171,7 +172,7 @@ class DeviceLifecycle:
         scheduler = self._simulation.scheduler
         port = self._simulation.ports[index]
         crashes_when_set = self.crash_counts[index]
-        function = self._timer_function_for(callback)
+        function = self._as_timer_function(callback)
 
         @calls_program
         def call_unless_crashed() -> None:
@@ -194,7 +195,7 @@ class DeviceLifecycle:
         """Return the callback of each pending timer, by the timer's handle."""
         return {timer: callback for callback, timer in self._timers.items()}
 
-    def _timer_function_for(self, value: object) -> Callable[[], object]:
+    def _as_timer_function(self, value: object) -> Callable[[], object]:
         """Return the function to call for a timer that was set with `value`.
 
         A value that is not callable causes a warning now, and an error if the timer expires.
@@ -217,9 +218,10 @@ class DeviceLifecycle:
     # -- the end of a device, and of the run
 
     def _report_refusal(self, error: Exception) -> None:
-        """Report that the running device has called a function that a run cannot offer.
+        """Report that the running device has called a function that is not available in a run.
 
-        This cannot wait until the task ends, because an executor or an ``except`` may catch it.
+        The error is reported as soon as it is raised. It may never reach the end of the task,
+        because an executor or an ``except`` can catch it.
         """
         scheduler = self._simulation.scheduler
         diagnostics = self._simulation.diagnostics
@@ -235,7 +237,11 @@ class DeviceLifecycle:
             diagnostics.report_error(port, error, where, _location_of_run(port))
 
     def _handle_task_end(self, task: Task, error: BaseException | None) -> None:
-        """Report the error of a task, if any. The end of a main task is the end of its device."""
+        """Report the error of a task that has ended, if any.
+
+        If it is the main task of a device, the device ends too, unless the timing model gives it
+        another main task. The run stops when its last device has ended.
+        """
         if self.closed:
             return
         simulation = self._simulation
@@ -343,7 +349,11 @@ class DeviceLifecycle:
         self.stop_if_all_ended()
 
     def crash_after_send(self, crash: Callable[[], object]) -> None:
-        """Suspend the device that has just sent a message, and call `crash` before it goes on."""
+        """Suspend the device that has just sent a message, and call `crash` before it goes on.
+
+        `crash` has to kill the tasks of the device, so the calling task never resumes. Outside a
+        task, the crash is only scheduled, and this method returns.
+        """
         scheduler = self._simulation.scheduler
         if scheduler.current_task() is None:  # a constructor or a hook cannot be suspended
             scheduler.call_at(scheduler.now, crash)
@@ -455,5 +465,8 @@ def unstorable_attribute_error(device: Any, name: str) -> StudentError:
 
 
 def _creating_method(factory: object) -> str:
-    """Return the name of the method in which a class that is not a device creates the devices."""
+    """Return the name of the method through which a factory class creates the devices.
+
+    That is `create_device` if the class has such a method, and `__new__` otherwise.
+    """
     return "create_device" if hasattr(factory, "create_device") else "__new__"

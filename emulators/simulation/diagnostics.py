@@ -175,7 +175,10 @@ def describe_last_message(port: Port) -> str:
 
 
 def describe_last_received(port: Port) -> str:
-    """Return the last message that a device received as a report shows it, or else ""."""
+    """Describe the last message that a device received, and its sender, for a report.
+
+    Return an empty string if the device has not received any message.
+    """
     if port.last_received is None:
         return ""
     from emulators.events.value_text import format_message  # A passing run does not need it.

@@ -17,7 +17,7 @@ from emulators.inspection.source import current_source_text, syntax_tree_or_empt
 
 _NAMING_OPCODES = frozenset({*dis.hasname, *dis.haslocal, *dis.hasfree})
 _FORMAT_METHODS = ("format", "format_map")
-_PLAIN_NODES = (
+_HARMLESS_NODES = (
     ast.Name,
     ast.Attribute,
     ast.Constant,
@@ -46,17 +46,25 @@ class LineNames:
 
 
 class WhileLoop(NamedTuple):
-    """The lines of a loop's `head`, and all its `lines` except for any ``else``."""
+    """The line numbers of a ``while`` loop.
+
+    `head` is its condition, and `lines` is the whole loop except for any ``else``.
+    """
 
     head: range
     lines: range
 
 
 def names_by_line(code: CodeType) -> dict[int, LineNames]:
-    """Return the names in each line of a function."""
-    line_by_offset = {
-        offset: line or 0 for start, end, line in code.co_lines() for offset in range(start, end)
-    }
+    """Return, by line number, the variables and attributes that the lines of a function use.
+
+    The result is a `defaultdict`, in which a line without instructions uses no names.
+    """
+    line_by_offset = {}
+    for start, end, line in code.co_lines():
+        for offset in range(start, end):
+            line_by_offset[offset] = line or 0  # some instructions belong to no line
+
     lines: dict[int, LineNames] = defaultdict(LineNames)
     for instruction in dis.get_instructions(code):
         names = lines[line_by_offset[instruction.offset]]
@@ -68,7 +76,10 @@ def names_by_line(code: CodeType) -> dict[int, LineNames]:
             continue
         argument = instruction.argval
         # Since Python 3.13, one instruction may load or store two local variables.
-        names.all.update(argument if isinstance(argument, tuple) else [argument])
+        if isinstance(argument, tuple):
+            names.all.update(argument)
+        else:
+            names.all.add(argument)
         if instruction.opname.startswith("IMPORT") or argument in _FORMAT_METHODS:
             names.has_unnamed_reads = True
         elif instruction.opname.endswith(("_GLOBAL", "_GLOBALS", "_NAME")):
@@ -77,48 +88,52 @@ def names_by_line(code: CodeType) -> dict[int, LineNames]:
 
 
 class FileOutline:
-    """The ``while`` loops and the tallies of a source file."""
+    """The ``while`` loops of a source file, and its tallies: lines that only count or print."""
 
     def __init__(self, file: str) -> None:
         tree = syntax_tree_or_empty(current_source_text(file))
         statements = [node for node in ast.walk(tree) if isinstance(node, ast.stmt)]
-        self.loops = {
-            node.lineno: WhileLoop(
-                head=range(node.lineno, _lines_of(node.test).stop),
-                lines=range(node.lineno, _lines_of(node.body[-1]).stop),
-            )
-            for node in statements
-            if isinstance(node, ast.While)
-        }
+        self.loops: dict[int, WhileLoop] = {}
         """The loops by their first lines."""
+        for node in statements:
+            if isinstance(node, ast.While):
+                self.loops[node.lineno] = WhileLoop(
+                    head=range(node.lineno, _line_numbers(node.test).stop),
+                    lines=range(node.lineno, _line_numbers(node.body[-1]).stop),
+                )
 
         statements_in_line = Counter(node.lineno for node in statements)
         self.tallies: dict[int, str] = {}
-        """The name that each tally writes, by its line. That is ``print`` if it prints."""
+        """By line number, the name that a tally writes, or "print" if the tally prints."""
         for node in statements:
-            has_own_line = len(_lines_of(node)) == 1 and statements_in_line[node.lineno] == 1
+            has_own_line = len(_line_numbers(node)) == 1 and statements_in_line[node.lineno] == 1
             if has_own_line and (name := _tally_name(node)):
                 self.tallies[node.lineno] = name
 
 
-def _lines_of(node: ast.stmt | ast.expr) -> range:
+def _line_numbers(node: ast.stmt | ast.expr) -> range:
+    """Return the numbers of the lines that a statement or an expression spans."""
     return range(node.lineno, (node.end_lineno or node.lineno) + 1)
 
 
 def _tally_name(statement: ast.stmt) -> str:
-    """Return the name that a statement writes if it is a tally, and an empty string otherwise."""
+    """Return the variable or attribute that a tally writes, or "" for any other statement.
+
+    A tally only adds, subtracts, assigns, appends or prints simple values, as in ``count += 1``.
+    For a call of `print`, the result is "print".
+    """
     match statement:
         case ast.AugAssign(target, ast.Add() | ast.Sub(), value) | ast.Assign([target], value):
             values = [value]
-        case ast.Expr(ast.Call(ast.Attribute(target, "append"), values)):
-            pass
+        case ast.Expr(ast.Call(ast.Attribute(target, "append"), arguments)):
+            values = arguments
         case ast.Expr(ast.Call(ast.Name("print") as target, arguments, keywords)):
             values = [*arguments, *(keyword.value for keyword in keywords)]
         case _:
             return ""
-    parts = (part for expression in (target, *values) for part in ast.walk(expression))
-    if not all(isinstance(part, _PLAIN_NODES) for part in parts):
-        return ""
+    for expression in [target, *values]:
+        if not all(isinstance(node, _HARMLESS_NODES) for node in ast.walk(expression)):
+            return ""
     if isinstance(target, ast.Attribute):
         return target.attr
     return target.id if isinstance(target, ast.Name) else ""

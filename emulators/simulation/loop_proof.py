@@ -9,7 +9,7 @@ way that might matter, and those are left to the watchdog's time limit.
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass, field
 from types import CodeType, FrameType
 from typing import Any
@@ -29,7 +29,11 @@ _TraceFunction = Callable[[FrameType, str, Any], Any]
 
 @dataclass
 class _ExecutedLine:
-    """A line that has run during the attempt. `tally` is the name that it writes, if it is one."""
+    """A line that has run during the attempt.
+
+    If the line only counts, appends or prints, `tally` is the name that it writes. Otherwise
+    `tally` is empty.
+    """
 
     names: LineNames
     frame_globals: dict[str, Any]
@@ -39,7 +43,7 @@ class _ExecutedLine:
 
 @dataclass
 class _ActiveLoop:
-    """A loop that its frame has not left, with the states in which its turns have begun."""
+    """A loop that is running. `states` has a fingerprint for the start of each earlier turn."""
 
     lines: range
     states: set[Hashable] = field(default_factory=set)
@@ -80,6 +84,7 @@ class LoopProof:
         sys.settrace(self._trace)
 
     def _stop(self) -> None:
+        """Stop tracing, and let go of all frames."""
         sys.settrace(None)
         for frame in self._traced_frames:
             frame.f_trace = None
@@ -88,7 +93,12 @@ class LoopProof:
         self._loops.clear()
 
     def _trace(self, frame: FrameType, event: str, argument: object) -> _TraceFunction | None:
-        """Handle an event of `sys.settrace`."""
+        """Handle an event of `sys.settrace`, whose signature includes the unused `argument`.
+
+        Return this method to keep tracing the frame, and None to stop. Raise `Unresponsive` if the
+        event completes the proof.
+        """
+        # Whatever happens inside a write to the console is ignored, until that call returns.
         if self._output_frame is not None:
             if frame is not self._output_frame:
                 return None
@@ -96,6 +106,7 @@ class LoopProof:
                 self._output_frame = None
             return self._trace
 
+        # An instruction that jumps to itself has no line event, so treat each repetition as one.
         if event == "opcode":
             has_jumped_to_itself = frame.f_lasti == self._last_instruction
             self._last_instruction = frame.f_lasti
@@ -119,46 +130,58 @@ class LoopProof:
         return None
 
     def _observe(self, frame: FrameType, event: str) -> bool:
-        """Take note of an event, and return whether it completes the proof."""
+        """Record an event of `sys.settrace`, and return whether it completes the proof."""
         if not self._executed and (event != "line" or frame not in self._traced_frames):
             return False  # the attempt has begun in the middle of a call, which is not over yet
         if event == "call":
-            self._note_call(frame)
+            self._record_call(frame)
         elif event == "return":
             self._loops.pop(frame, None)
         elif event == "line":
-            self._note_line(frame)
-            loop = self._loop_that_begins_a_turn(frame)
-            return loop is not None and self._repeats(loop, frame)
+            self._record_line(frame)
+            loop = self._track_loops(frame)
+            return loop is not None and self._detect_repetition(loop, frame)
         return False
 
-    def _note_call(self, frame: FrameType) -> None:
+    def _record_call(self, frame: FrameType) -> None:
+        """Record that a traced line calls the function that runs in `frame`.
+
+        A write to the console is ignored from here on. After any other call, the calling line no
+        longer counts as a tally, which is a line that only counts, appends or prints.
+        """
         code = frame.f_code
         if code.co_name in ("write", "flush") and code.co_argcount > 0:
             stream = frame.f_locals.get(code.co_varnames[0])
             if stream is sys.stdout or stream is sys.stderr:
                 self._output_frame = frame
                 return
-        # A line that runs other code, such as a property's setter, may pass a tally on to it.
         caller = frame.f_back
-        line = caller and self._executed.get((caller.f_code, caller.f_lineno))
-        if line and line.tally:
+        if caller is None:
+            return
+        # The callee, such as a property's setter, may read the value that the line writes.
+        line = self._executed.get((caller.f_code, caller.f_lineno))
+        if line is not None and line.tally:
             line.tally = ""
             self._forget_states()
 
-    def _note_line(self, frame: FrameType) -> None:
+    def _record_line(self, frame: FrameType) -> None:
+        """Add the current line of a frame to the executed lines, unless it is among them.
+
+        A new line may read more of the state, so the fingerprints so far are discarded. Raises
+        `HiddenState` if the line reads something that it does not name.
+        """
         code = frame.f_code
-        number = frame.f_lineno
-        if (code, number) in self._executed:
+        line_number = frame.f_lineno
+        if (code, line_number) in self._executed:
             return
         if code not in self._names:
             self._names[code] = names_by_line(code)
-        names = self._names[code][number]
+        names = self._names[code][line_number]
         if names.has_unnamed_reads:
             raise HiddenState
-        outline = self._outline_of(code)
-        tally = outline.tallies.get(number, "") if outline else ""
-        self._executed[code, number] = _ExecutedLine(
+        outline = self._load_outline(code)
+        tally = outline.tallies.get(line_number, "") if outline else ""
+        self._executed[code, line_number] = _ExecutedLine(
             names, frame.f_globals, frame.f_builtins, tally
         )
         self._forget_states()
@@ -169,8 +192,11 @@ class LoopProof:
             for loop in loops.values():
                 loop.states.clear()
 
-    def _outline_of(self, code: CodeType) -> FileOutline | None:
-        """Return the outline of a program's file, if the code consists of statements in it."""
+    def _load_outline(self, code: CodeType) -> FileOutline | None:
+        """Return the loops and tallies of the file that contains `code`. The result is cached.
+
+        Return None for a lambda or a comprehension, and for code that is not the program's.
+        """
         file = code.co_filename
         is_expression = code.co_name.startswith("<") and code.co_name != "<module>"
         if is_expression or not is_program_file(file):
@@ -179,36 +205,44 @@ class LoopProof:
             self._outlines[file] = FileOutline(file)
         return self._outlines[file]
 
-    def _loop_that_begins_a_turn(self, frame: FrameType) -> _ActiveLoop | None:
-        """Forget the loops that a frame has left, and return the one at whose start it is."""
-        number = frame.f_lineno
+    def _track_loops(self, frame: FrameType) -> _ActiveLoop | None:
+        """Update the active loops of a frame, which is about to run a line.
+
+        If that line begins a turn of a ``while`` loop, return the loop. Otherwise return None.
+        """
+        line_number = frame.f_lineno
         loops = self._loops.setdefault(frame, {})
         for first_line, loop in list(loops.items()):
-            if number not in loop.lines:
+            if line_number not in loop.lines:
                 del loops[first_line]
-        outline = self._outline_of(frame.f_code)
-        if outline is None or number not in outline.loops:
+        outline = self._load_outline(frame.f_code)
+        if outline is None or line_number not in outline.loops:
             return None
-        head, lines = outline.loops[number]
+        head, lines = outline.loops[line_number]
         # Python may run a comprehension in the frame around it. Its turns would then look like
         # turns of the loop, with an iterator that no variable shows.
         if any(self._names[frame.f_code][line].has_iteration for line in head):
             return None
-        return loops.setdefault(number, _ActiveLoop(lines))
+        return loops.setdefault(line_number, _ActiveLoop(lines))
 
-    def _repeats(self, loop: _ActiveLoop, frame: FrameType) -> bool:
-        """Return whether a loop begins this turn in a state in which it has begun another."""
+    def _detect_repetition(self, loop: _ActiveLoop, frame: FrameType) -> bool:
+        """Record the state in which a loop begins a turn. Return whether it was seen before.
+
+        Raises `HiddenState` if the state cannot be read completely, or is too large.
+        """
         loop.turns += 1
         if loop.turns == 1:  # the lines of a whole turn are not known yet
             return False
         lines = self._executed.values()
-        names = {name for line in lines for name in line.names.all}
+        names = _names_in(lines)
         reader = StateReader(names, self._unread_tallies(), self._names.keys(), self._values_left)
+        # The state is the position in the loop, and whatever the executed lines can reach.
         roots = [frame.f_lasti, *reader.variables(frame.f_locals)]
         for line in lines:
-            variables = line.names.global_variables
-            roots += reader.variables(line.frame_globals, variables)
-            roots += reader.variables(line.frame_builtins, variables - line.frame_globals.keys())
+            global_names = line.names.global_variables
+            builtin_names = global_names - line.frame_globals.keys()
+            roots += reader.variables(line.frame_globals, global_names)
+            roots += reader.variables(line.frame_builtins, builtin_names)
         state = reader.fingerprint(roots)
         self._values_left = reader.budget - len(roots) - len(lines)
         if self._values_left < 0:
@@ -218,12 +252,25 @@ class LoopProof:
         return is_known
 
     def _unread_tallies(self) -> set[str]:
-        """Return the names that tallies write, and on which nothing but such names depends."""
+        """Return the names of the counters and lists that cannot affect the loop.
+
+        A tally is a line that only counts, appends or prints. The name that it writes is irrelevant
+        if every line that uses the name is itself a tally with an irrelevant name.
+        """
         lines = self._executed.values()
         tallies = {line.tally for line in lines if line.tally}
+        # Removing a name makes the lines that write it relevant, so repeat until nothing changes.
         while True:
-            read = {name for line in lines if line.tally not in tallies for name in line.names.all}
-            read.discard("print")  # it holds no value, wherever else it is called
-            if tallies.isdisjoint(read):
+            used_names = _names_in(line for line in lines if line.tally not in tallies)
+            used_names.discard("print")  # it holds no value, wherever else it is called
+            if tallies.isdisjoint(used_names):
                 return tallies
-            tallies -= read
+            tallies -= used_names
+
+
+def _names_in(lines: Iterable[_ExecutedLine]) -> set[str]:
+    """Return the names of all variables and attributes that these lines use."""
+    names: set[str] = set()
+    for line in lines:
+        names |= line.names.all
+    return names

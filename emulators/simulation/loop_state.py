@@ -37,6 +37,8 @@ class HiddenState(Exception):
 
 
 class _Pair(NamedTuple):
+    """A named tuple that exists only to obtain the type of the descriptors of its fields."""
+
     first: int
     second: int
 
@@ -58,9 +60,12 @@ _HARMLESS_SPECIAL_NAMES = frozenset({"__init__", "__name__", "__class__"})
 
 
 class StateReader:
-    """Takes fingerprints for lines that use `names`, until it has visited `budget` values.
+    """Takes fingerprints of the state that some lines of code can reach.
 
-    A number, text or list under one of the `tallies` is left out. The lines are in `executed_code`.
+    `names` are the variables and attributes that the lines use, and `executed_code` has the
+    functions that contain the lines. `tallies` name the counters, strings and lists that cannot
+    affect the lines, so their values are left out. After visiting `budget` values, the reader
+    raises `HiddenState`.
     """
 
     def __init__(
@@ -81,9 +86,14 @@ class StateReader:
     def variables(
         self, namespace: Mapping[str, Any], names: Iterable[str] | None = None
     ) -> list[Any]:
-        """Return the names and values of those variables that the lines use, as a flat list."""
+        """Return some variables of a namespace, as a flat list of alternating names and values.
+
+        By default, `names` are all names that the lines use. A tally, whose value is irrelevant, is
+        represented by its type.
+        """
         entries: list[Any] = []
-        for name in self._names if names is None else sorted(names):
+        sorted_names = self._names if names is None else sorted(names)
+        for name in sorted_names:
             if name in namespace:
                 value = namespace[name]
                 is_tally = name in self._tallies and type(value) in _TALLY_TYPES
@@ -91,26 +101,31 @@ class StateReader:
         return entries
 
     def fingerprint(self, roots: list[Any]) -> Hashable:
-        """Return a value that is equal only for equal states. Raises `HiddenState`."""
+        """Return a summary of all that `roots` reach, which is equal only for equal states.
+
+        Raises `HiddenState` if a value cannot be read completely, or if the budget is used up.
+        """
         tokens: list[Hashable] = []
-        numbers: dict[int, int] = {}  # by identity, so that sharing is a part of the state
-        visited: list[Any] = []  # keeps them alive, so that no identity is used twice
+        # An object that is met again is written as its position, so sharing is part of the state.
+        position_by_id: dict[int, int] = {}
+        visited: list[Any] = []  # keeps the objects alive, so that no `id` is used twice
         pending = list(roots)
         while pending:
             value = pending.pop()
             if type(value) in IMMUTABLE_TYPES or type(value) is range:
                 tokens.append((type(value), value))
-            elif id(value) in numbers:
-                tokens.append(numbers[id(value)])
+            elif id(value) in position_by_id:
+                tokens.append(position_by_id[id(value)])
             else:
-                numbers[id(value)] = len(visited)
+                position_by_id[id(value)] = len(visited)
                 visited.append(value)
-                count = len(pending)
-                pending += self._within_budget(self._parts_of(value))
-                tokens.append((id(type(value)), len(pending) - count))
+                parts = list(self._charge_budget(self._parts_of(value)))
+                pending += parts
+                tokens.append((id(type(value)), len(parts)))
         return tuple(tokens)
 
-    def _within_budget(self, parts: Iterator[Any]) -> Iterator[Any]:
+    def _charge_budget(self, parts: Iterator[Any]) -> Iterator[Any]:
+        """Yield the parts, charging each to the budget. Raises `HiddenState` if it runs out."""
         for part in parts:
             self.budget -= 1
             if self.budget < 0:
@@ -118,44 +133,60 @@ class StateReader:
             yield part
 
     def _parts_of(self, value: Any) -> Iterator[Any]:
-        """Yield the values that make up the state of an object."""
-        kind = type(value)
-        if issubclass(kind, type):
+        """Yield the values that make up the state of an object.
+
+        Raises `HiddenState` if the object has further state that Python does not show.
+        """
+        cls = type(value)
+        if issubclass(cls, type):
             yield from self._parts_of_class(value)
-        elif issubclass(kind, ModuleType):
+        elif issubclass(cls, ModuleType):
             yield from self.variables(vars(value))
-        elif kind in (FunctionType, BuiltinFunctionType, MethodType):
+        elif cls in (FunctionType, BuiltinFunctionType, MethodType):
             yield from self._parts_of_function(value)
-        elif kind is CellType:
+        elif cls is CellType:
             with suppress(ValueError):  # it is empty
                 yield value.cell_contents
-        elif kind is property:
+        elif cls is property:
             yield from (value.fget, value.fset, value.fdel)
-        elif kind in (staticmethod, classmethod):
+        elif cls in (staticmethod, classmethod):
             yield value.__func__
-        elif issubclass(kind, set) and "pop" in self._names:
+        elif issubclass(cls, set) and "pop" in self._names:
             raise HiddenState  # a set remembers where `pop` has stopped
-        elif kind not in _STATELESS_TYPES:
+        elif cls not in _STATELESS_TYPES:
             yield from _contents_of(value)
             yield from self._attributes_of(value)
 
-    def _parts_of_class(self, kind: type) -> Iterator[Any]:
-        yield from (id(kind), type(kind))
-        for base in kind.__mro__:
+    def _parts_of_class(self, cls: type) -> Iterator[Any]:
+        """Yield the state of a class: its identity, its metaclass, and the attributes in use.
+
+        The attributes of its bases are included. Raises `HiddenState` if a base is written in C and
+        may have state that cannot be read.
+        """
+        yield from (id(cls), type(cls))
+        for base in cls.__mro__:
             if not has_hidden_c_state(base):
                 yield from self.variables(vars(base))
                 yield from self._executed_methods_of(base)
             elif base.__module__ != "builtins" and base not in (deque, defaultdict, OrderedDict):
                 raise HiddenState  # as for `datetime`, whose method `now` reads the clock
 
-    def _executed_methods_of(self, kind: type) -> Iterator[FunctionType]:
-        """Yield the methods that have run. No line names `__init__`, but its defaults are state."""
-        for value in vars(kind).values():
+    def _executed_methods_of(self, cls: type) -> Iterator[FunctionType]:
+        """Yield the methods of a class that have run.
+
+        The default arguments of a method are state, even if no line names it, as for `__init__`.
+        """
+        for value in vars(cls).values():
             function = value.__func__ if type(value) in (staticmethod, classmethod) else value
             if type(function) is FunctionType and function.__code__ in self._executed_code:
                 yield function
 
     def _parts_of_function(self, function: Any) -> Iterator[Any]:
+        """Yield the state of a function, a bound method or a built-in function.
+
+        Raises `HiddenState` for a built-in function whose result may depend on more than its
+        arguments and the object to which it is bound.
+        """
         if type(function) is FunctionType:
             yield id(function.__code__)
             yield from (function.__closure__, function.__defaults__, function.__kwdefaults__)
@@ -168,17 +199,23 @@ class StateReader:
             yield name
             if type(owner) in _TRANSPARENT_TYPES:
                 yield owner
-            elif owner is not math and not (owner is builtins and name in _PURE_BUILTINS):
+                return
+            is_pure = owner is math or (owner is builtins and name in _PURE_BUILTINS)
+            if not is_pure:
                 raise HiddenState
 
     def _attributes_of(self, value: Any) -> Iterator[Any]:
-        kind = type(value)
-        if kind in _TRANSPARENT_TYPES:
+        """Yield the class of an object, and the names and values of the attributes in use.
+
+        A plain built-in value, such as a list, has no attributes, so nothing is yielded for it.
+        """
+        cls = type(value)
+        if cls in _TRANSPARENT_TYPES:
             return
-        yield kind
+        yield cls
         attributes = dict(attributes_of(value))
         for name in self._names:  # a slot may have a second name, as `Device.index` does
-            slot = class_attribute(kind, name)
+            slot = class_attribute(cls, name)
             if type(slot) is MemberDescriptorType:
                 with suppress(AttributeError):  # it is not set
                     attributes[name] = slot.__get__(value)
@@ -186,7 +223,11 @@ class StateReader:
 
 
 def _contents_of(value: Any) -> Iterator[Any]:
-    """Yield the items of a collection, or the plain value of a number or a text."""
+    """Yield the items of a collection, or the `repr` of a number or a string.
+
+    The methods of the built-in base class are called, so that no override of the program runs.
+    Raises `HiddenState` if another base class is written in C and hides its state.
+    """
     for base in type(value).__mro__:
         if base in _SEQUENCES:
             yield from base.__iter__(value)

@@ -88,7 +88,10 @@ def _portable_memory_meter() -> Callable[[], int]:
 
 
 def _read_resident_bytes(pread: Callable[[int, int, int], bytes], statm: FileIO) -> int:
-    """Return the resident memory of this process from its open `statm` file, or 0 on failure."""
+    """Return the resident memory of this process from its open `statm` file, or 0 on failure.
+
+    `pread` is `os.pread`, which does not exist on every platform.
+    """
     try:
         fields = pread(statm.fileno(), _STATM_MAX_BYTES, 0).split()
         resident_pages = int(fields[1])

@@ -45,7 +45,11 @@ class MessagePicker:
     # -- making a pick
 
     def pick(self, port: Port, envelope: RawEnvelope) -> None:
-        """Put a message that was taken out of the network back, as the next one to be received."""
+        """Make a message the next one to be received.
+
+        The caller has taken the message out of the network. It is put back at `port`, its
+        destination.
+        """
         run = self._run
         serial = as_envelope(envelope).serial
         run.observers.emit("pick", as_envelope(envelope).destination, envelope)
@@ -85,7 +89,10 @@ class MessagePicker:
             self.port = None
 
     def _put_back_in_rounds(self, port: Port, envelope: RawEnvelope) -> None:
-        """Return a message to its port. One that has not arrived has to wait for the next round."""
+        """Put a message back at its port, in a synchronous run.
+
+        If the message has not arrived yet, it still has to wait for the next round.
+        """
         if as_envelope(envelope).arrives <= self._scheduler.now:
             port.inbox.append(envelope)
             return
@@ -171,5 +178,6 @@ class MessagePicker:
         return any(isinstance(item, Task) and item.owner is receiver for item in ready)
 
     def _has_picked_message(self, port: Port) -> bool:
+        """Return whether the message that the user has picked is in the inbox of a device."""
         serial = self._run.picked_serial
         return any(as_envelope(envelope).serial == serial for envelope in port.inbox)

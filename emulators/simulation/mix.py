@@ -69,7 +69,11 @@ def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
 
 
 def node(usual: int, among: Sequence[int]) -> int:
-    """Return the device to ask. With `one_node`, all clients ask the same device from `among`."""
+    """Return the index of the device to which a client should send its request.
+
+    That is `usual`, except in the corner case `one_node`, where all clients ask the same device
+    from `among`.
+    """
     if not has(corners.ONE_NODE):
         return usual
     _scheduler, emulator, _devices = thread_state.active
@@ -80,5 +84,5 @@ def node(usual: int, among: Sequence[int]) -> int:
 def _draw_chance(times_in_ten: int) -> bool:
     """Return True with a probability of `times_in_ten` / 10, as a recorded choice of the run."""
     scheduler, _, _ = thread_state.active
-    drawn: int = scheduler.choices.below(10)
-    return drawn < times_in_ten
+    roll: int = scheduler.choices.below(10)
+    return roll < times_in_ten

@@ -109,10 +109,10 @@ class Observers:
                 self.listeners[kind].append(listener)
 
     def _last_group(self, kind: str) -> _NamedEventGroup:
-        """Return the group to which a new listener that wants named tuples is added.
+        """Return the group to which a new listener for named events of this kind is added.
 
-        A group shares one named tuple per event. To keep the order of the listeners, only a group
-        at the end of their list can grow, so a new one is appended if necessary.
+        The listeners of a group share one named tuple per event. To keep the listeners in order,
+        only a group at the end of the list can grow. If there is none, a new group is appended.
         """
         listeners = self.listeners[kind]
         group = _group_of(listeners[-1]) if listeners else None

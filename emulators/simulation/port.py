@@ -416,7 +416,7 @@ class ControlledPort(Port):
         return message
 
     def wait_for_next_round(self) -> None:
-        """Wait for the next round. A slow device waits for several, and a paused one for longer."""
+        """Wait for the next round, and also for any slowdown or pause of the device."""
         if self.pause_injector is None:
             super().wait_for_next_round()
         else:
@@ -435,7 +435,10 @@ class StoppedDeviceStub(EmulatorStub):
         self._calls = 0
 
     def _end_task(self, *arguments: Any, **keywords: Any) -> Any:
-        """End the calling task, or suspend it for good if it keeps swallowing `Killed`."""
+        """End the calling task, or suspend it for good if it keeps swallowing `Killed`.
+
+        This stands in for many methods of an emulator, so it accepts and ignores any arguments.
+        """
         self._calls += 1
         if self._calls <= _MAX_CALLS_AFTER_STOP:
             raise Killed
@@ -512,7 +515,11 @@ def check_message(message: object) -> None:
 
 
 def _copy_message(message: MessageStub) -> MessageStub:
-    """Return a copy such as a receiver would get, by way of an envelope that is never sent."""
+    """Return a deep copy of a message, exactly as a receiver would get it.
+
+    The copy is made by opening an envelope that is never sent, so its addresses and times are
+    placeholders.
+    """
     envelope = Envelope(
         arrives=0,
         serial=0,

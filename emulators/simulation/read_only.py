@@ -9,55 +9,61 @@ from typing import Any
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, active_scheduler, set_active_scheduler
 
-_ANY_NUMBERS = Seeded(0)
+_THROWAWAY_DECISIONS = Seeded(0)
+"""Supplies the random numbers inside `beside_run`, so that those of the run are not used up."""
 
 
 class beside_run:  # noqa: N801
-    """Context manager: code inside it reads the clock of a run, but takes no time or numbers.
+    """Context manager in which code can read the clock of a run without affecting the run.
 
-    It is entered for each event, and a class is several times as fast as `contextmanager`.
+    No virtual time passes inside it, and random numbers come from a separate source. It is a class
+    because it is entered for each event, and `contextmanager` is several times slower.
     """
 
-    __slots__ = ("_active", "_scheduler", "_state")
+    __slots__ = ("_previous_scheduler", "_saved_state", "_scheduler")
 
     def __init__(self, scheduler: Scheduler) -> None:
         self._scheduler = scheduler
 
     def __enter__(self) -> None:
+        """Activate the scheduler, but without a current task and with throwaway random numbers."""
         scheduler = self._scheduler
-        self._active = active_scheduler()
-        self._state = scheduler.current, scheduler.choices, scheduler.input_count
+        self._previous_scheduler = active_scheduler()
+        self._saved_state = scheduler.current, scheduler.choices, scheduler.input_count
         set_active_scheduler(scheduler)
         scheduler.current = None
-        scheduler.choices = _ANY_NUMBERS
+        scheduler.choices = _THROWAWAY_DECISIONS
 
     def __exit__(self, *error: object) -> None:
+        """Restore the state of the scheduler, and the scheduler that was active before."""
         scheduler = self._scheduler
-        scheduler.current, scheduler.choices, scheduler.input_count = self._state
-        set_active_scheduler(self._active)
+        scheduler.current, scheduler.choices, scheduler.input_count = self._saved_state
+        set_active_scheduler(self._previous_scheduler)
 
 
-class _MediumToRead:
-    """Stands for the medium of a device while it is looked at: nothing can be done with it."""
+class _ReadOnlyMedium:
+    """Stands in for the medium of a device that is being inspected, and allows only reading."""
 
     def __init__(self, medium: object) -> None:
-        self._own = medium
+        self._medium = medium
 
-    def __call__(self) -> _MediumToRead:
+    def __call__(self) -> _ReadOnlyMedium:
+        """Return this object, to support the legacy syntax ``self.medium()``."""
         return self
 
     def __getattr__(self, name: str) -> object:
+        """Return a read-only attribute of the real medium. Raise `RuntimeError` for any other."""
         if name not in ("ids", "ids_of", "now", "neighbors"):
             raise RuntimeError("it must only read, but this call would change the run")
-        return getattr(self._own, name)
+        return getattr(self._medium, name)
 
 
 @contextmanager
 def only_reading(device: Any) -> Iterator[None]:
-    """Context manager: a device cannot use its medium to send, wait or ask for work."""
+    """Context manager in which a device cannot use its medium to send, wait or ask for work."""
     medium = getattr(device, "_medium", None)
     if medium is not None:
-        device._medium = _MediumToRead(medium)
+        device._medium = _ReadOnlyMedium(medium)
     try:
         yield
     finally:

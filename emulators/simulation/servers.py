@@ -73,7 +73,10 @@ class ServerMonitor(Observer):
         return all(port.index in self.indices for port in self._run.running_ports())
 
     def on_crash(self, event: RawEvent) -> None:
-        """Start the lingering time again, so that the servers can react to a fault or its end."""
+        """Restart the time for which servers may run on, so that they can react to the event.
+
+        This also handles restarts, partitions and their healing.
+        """
         _, time, _, _ = event
         self._lingering_since = time
 
@@ -106,6 +109,7 @@ class ServerMonitor(Observer):
             self._schedule_check()
 
     def _schedule_check(self) -> None:
+        """Schedule the next check of whether the run can end, one round from now."""
         scheduler = self._run.scheduler
         scheduler.call_first_at(scheduler.now + ROUND, _CHECK_RANK, self._check)
 
@@ -141,6 +145,7 @@ class ServerMonitor(Observer):
         scheduler.call_first_at(scheduler.now, _CHECK_RANK, self._run.timing.finish_run)
 
     def _messages_to_running_devices(self) -> list[Envelope]:
+        """Return the messages in transit to the devices that have not ended."""
         ports = self._run.running_ports()
         return [Envelope(*envelope) for port in ports for envelope in port.inbox + port.arriving]
 

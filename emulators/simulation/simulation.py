@@ -227,7 +227,7 @@ class Simulation(EmulatorStub):
         self.deadlock_detector = DeadlockDetector(self)
 
     def _attach_properties(self) -> None:
-        """Make the properties observers of the run, and ask which devices they take for faulty."""
+        """Make the properties observers of the run, and record the devices they declare faulty."""
         checkers = [declared.attach_to(self) for declared in self.properties]
         self._declared_faulty = declared_faulty_devices(self.properties)
         self._checkers = PropertyCheckers(checkers, self.observers, len(self._ids))
@@ -484,7 +484,11 @@ class Simulation(EmulatorStub):
 
     @property
     def behaviours(self) -> Mapping[int, Liar]:
-        """The `Liar` of each Byzantine device of the scenario, which decides what it sends."""
+        """The behavior of each Byzantine device of the scenario, by the index of the device.
+
+        A behavior is a `Liar`, which decides what its device really sends. Honest devices have no
+        entry.
+        """
         return {} if self.fault_injector is None else self.fault_injector.byzantine_behaviors
 
     def device_at(self, index: int) -> Device | None:
@@ -657,6 +661,7 @@ class Simulation(EmulatorStub):
         self.observers.emit("log", index, make_value_line(value, name))
 
     def _check_log_name(self, name: str) -> None:
+        """Raise `StudentError` unless `name` is empty or can safely be the name of a file."""
         if name and not name.replace("-", "").replace("_", "").isalnum():
             raise StudentError(
                 f"the name of a log file is {name!r}",
@@ -734,7 +739,10 @@ class Simulation(EmulatorStub):
 
     @property
     def standing(self) -> dict[int, SourceLocation | None]:
-        """The line at which each unfinished device waits, or waited when the run was closed."""
+        """The devices that have not ended, by index, each with the line at which it waits.
+
+        After the run, these are the lines at which the devices waited last. Servers are left out.
+        """
         return self.lifecycle.waiting_locations()
 
     @property

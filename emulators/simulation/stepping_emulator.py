@@ -68,18 +68,28 @@ class _SentMessages:
         self.on_receive = self.receipts.append
 
     def received_messages(self) -> list[RawEnvelope]:
-        """Return the messages that were received, themselves or as a duplicate, oldest first."""
-        by_serial: dict[int, RawEnvelope] = {}
-        originals: dict[int, int] = {}  # by the serial number of a duplicate
+        """Return the messages that were received, oldest first, each in its latest version.
+
+        If a duplicate was received, its original is returned in its place.
+        """
+        latest_versions: dict[int, RawEnvelope] = {}  # of the originals, by serial number
+        original_serials: dict[int, int] = {}  # by the serial number of a duplicate
         for kind, _, _, envelope in self.events:
             serial = envelope[SERIAL]
             if kind == "duplicate":
-                originals[serial] = originals.get(envelope.original, envelope.original)
-            elif kind == "send" or serial in by_serial:
-                by_serial[serial] = envelope
-        serials = [envelope[SERIAL] for _, _, _, envelope in self.receipts]
-        received = {originals.get(serial, serial) for serial in serials}
-        return [envelope for serial, envelope in by_serial.items() if serial in received]
+                # The message that was copied may itself be a duplicate.
+                source_serial = envelope.original
+                original_serials[serial] = original_serials.get(source_serial, source_serial)
+            elif kind == "send" or serial in latest_versions:  # sent, or an original was changed
+                latest_versions[serial] = envelope
+
+        received_serials = set()
+        for _, _, _, envelope in self.receipts:
+            serial = envelope[SERIAL]
+            received_serials.add(original_serials.get(serial, serial))
+        return [
+            envelope for serial, envelope in latest_versions.items() if serial in received_serials
+        ]
 
 
 class SteppingEmulator(Simulation):
@@ -263,17 +273,17 @@ class SteppingEmulator(Simulation):
                 if not was_interrupted:  # the scheduler has stopped because the run is over
                     self._finish()
                 self._perform_due_actions()
+                if self._has_met_condition:
+                    break
                 stopped_early = was_interrupted and self.steps < self.target
-                if self._has_met_condition or (
-                    stopped_early and not self._should_pass_idle_step(target)
-                ):
+                if stopped_early and not self._should_pass_idle_step(target):
                     break
 
     def _should_pass_idle_step(self, target: float) -> bool:
         """Return whether the run has paused for the user, but `advance` should go on anyway.
 
-        It should if it has a later step to reach, either `target` or that of a planned action, and
-        no `stop_condition` is set.
+        That is the case if no `stop_condition` is set, and there is a later step to reach: either a
+        finite `target` or the step of a planned action.
         """
         has_later_step = target < inf or bool(self._planned)
         return self.is_idle and has_later_step and self.stop_condition is None
@@ -300,7 +310,7 @@ class SteppingEmulator(Simulation):
             self.deadlock_detector.report()
 
     def _reopen(self) -> None:
-        """Let a run go on that had stopped only because all its devices had ended."""
+        """Let the run continue if it has stopped only because all its devices had ended."""
         if self.scheduler.stop_reason == "ended":
             self.scheduler.stop_reason = ""
             self.ended = False
@@ -450,7 +460,11 @@ class SteppingEmulator(Simulation):
     # -- a schedule takes over
 
     def _hand_to_schedule(self, takeover: Takeover) -> None:
-        """Arrange for the schedule of a search to take over the run."""
+        """Arrange for the schedule of a search to take over the run.
+
+        An earlier takeover that is still pending is canceled. Raises `UsageError` if this emulator
+        was created without `start_takeover`.
+        """
         if self._start_takeover is None:
             raise UsageError("only a run that is built from a RunConfig can follow a search")
         if self.schedule_takeover is not None:
@@ -477,7 +491,7 @@ class SteppingEmulator(Simulation):
         return any(rule.kind == "lose" for rule in self._interventions.rules_for(envelope))
 
     def received_messages(self) -> list[RawEnvelope]:
-        """Return the messages received so far, oldest first, each as after its last change."""
+        """Return the messages received so far, oldest first, each in its latest version."""
         return self._sent_messages.received_messages()
 
     def replace_timing(self, timing: EventTiming) -> None:
@@ -489,7 +503,10 @@ class SteppingEmulator(Simulation):
     # -- what ports and timing models ask for
 
     def preferred(self) -> Port | None:
-        """Return the destination of the picked message, unless the pick has timed out."""
+        """Return the port of the device that is to receive the message that the user has picked.
+
+        Return None if no message is picked, or if the pick has timed out.
+        """
         return self._picker.preferred_port()
 
     def must_wait_for_pick(self, port: Port) -> bool:

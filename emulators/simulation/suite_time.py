@@ -215,7 +215,7 @@ class SuiteTimer:
                 self._set_overrun(problem, is_stuck=False)
 
     def discard_elapsed_time(self) -> None:
-        """Leave the time since the last sample out of account, as it was spent in a debugger."""
+        """Charge the time since the last sample to nobody, because it was spent in a debugger."""
         self._take_elapsed_time()
         self.is_suite_running = False
 

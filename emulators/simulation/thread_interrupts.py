@@ -33,16 +33,19 @@ class MainThreadCaller:
     def __init__(self) -> None:
         self._function: Callable[[FrameType], object] | None = None
         self._requested_at = 0.0
-        self._callback: Any = None  # C code holds no reference to it
+        self._callback: Any = None  # kept here, because the C code does not keep it alive
 
     @property
     def is_busy(self) -> bool:
-        """Whether a call is under way. An interrupt would land in it, and be lost."""
+        """Whether a requested call is under way, so that an interrupt could get lost inside it."""
         is_recent = time.monotonic() - self._requested_at < _MAX_SECONDS_OF_CALL
         return self._function is not None and is_recent
 
     def request(self, function: Callable[[FrameType], object]) -> None:
-        """Have a function called with the main thread's frame, unless another is still due."""
+        """Make the main thread call `function` soon, with the frame that it is running then.
+
+        The request is ignored if an earlier one has not been carried out yet.
+        """
         if self._function is not None:
             return
         self._function = function
@@ -53,6 +56,10 @@ class MainThreadCaller:
             ctypes.pythonapi.Py_AddPendingCall(self._callback, None)
 
     def _call(self, _: object) -> int:
+        """Call the requested function in the main thread. This is the callback for the C API.
+
+        `Py_AddPendingCall` passes a pointer, which is unused, and expects 0 for success.
+        """
         with suppress(Exception, Unresponsive):  # an exception cannot pass through C
             if self._function is not None:
                 self._function(sys._getframe(1))

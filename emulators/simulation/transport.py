@@ -117,9 +117,9 @@ class Transport:
     def check_and_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
         """Check a message of a class that is not known yet, and return a copy of its fields.
 
-        `index` is the sender. The class is added to `known_message_types`, so that ports copy its
-        later messages by themselves. That is left out if messages are serialized, or if the fields
-        cannot be copied through `__dict__`.
+        `index` is the sender. The class is added to `known_message_types`, so that ports copy later
+        messages of this class by themselves. A class is never added if messages are serialized, or
+        if its fields cannot be copied through `__dict__`.
         """
         check_message(message)
         if self._serializer is not None:

@@ -160,12 +160,19 @@ def check_from_this_thread() -> float:
 
 
 def _is_known_loop(stack: CallStack, cpu_seconds: float) -> bool:
-    """Return whether a stall of this duration is in a loop that was endless before."""
+    """Return whether a stall is in a loop that was endless before, and has lasted long enough.
+
+    `cpu_seconds` is the CPU time since the run last made progress.
+    """
     return stack in _endless_loops and cpu_seconds >= _MIN_CPU_SECONDS_OF_KNOWN_LOOP
 
 
 def _first_frame_outside_signal_handler() -> FrameType | None:
-    """Return the frame that the caller of `check_from_this_thread` has interrupted."""
+    """Return the frame that was running when the signal for the current check arrived.
+
+    The signal's handler is the caller of `check_from_this_thread`. Return None if there is no such
+    call on the stack.
+    """
     frame: FrameType | None = sys._getframe()
     while frame is not None and frame.f_code is not check_from_this_thread.__code__:
         frame = frame.f_back
@@ -261,7 +268,11 @@ class Watchdog:
     def glance(self, is_after_sample: bool) -> None:
         """Look for an endless loop that can be recognized long before the time limit.
 
-        Only right after a sample is it known whether a new loop is the program's or the suite's.
+        A loop that was endless in an earlier run is interrupted. Otherwise, the run's thread may be
+        asked to prove that its loop is endless.
+
+        `is_after_sample` says that the suite's time has just been sampled. Only then is it known
+        whether a new loop is the program's or the suite's.
         """
         progress = self._run.progress()
         if progress != self._last_progress:
@@ -281,16 +292,25 @@ class Watchdog:
             if _is_known_loop(stack, program_time() - self._last_cpu_time):
                 self._interrupt()
                 return
-        # No other thread can be made to run a function.
+        # The proof has to run in the stalled thread, and only the main thread can be made to.
         is_main_thread = self._thread_id == threading.main_thread().ident
-        if is_main_thread and (is_after_sample or stack in _endless_loops) and self._is_proof_due():
+        is_loop_of_program = is_after_sample or stack in _endless_loops
+        if is_main_thread and is_loop_of_program and self._is_proof_due():
             _main_thread.request(partial(self._start_proof, progress))
 
     def _is_proof_due(self) -> bool:
+        """Return whether the run has stalled for long enough to attempt a proof of an endless loop.
+
+        No attempt is made once the stall has been interrupted.
+        """
         return self._interrupt_count == 0 and program_time() - self._last_proof_time >= _proof_delay
 
     def _start_proof(self, progress: int, frame: FrameType | None) -> None:
-        """Try to prove that the run is in an endless loop. Call this in the thread of the run."""
+        """Try to prove that the run is in an endless loop. Call this in the thread of the run.
+
+        `progress` is the value at which the run has stalled, and `frame` is the running frame. No
+        attempt is made under a debugger, during an import, or if another thread could end the loop.
+        """
         global _proof_delay
 
         def is_stalled() -> bool:
@@ -307,9 +327,12 @@ class Watchdog:
         LoopProof(is_stalled, self._note_proven_loop).start(frame)
 
     def _note_proven_loop(self) -> None:
+        """Remember a loop that is proven to be endless, and count the interrupt that follows."""
         global _proof_delay
         _proof_delay = _MIN_PROOF_DELAY
-        _endless_loops.update(list(self._recent_stacks)[-1:])
+        stacks = list(self._recent_stacks)  # a copy, because the watchdog's thread may clear them
+        if stacks:
+            _endless_loops.add(stacks[-1])
         self._interrupt_count += 1
 
     def _record_progress(self, progress: int) -> None:
@@ -501,7 +524,11 @@ class _WatchdogMonitor:
                 watchdog.check()
 
     def _wait_for_next_check(self, stop_event: threading.Event) -> bool:
-        """Wait, with glances and samples in the meantime. Return False if the thread has to end."""
+        """Wait for one `_CHECK_INTERVAL`. Return False if the thread has to end instead.
+
+        Meanwhile, sample the suite's time and glance at the run several times. Once a loop has been
+        endless, there are further glances between the samples.
+        """
         for _ in range(_SAMPLES_PER_CHECK):
             glances = _GLANCES_PER_SAMPLE if _endless_loops else 1
             sample_time = time.monotonic() + _CHECK_INTERVAL / _SAMPLES_PER_CHECK
@@ -512,11 +539,16 @@ class _WatchdogMonitor:
                 is_sample_due = number == glances or time.monotonic() >= sample_time
                 if is_sample_due:
                     self.sample_suite()
-                for watchdog in list(self.watchdogs)[-1:]:  # the innermost run
-                    watchdog.glance(is_after_sample=is_sample_due)
+                self._glance_at_innermost_run(is_after_sample=is_sample_due)
                 if is_sample_due:
                     break
         return True
+
+    def _glance_at_innermost_run(self, *, is_after_sample: bool) -> None:
+        """Let the watchdog of the innermost run look for an endless loop, if there is a run."""
+        watchdogs = list(self.watchdogs)  # a copy, because a run may end at any time
+        if watchdogs:
+            watchdogs[-1].glance(is_after_sample=is_after_sample)
 
     def sample_suite(self) -> None:
         """Let the watchdog of the current test case take a sample, if there is one."""

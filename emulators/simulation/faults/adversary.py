@@ -241,7 +241,7 @@ def duration_in_ticks(seconds: float) -> int:
 
 
 def _optional_ticks(seconds: float | None) -> int | None:
-    """Convert a duration as `duration_in_ticks` does, but let None pass."""
+    """Convert a duration from virtual seconds to ticks. Return None if there is no duration."""
     return None if seconds is None else duration_in_ticks(seconds)
 
 

@@ -137,7 +137,10 @@ class AttackInjector:
 
     @property
     def has_pending_faults(self) -> bool:
-        """Whether a fault is planned to begin or to end later, or the attack to heal or to end."""
+        """Whether a part of the attack is still to come.
+
+        That is the start or the end of a fault, or the time at which the attack heals or ends.
+        """
         settings = self._settings
         last_time = max(settings.healed or 0, settings.end or 0, self._last_planned_time)
         if last_time > self._scheduler.now:
@@ -176,7 +179,10 @@ class AttackInjector:
         return number
 
     def plan_cue(self, cue: Cue, on_return: Callable[[Any], object] = cues.ignore_result) -> None:
-        """Plan a cue for its time, after that tick's faults. `on_return` gets the call's result."""
+        """Plan a cue, which makes a device call one of its methods at the time `cue.at`.
+
+        The cue runs after the faults of that tick. `on_return` is called with the method's result.
+        """
         self._cues.append(cue)
         run_cue = partial(cues.run_cue, self._simulation, cue, on_return)
         self._scheduler.call_first_at(cue.at, _RANK_AFTER_FAULTS, run_cue)
@@ -270,7 +276,7 @@ class AttackInjector:
             self._inject(fault_number)
 
     def _set_latency(self, draw_latency: Callable[[], int]) -> None:
-        """Make all ports get their latencies from this function, unless the run has rounds."""
+        """Make all ports draw their latencies from `draw_latency`, unless the run has rounds."""
         if not self._simulation.in_rounds:
             for port in self._simulation.ports.values():
                 port.latency = draw_latency
@@ -317,7 +323,11 @@ class AttackInjector:
     def _record_start(
         self, fault_number: int, end_action: Callable[[], object] | None = None
     ) -> None:
-        """Record that a fault happens now. If it lasts, `end_action` is the call that ends it."""
+        """Record that a fault happens now, and schedule its end if it has a duration.
+
+        `fault_number` is the index in `faults`. `end_action` undoes the fault, and is None for a
+        fault that is over at once.
+        """
         self._start_times[fault_number] = self._scheduler.now
         will_heal = self._settings.healed is not None and not self._has_healed
         if will_heal and self.faults[fault_number].kind not in _HARMLESS_FAULTS:
@@ -345,7 +355,10 @@ class AttackInjector:
             end_action()
 
     def _inject(self, fault_number: int) -> None:
-        """Carry out a fault whose time has come. One that is impossible now is skipped."""
+        """Carry out the fault with this index in `faults`, now that its time has come.
+
+        A fault that is impossible now, such as the crash of a device that is down, is skipped.
+        """
         fault = self.faults[fault_number]
         forgery = fault.invention
         if forgery is not None:  # unlike other faults, these go on after the attack has healed
@@ -439,7 +452,7 @@ class AttackInjector:
         self._sent[name] = envelope
 
     def on_duplicate(self, event: RawEvent) -> None:
-        """Give a duplicate the name of its original, and its override if it has one."""
+        """Give a duplicate the name of its original, and the same `ChannelOverride`, if any."""
         _, _, _, duplicate = event
         name = self.message_names[duplicate.original]
         self.message_names[duplicate.serial] = name
@@ -506,7 +519,10 @@ class AttackInjector:
             self._simulation.lifecycle.crash_after_send(crash)
 
     def _corrupt(self, fault_number: int, envelope: RawEnvelope) -> RawEnvelope:
-        """Carry out a "change" or "shorten" fault, and return the envelope with its new fields."""
+        """Carry out a "change" or "shorten" fault, and return the envelope with its new fields.
+
+        If the message lacks the part that the fault names, return the envelope unchanged.
+        """
         fault = self.faults[fault_number]
 
         def new_value(old_value: Any) -> Any:

@@ -141,7 +141,8 @@ class EarlyTimeouts(Observer):
     def _skip_next_wait(self, port: Port, is_by_user: bool) -> None:
         """Advance a device's clock to the end of its wait, and repeat that until it reacts.
 
-        Give up if the wait would never end, or only beyond the limit. The user is then told why.
+        Give up if the wait would never end, or only beyond the clock's limit. If the user has asked
+        for the timeout (`is_by_user`), the reason is then logged.
         """
         run = self._run
         max_ticks_ahead = self._max_ticks_ahead.get(port.index)
@@ -200,9 +201,10 @@ class EarlyTimeouts(Observer):
 def timeout_refusal(
     run: _TimedRun, port: Port, pending_devices: Collection[int], is_acting: bool = False
 ) -> str:
-    """Return why the user cannot make a device time out, or an empty string.
+    """Return why the user cannot make a device time out, or an empty string if they can.
 
-    A device that `is_acting` is running right now, and may yet begin a wait with a timeout.
+    `pending_devices` already have an early timeout under way. `is_acting` says that the device is
+    running right now, so that it may yet begin a wait with a timeout.
     """
     if not _is_running(run, port):
         return f"device {port.index} is not running"
@@ -214,7 +216,7 @@ def timeout_refusal(
 
 
 def _may_have_timeout(run: _TimedRun, port: Port) -> bool:
-    """Return whether a device is in a wait that expires, or its wait is not known yet."""
+    """Return whether a device may be in a wait that expires. In case of doubt, return True."""
     if port.timeout is not None or run.timing.ticks_to_next_round(port) is not None:
         return True
     # A device that is ready to run has not begun its wait yet. And if each device has a clock

@@ -183,7 +183,7 @@ class Channel:
     def _apply_round_latency(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
         """Decide in which round a message arrives, and return its envelope with that arrival.
 
-        If that is later than the next round, it is also noted in `due_rounds` of the transport.
+        A message that takes more than one round is also recorded in `due_rounds` of the transport.
         """
         simulation = self.fault_injector.simulation
         next_round = simulation.number_of_rounds + 1
@@ -293,7 +293,10 @@ class FaultInjector:
     # -- the devices that a scenario names
 
     def resolve_device(self, chosen: DeviceChoice) -> int:
-        """Return the index of a device that a scenario names as a number, "last" or "any"."""
+        """Return the index of a device that a scenario names as a number, "last" or "any".
+
+        For "any", the index is drawn at random.
+        """
         if chosen == "any":
             return self.choices.below(self.number_of_devices)
         if chosen == "last":
@@ -341,13 +344,19 @@ class FaultInjector:
         return Channel(target, ChannelBehavior(self, settings), self)
 
     def override_channel(self, envelope: RawEnvelope, override: ChannelOverride) -> None:
-        """Make an exception to the behavior of a channel, for a message that has yet to enter."""
+        """Give one message its own latency, or exempt it from losses, as `override` says.
+
+        Call this before the message enters its channel. A device's message to itself is left alone,
+        unless the scenario delays such messages.
+        """
         sender = envelope[SENDER]
         target = self.simulation.ports[envelope[DESTINATION]]
         if sender == target.index and not self.network.delay_self:
             return
         ends = (sender, target.index)
-        channel = self._channels.get(ends) or self._create_channel(sender, target)
+        channel = self._channels.get(ends)
+        if channel is None:
+            channel = self._create_channel(sender, target)
         if channel is None:  # a device's channel to itself, which had nothing to do until now
             fifo = self.simulation.is_fifo_channel(*ends)
             settings = {"loss": 0.0, "duplicate": 0.0, "fifo": fifo, "latency": None}
@@ -414,7 +423,10 @@ class FaultInjector:
             self._schedule(crash.at, partial(self._crash_as_planned, index, crash))
 
     def _schedule(self, when: TimeSpec, action: FaultCallback) -> None:
-        """Schedule an action for a round or a time. If that time has come, call it at once."""
+        """Schedule an action for a round or a time of the scenario.
+
+        If `when` is a time that has already come, call the action at once.
+        """
         simulation = self.simulation
         time = to_ticks(when, simulation.in_rounds)
         if self._is_counted_in_rounds(when):
@@ -475,8 +487,9 @@ class FaultInjector:
         return bool(self._round_actions)
 
     def end_timed_faults(self) -> None:
-        """End the faults that are random or only delay something, because a schedule takes over.
+        """End all random faults and all delays, because a schedule takes over the run.
 
+        Held messages are released, pauses end, and faults that were planned for later are dropped.
         Crashes, and partitions that lose messages, now last forever. The caller cancels the timers.
         """
         self._have_timed_faults_ended = True
@@ -666,10 +679,10 @@ class FaultInjector:
                 scheduler.pause(self.paused_until[port.index] - scheduler.now)
 
     def _is_paused_round_by_round(self, index: int) -> bool:
-        """Return whether a device is paused, and has to wait for the end one round at a time.
+        """Return whether a device is paused, and has to check in each round whether it still is.
 
-        Other pauses are a single sleep. That does not work for the user's pause, whose end is
-        unknown. Nor does it work in a synchronous run, where a sleep holds up the round.
+        Normally, a device sleeps through its pause in one go. That does not work for the user's
+        pause, whose end is unknown, or in a synchronous run, where a sleep holds up the round.
         """
         if index in self.paused_by_user:
             return True

@@ -184,7 +184,7 @@ class Interventions:
         return bool(self._rules)
 
     def rules_for(self, raw: RawEnvelope) -> list[Action]:
-        """Return the "lose" and "hold" rules that match a message."""
+        """Return the user's "lose" and "hold" rules that match a message."""
         envelope = as_envelope(raw)
         # A rule that leaves out the sender, the destination or the message class matches any.
         return [
@@ -287,6 +287,7 @@ class Interventions:
         self._injector.resume_device(port.index)
 
     def _is_paused_by_user(self, port: Port) -> bool:
+        """Return whether the user, rather than the scenario, has paused a device."""
         injector = self._run.fault_injector
         return injector is not None and port.index in injector.paused_by_user
 
@@ -390,7 +391,8 @@ class Interventions:
     def _schedule_end(self, action: Action, end: Callable[[], object]) -> int:
         """Schedule `end` for when the action's `seconds` are over, and return that time in ticks.
 
-        For an action without a duration, do nothing and return 0.
+        For an action without a duration, do nothing and return 0. Raises `UsageError` if the action
+        has a duration but the run has no clock.
         """
         run = self._run
         if action.seconds is None:

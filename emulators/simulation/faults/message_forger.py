@@ -124,8 +124,9 @@ class MessageForger(Observer):
     def forged_message_of(self, envelope: RawEnvelope) -> ForgedMessage:
         """Describe how to forge a message of this run, which may have been changed in transit.
 
-        If a Byzantine device could guess all of its values, they are the description. Otherwise it
-        names the message that was originally sent, and lists the parts that differ from that.
+        If a Byzantine device could guess all values of the message, the description simply lists
+        them. Otherwise it names the original message as a template, and lists the parts that differ
+        from the template.
         """
         from_scratch = forge_from_scratch(envelope)
         if from_scratch is not None:
@@ -179,7 +180,10 @@ class MessageForger(Observer):
         )
 
     def send(self, forgery: ForgedMessage, draft: RawEnvelope, latency: int) -> int:
-        """Send `draft`, which `build_envelope` made from `forgery`. Return its serial number."""
+        """Send a forged message that takes `latency` ticks, and return its serial number.
+
+        `draft` is the envelope that `build_envelope` has built from `forgery`.
+        """
         run = self._run
         now = run.scheduler.now
         run.transport.sent += 1  # the count of messages is also the latest serial number

@@ -28,7 +28,7 @@ None for no switch.
 
 
 def _never_switch(device: int, has_rival: bool) -> None:
-    """Ask for no switch. This is the default `SwitchChooser`."""
+    """Never ask for a switch. This is the default `SwitchChooser`, so it ignores its arguments."""
 
 
 class ThreadNames:
@@ -91,7 +91,10 @@ class ThreadSwitches:
 
     @classmethod
     def of(cls, run: Any) -> ThreadSwitches:
-        """Return the instance of a simulation. The first call installs it, and starts the count."""
+        """Return the `ThreadSwitches` of a simulation.
+
+        The first call creates the instance and installs it. Switch points are counted from then on.
+        """
         scheduler: Scheduler = run.scheduler
         if not isinstance(scheduler.on_switch_point, cls):
             scheduler.on_switch_point = cls(scheduler, run.observers)
@@ -141,7 +144,7 @@ class ThreadSwitches:
             for callback in self.on_planned:
                 callback(device, point, duration)
             return duration
-        may_switch_at_random = has_rivals and self.probability
+        may_switch_at_random = has_rivals and self.probability != 0
         if may_switch_at_random and self._scheduler.choices.random() < self.probability:
             return 0
         return None

@@ -90,10 +90,10 @@ class AddressChecker:
         if type(envelope.destination) is float:
             destination = repr(envelope.destination)  # 2.0 must not look like the index 2
         problem = f"it sent a message to device {destination}, which {reason}"
-        recorded = f"it sent a message to device {envelope.destination!r}, which {reason}"
+        recorded_problem = f"it sent a message to device {envelope.destination!r}, which {reason}"
         details = []
         if envelope.destination is None:
-            problem = recorded = "the destination is None"
+            problem = recorded_problem = "the destination is None"
             general_hint = "check where the destination should have been set"
             hint = _hint_for_none_destination(envelope.cls) or general_hint
             details = [f"called at {caller}" for caller in caller_locations(sys._getframe())]
@@ -108,7 +108,7 @@ class AddressChecker:
                 device=envelope.sender,
                 when=self._diagnostics.describe_time(),
                 problem=f"{problem}: {format_message(envelope)}",
-                recorded_problem=f"{recorded}: {safe_str(envelope.open())}",
+                recorded_problem=f"{recorded_problem}: {safe_str(envelope.open())}",
                 place=student_line,
                 details=details,
                 last_message=describe_last_message(self._ports[envelope.sender]),
@@ -222,7 +222,11 @@ def _hint_for_wrong_sender(message_class: type) -> str:
 
 
 def _hint_for_swapped_addresses(message_class: type) -> str:
-    """Return the advice to put the sender first, unless the class has an order of its own."""
+    """Return a hint for a message whose sender and destination are swapped.
+
+    If the constructor's first parameter is not the sender, the hint lists its parameters. Otherwise
+    it says that the sender comes first.
+    """
     parameters = _constructor_parameters(message_class)
     if parameters and parameters[0] not in ("sender", "source"):
         return _hint_for_wrong_sender(message_class)

@@ -169,7 +169,10 @@ def _hint_for_uncallable(line: FailingLine, call: ast.Call, callee: object) -> s
 def _hint_for_wrong_arguments(
     line: FailingLine, call: ast.Call, function_name: str, error_text: str
 ) -> str:
-    """Return a hint if `call` is the call whose arguments the named function has rejected."""
+    """Return a hint for arguments that the function `function_name` has rejected, or "".
+
+    `call` is one of the calls in the failing line. There is no hint if it calls another function.
+    """
     callee = line.evaluate(call.func)
     if function_name == "__init__" and isinstance(callee, type):
         return _hint_for_constructor(callee, error_text)

@@ -70,7 +70,10 @@ class FailingLine:
 
     @classmethod
     def of(cls, error: BaseException) -> FailingLine | None:
-        """Return the innermost line of the student's code in the traceback of an exception."""
+        """Return the innermost line of the student's code in the traceback of an exception.
+
+        Return None if the traceback has no such line.
+        """
         student_frames = [
             (frame, line_number)
             for frame, line_number in walk_tb(error.__traceback__)
@@ -230,9 +233,9 @@ def _walk_without_blocks(statement: ast.AST) -> Iterator[ast.AST]:
 def _assigned_values(target: str, nodes: Iterator[ast.AST]) -> list[ast.expr]:
     """Return the expressions that `nodes` assign to `target`, a variable or an attribute.
 
-    An assignment may give it only a part of a value, as a `for` loop or ``a, b = pair`` does. There
-    is no expression for that part, so the node of the target is returned instead. Updates such as
-    ``+=`` are left out.
+    If the target gets only a part of a value, as in a `for` loop or in ``a, b = pair``, there is no
+    expression for that part. The node of the target itself is then returned instead. Updates such
+    as ``+=`` are left out.
     """
     # `ast.walk` yields an assignment before its targets, so this is filled in time.
     value_by_target: dict[ast.AST, ast.expr | None] = {}

@@ -212,9 +212,9 @@ def _hint_for_empty_receive(origin: ValueOrigin) -> str:
 
 def _discarded_receives(line: FailingLine, condition: ast.expr) -> Iterator[ast.Call]:
     """Yield the calls of `receive` in a condition whose message is not kept with ``:=``."""
-    kept = [assignment.value for assignment in find_nodes(ast.NamedExpr, condition)]
+    assigned_values = [assignment.value for assignment in find_nodes(ast.NamedExpr, condition)]
     for call in find_nodes(ast.Call, condition):
-        if line.medium_method_name(call) in _RECEIVE_METHODS and call not in kept:
+        if line.medium_method_name(call) in _RECEIVE_METHODS and call not in assigned_values:
             yield call
 
 

@@ -110,7 +110,10 @@ class SharedVariableDetector:
 
 
 def _student_classes_with_run(factory: object) -> list[Any]:
-    """Return those of a device class and its bases in which the student has defined `run`."""
+    """Return the classes in the MRO of `factory` in which the student has defined `run`.
+
+    The list is empty if `factory` is not a class.
+    """
     if not isinstance(factory, type):
         return []
     classes = []

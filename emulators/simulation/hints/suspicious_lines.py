@@ -183,7 +183,10 @@ def _find_discarded_results(source: str) -> list[tuple[str, _Mistake]]:
 
 
 def _statements_with_successors(root: ast.AST) -> Iterator[tuple[ast.stmt, ast.stmt | None]]:
-    """Yield each statement of a body or an ``else`` with the next one in its block, or None."""
+    """Yield each statement in a body or an ``else`` below `root`, paired with its successor.
+
+    The successor is the next statement of the same block, or None at the end of the block.
+    """
     for node in ast.walk(root):
         for field_name in ("body", "orelse"):
             block = getattr(node, field_name, None)
@@ -242,7 +245,7 @@ def _may_have_redefinition(source: str) -> bool:
 
 
 def _redefinitions_in_block(block: list[ast.stmt]) -> Iterator[_Mistake]:
-    """Yield the definitions in a block that replace an earlier one before anything has used it."""
+    """Yield a mistake for each class or function that replaces an unused one of the same name."""
     unused_definitions: dict[str, int] = {}  # the line number for each name
     for statement in block:
         for name in _names_used_on_import(statement):

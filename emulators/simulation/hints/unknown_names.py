@@ -145,9 +145,9 @@ def _suggest_spelling(name: str, known_names: Iterable[str]) -> str:
 
 
 def _suggestible_attributes(owner: object) -> list[str]:
-    """Return the attribute names of an object, without the private ones of other people's code.
+    """Return the attribute names of an object that a hint may suggest.
 
-    Private names are worth suggesting only if the student has written them.
+    Private names are included only if the student has written them.
     """
     names = dir(owner)
     if isinstance(owner, (Device, MessageStub)):
@@ -310,7 +310,11 @@ def _hint_for_value_sent_as_message(line: FailingLine, node: ast.expr) -> str:
 
 
 def _example_message(line: FailingLine, function_name: str) -> str:
-    """Describe the message that a function expects, going by its other calls in the same file."""
+    """Return an example of the message that a function expects, such as "Vote(value)".
+
+    The example comes from the other calls of the function in the same file. Unless those all pass
+    the same class of message, a general description is returned instead.
+    """
     arguments = []
     for call in find_nodes(ast.Call, line.source.tree):
         if called_name(call) == function_name:

@@ -53,8 +53,9 @@ class _Job:
     def execute(self, device: object) -> object:
         """Carry out the request, and return its result or the reason why the device refuses it.
 
-        The device may have changed since it accepted the request, so it is asked again. An error in
-        the file that declares the request is returned as text, since the program is not to blame.
+        The device may have changed since it accepted the request, so the check for a refusal is
+        repeated. An error in the file that declares the request is returned as text, since the
+        program is not to blame.
         """
         request = self.request
         try:
@@ -92,9 +93,9 @@ class ClientController(Observer):
 
     @property
     def has_queued_request(self) -> bool:
-        """Whether a request is about to start, and waits for nothing but its turn.
+        """Whether a request of the user is about to start, and only waits for its device to run.
 
-        This includes a request that is queued behind one that has just started.
+        This includes a request that is queued behind another request that has just started.
         """
         for index, job in self._jobs.items():
             is_queued = job.step is None
@@ -122,32 +123,33 @@ class ClientController(Observer):
         request = find_request(name, device, port.index, self._workload)
         if not self.is_manual and obstacles.needs_live_run(port, request, self._workload):
             raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
-        if obstacle := (
-            obstacles.missed_start(self._run, request)
-            or obstacles.device_down(self._run, port, self._workload)
-            or self._earlier_request(port.index, request, self._step_count())
-        ):
+        obstacle = (
+            obstacles.explain_missed_start(self._run, request)
+            or obstacles.explain_device_down(self._run, port, self._workload)
+            or self._explain_busy_device(port.index, request, self._step_count())
+        )
+        if obstacle:
             raise UsageError(obstacle)
         times_requested = self._run.requested_names.count(name)
         return request, complete_values(name, request, device, action.arguments, times_requested)
 
     def busy_reason(self, index: int, request: ClientRequest, step: int) -> str:
-        """Return why a device is too busy for a request that the user would make at a step.
+        """Return why a device is too busy for a request that the user would make at `step`, or "".
 
-        A request that only waits for its turn does not count. The user sees such a step only by
-        going back, and a new action there replaces the request.
+        An earlier request that has not started by then does not count. The user sees such a step
+        only by going back, and a new action there replaces the earlier request.
         """
         job = self._jobs.get(index)
         if job is None or self._is_finishing_automatic_operation(index):
-            return self._earlier_request(index, request, step)
+            return self._explain_busy_device(index, request, step)
         has_started = job.step is not None and job.step <= step
-        return self._earlier_request(index, request, step) if has_started else ""
+        return self._explain_busy_device(index, request, step) if has_started else ""
 
-    def _earlier_request(self, index: int, request: ClientRequest, step: int) -> str:
-        """Return that a device is busy with an earlier request at a step, or an empty string.
+    def _explain_busy_device(self, index: int, request: ClientRequest, step: int) -> str:
+        """Return an error message if an earlier request keeps a device from accepting `request`.
 
-        One request may be queued behind a job that has just started, provided that neither of them
-        is a request to enter the critical section.
+        Return an empty string if the device is free at `step`. One request may be queued behind a
+        job that starts at that step, unless either is a request to enter the critical section.
         """
         job = self._jobs.get(index)
         if job is None:
@@ -238,7 +240,7 @@ class ClientController(Observer):
             self._replace_main_task_soon(port)
 
     def begins_operation(self, port: Port) -> bool:
-        """Return whether a device invokes an operation as its first action for a user's request.
+        """Return whether the operation that a device invokes now is the start of a user's request.
 
         Such an operation belongs to the step in which the request has started.
 
@@ -278,7 +280,7 @@ class ClientController(Observer):
             self._workload.finish(port.device)
 
     def cancel_pending_stops(self) -> None:
-        """Let automatic clients carry on that were to be switched off after their operation."""
+        """Let automatic clients carry on if they were told to stop but have not stopped yet."""
         self._clients_to_stop.clear()
 
     def prevent_ending(self) -> None:

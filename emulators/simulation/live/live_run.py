@@ -67,9 +67,10 @@ class LiveRun:
         self.reset_idle_timer()
 
     def reset_idle_timer(self) -> None:
-        """Restart the watch for idleness, because the user has acted or been asked to.
+        """Start to watch for idleness anew, after an action of the user or an ``idle`` step.
 
-        The run again gets its full time until it pauses, and its full number of messages.
+        The run may again go on for `MAX_UNATTENDED_TIME`, and send as many messages as its original
+        limit allows.
         """
         run = self._run
         self.is_waiting = False
@@ -102,14 +103,16 @@ class LiveRun:
         self._take_idle_step(self._describe_wait(), is_waiting=True)
 
     def _schedule_check(self) -> None:
+        """Schedule the next check of whether the run has to wait for the user."""
         scheduler = self._run.scheduler
         scheduler.call_first_at(scheduler.now + _CHECK_INTERVAL, _CHECK_RANK, self._check)
 
     def _check(self) -> None:
-        """Wait for the user if nothing happens, and pause if the run has long been unattended.
+        """Check the run, and schedule the next check.
 
-        At a standstill, no device can take another step by itself. Once `end` has been called,
-        that stops the run instead.
+        An active run waits for the user if it is quiet or at a standstill, where no device can take
+        another step by itself. It pauses if it has long been unattended. Once `end` has been
+        called, a standstill stops the run instead.
         """
         is_standstill = self._detect_standstill()
         self._schedule_check()

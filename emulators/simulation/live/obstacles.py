@@ -1,8 +1,8 @@
 """What keeps a device from accepting a request or a timeout of the user.
 
 The run uses these functions to refuse an action, and the menus to disable it beforehand. So they
-only read, and they work for any run, even one in which the user has never acted. Each returns the
-reason, or an empty string if there is none.
+only read, and they work for any run, even one in which the user has never acted. Each function that
+is named `explain_…` returns the reason for a refusal, or an empty string if there is none.
 """
 
 from __future__ import annotations
@@ -12,18 +12,22 @@ from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 
 
-def missing_clock(run: Simulation, consequence: str) -> str:
-    """Return that a run follows a schedule of `explore`, with the `consequence` of that."""
+def explain_missing_clock(run: Simulation, consequence: str) -> str:
+    """Return an error message if a run has no clock, and otherwise an empty string.
+
+    A run has no clock if it follows a schedule of `explore`. `consequence` completes the message,
+    as in "cannot be live".
+    """
     if run.timing.is_scheduled:
         return f"a run found by explore has no clock, and {consequence}"
     return ""
 
 
-def missing_timers(run: Simulation) -> str:
-    """Return why no device of a run can time out."""
+def explain_missing_timers(run: Simulation) -> str:
+    """Return why no device of a run can time out, or an empty string if devices can."""
     if run.awaits_start_request:
         return "no timer is running, since the run has not started"
-    return missing_clock(run, "no timeouts")
+    return explain_missing_clock(run, "no timeouts")
 
 
 def needs_live_run(port: Port, request: ClientRequest, workload: Workload) -> bool:
@@ -34,8 +38,11 @@ def needs_live_run(port: Port, request: ClientRequest, workload: Workload) -> bo
     return matches_selector(port.device, workload.clients)
 
 
-def missed_start(run: Simulation, request: ClientRequest) -> str:
-    """Return that it is too late for a request that has to come before the run starts."""
+def explain_missed_start(run: Simulation, request: ClientRequest) -> str:
+    """Return an error message if a request comes too late, and otherwise an empty string.
+
+    Only a request that has to be made before the run starts can come too late.
+    """
     if not request.must_precede_run or run.awaits_start_request:
         return ""
     if run.critical_section.is_manual:
@@ -43,16 +50,19 @@ def missed_start(run: Simulation, request: ClientRequest) -> str:
     return "this needs a live run that has not started; start again with --live"
 
 
-def device_down(run: Simulation, port: Port, workload: Workload) -> str:
-    """Return that a device has crashed, failed or ended."""
+def explain_device_down(run: Simulation, port: Port, workload: Workload) -> str:
+    """Return an error message if a device cannot take requests because it is down or has ended.
+
+    Return an empty string if the device can take them.
+    """
     if port.main_task is None:
         return f"device {port.index} is down; restart it first"
-    # A client that has ended normally gets a new main task for the request.
-    if port.ended and (
-        not matches_selector(port.device, workload.clients) or has_failed(run, port)
-    ):
-        return f"device {port.index} has ended; restart it first"
-    return ""
+    if not port.ended:
+        return ""
+    is_client = matches_selector(port.device, workload.clients)
+    if is_client and not has_failed(run, port):
+        return ""  # a client that has ended normally gets a new main task for the request
+    return f"device {port.index} has ended; restart it first"
 
 
 def has_failed(run: Simulation, port: Port) -> bool:

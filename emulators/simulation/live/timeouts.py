@@ -32,7 +32,7 @@ def running_timeouts(run: Simulation) -> Iterator[RunningTimeout]:
 
 
 def _scheduled_timers(run: Simulation) -> Iterator[RunningTimeout]:
-    """Yield the timers in the scheduler that have a duration and belong to a device that is up."""
+    """Yield the pending timers of the scheduler that a running device has set with a delay."""
     callbacks = run.lifecycle.timer_callbacks()
     for due, _, timer in run.scheduler.timers:
         if isinstance(timer, Task) or timer.is_done:

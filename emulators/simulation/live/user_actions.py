@@ -34,6 +34,7 @@ class UserActions:
 
     @cached_property
     def _timeouts(self) -> EarlyTimeouts:
+        """The helper for early timeouts. It is created lazily, because it adds an observer."""
         return EarlyTimeouts(self._run)
 
     @property
@@ -63,14 +64,14 @@ class UserActions:
 
     def timeout(self, action: Action) -> None:
         """Advance the time of one device until it does something."""
-        if obstacle := obstacles.missing_timers(self._run):
+        if obstacle := obstacles.explain_missing_timers(self._run):
             raise UsageError(obstacle)
         self._timeouts.time_out(self._run.port_at(action.subject))
 
     def live(self, action: Action) -> None:
         """Make the run live: switch the automatic clients off, and keep the run open."""
         run = self._run
-        if obstacle := obstacles.missing_clock(run, "cannot be live"):
+        if obstacle := obstacles.explain_missing_clock(run, "cannot be live"):
             raise UsageError(obstacle)
         if self.live_run is not None and self.live_run.is_active:
             raise UsageError("the run is already live")
@@ -93,7 +94,7 @@ class UserActions:
         """Stop keeping a live run open, so that it can come to its end.
 
         A live run is one that waits for the user's requests instead of ending. Raises `UsageError`
-        for any other run.
+        for any other run. `action` is unused, but every method for an action takes it.
         """
         if self.live_run is None or not self.live_run.is_active:
             raise UsageError("the run is not live, and ends by itself")
@@ -102,7 +103,10 @@ class UserActions:
         self.live_run.end()
 
     def stop_waiting_for_user(self) -> None:
-        """Leave a live run to a schedule. Requests go on, and automatic clients stay off."""
+        """Stop keeping a live run open, because a schedule takes it over.
+
+        Requests that are under way go on, and the automatic clients that have stopped stay off.
+        """
         self._run.awaits_start_request = False
         self.clients.cancel_pending_stops()
         if self.live_run is not None:

@@ -135,7 +135,10 @@ class Timing:
         raise NotImplementedError
 
     def replace_ended_main_task(self, port: Port) -> bool:
-        """Return whether a device goes on with another main task, now that its own has returned."""
+        """Give a device another main task, now that its own has returned, if the model has one.
+
+        Return whether the device goes on with such a task. By default, it does not.
+        """
         return False
 
     def handle_device_end(self, port: Port) -> None:
@@ -171,7 +174,10 @@ class Timing:
         raise NotImplementedError
 
     def draw(self, count: int) -> int:
-        """Return a random integer below `count`, for when a `WorkerDevice` works and how long."""
+        """Return a random integer below `count`.
+
+        A `WorkerDevice` uses this to decide whether it has work, and how long the work takes.
+        """
         return self.scheduler.choices.below(count)
 
     def timeout_clock(self) -> int:

@@ -67,7 +67,7 @@ class OwnClocksScheduler(Scheduler):
         self._lag[owner] -= duration
 
     def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
-        """Set a timer of the device that has the turn, or that is being constructed."""
+        """Set a timer for the device that has the turn or, before the run, is being constructed."""
         if self._has_begun:
             return super().call_at(time, function)
         # Nobody has the turn yet. The clock is at 0, so `time` is also the time that is left.
@@ -298,7 +298,10 @@ class StepTiming(EventTiming):
             yield _FIRE_NEXT_TIMER
 
     def _deliver_messages(self, step: AttackStep, port: Port) -> None:
-        """Put the messages of a step into an inbox, a forged one first, and wake the device."""
+        """Put the messages of a step into a device's inbox, and wake the device.
+
+        If the step forges a message, that message comes first.
+        """
         serials = step.messages
         forgery = step.invention
         if forgery is not None:
@@ -326,10 +329,11 @@ class StepTiming(EventTiming):
         return serial
 
     def _deliver(self, port: Port, serial: int, earliest_arrival: int) -> None:
-        """Put a message at the end of an inbox, or a duplicate if it is no longer in transit.
+        """Put the message with this serial number at the end of an inbox.
 
-        Nothing happens unless a message with this serial number was sent to this device.
-        `earliest_arrival` is a lower bound for its time of arrival, which orders the inbox.
+        If the message is no longer in transit, a duplicate is delivered instead. Nothing happens if
+        no such message was sent to this device. `earliest_arrival` is a lower bound for the time of
+        arrival, by which the inbox is ordered.
         """
         envelope = self._sent_by_serial.get(serial)
         if envelope is None:

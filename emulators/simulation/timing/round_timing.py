@@ -257,8 +257,9 @@ class RoundTiming(Timing):
     def _on_idle(self) -> bool:
         """Start the next round if all devices have finished this one.
 
-        Return True if a round has started or the run was stopped for an endless round. After False,
-        the scheduler goes on with its next timer, if there is one.
+        The scheduler calls this whenever nothing is ready to run. Return True if it should look at
+        its ready queue again, because a round has started, a hook has run, or the run was stopped.
+        After False, it goes on with its next timer, if there is one.
         """
         if not self._living_devices and not self._has_pending_round_faults():
             return self._call_hook_before_next_round()
@@ -286,9 +287,10 @@ class RoundTiming(Timing):
         return True
 
     def _count_devices_finished_by_thread(self) -> int:
-        """Count the devices whose main task is blocked while a thread awaits a round or a message.
+        """Count the devices that have finished the round in a thread, but not in their main task.
 
-        The main task typically joins that thread, so it cannot finish the round itself.
+        In such a device, a thread awaits a round or a message while the main task is blocked,
+        typically because it joins that thread.
         """
         ports = {task.owner for task in self.waiting_threads}
         ports.update(port for port, _ in self._listeners)
@@ -376,9 +378,9 @@ class RoundTiming(Timing):
     # -- starting a round
 
     def _advance_to_next_round(self) -> bool:
-        """End this round and start the next one. Return False if there is no next one.
+        """End this round and start the next one. Return False if there is no next round.
 
-        That is so at a limit, in a deadlock, and if nothing could happen in another round.
+        There is none if the run has reached a limit or a deadlock, or if nothing more can happen.
         """
         self._run_hooks("after_round")
         simulation = self.simulation
@@ -406,7 +408,11 @@ class RoundTiming(Timing):
         return True
 
     def _needs_another_round(self) -> bool:
-        """Return whether a task or a fault awaits a round, or a listening device has a message."""
+        """Return whether anything could happen in the next round, apart from timers.
+
+        That is the case if a task or a fault waits for a round, or if there is a message for a
+        device that awaits one.
+        """
         if self.waiting_tasks or self.waiting_threads or self._has_pending_round_faults():
             return True
         return any(port.arriving or port.inbox for port, _ in self._listeners)

@@ -61,6 +61,7 @@ def is_preempted(task: Task) -> bool:
 
 
 def _is_suspended_in(task: Task, functions: Collection[CodeType]) -> bool:
+    """Return whether one of `functions` is on the call stack of a suspended task."""
     if not task.started or task.coroutine is None:
         return False
     return any(frame.f_code in functions for frame in task.coroutine.frames())
@@ -72,9 +73,9 @@ class ScheduleTakeover:
     def __init__(self, run: SteppingEmulator, takeover: Takeover) -> None:
         self.takeover = takeover
         self.has_begun = False
-        """Whether the schedule decides by now."""
+        """Whether the schedule has taken over."""
         self.lost: list[int] = []
-        """What a replay of the run so far needs as `Takeover.lost`."""
+        """The serial numbers of the messages that a story has dropped, for `Takeover.lost`."""
         self._run = run
         self._is_canceled = False
 
@@ -96,11 +97,17 @@ class ScheduleTakeover:
             behavior.choices = source
 
     def blocks(self, envelope: RawEnvelope) -> bool:
-        """Return whether a partition, a crash or a rule drops a message if it is sent now."""
+        """Return whether a message would be dropped if it were sent now.
+
+        The cause may be a partition, a crash, a rule of the user or a rule of a story.
+        """
         return self._is_blocked_in_run(envelope) or self._is_dropped_by_story(envelope)
 
     def _is_blocked_in_run(self, envelope: RawEnvelope) -> bool:
-        """Like `blocks`, but without the rules of a story, which a replay does not have."""
+        """Return whether a partition, a crash or a rule of the user would drop a message now.
+
+        The rules of a story do not count, because a replay does not have them.
+        """
         run = self._run
         if run.ensure_fault_injector().blocks(envelope[SENDER], envelope[DESTINATION]):
             return True
@@ -109,12 +116,15 @@ class ScheduleTakeover:
     # -- the switch
 
     def _try_to_switch(self) -> None:
-        """Switch now, unless an action of the user or a fault has yet to take effect."""
+        """Hand the run to the schedule, in the way that fits its current timing model.
+
+        If an action of the user or a fault has yet to take effect, try again after that.
+        """
         if self._is_canceled:
             return
         run = self._run
         timing = run.timing
-        if any(map(_is_framework_callback, run.scheduler.ready)):
+        if any(_is_framework_callback(item) for item in run.scheduler.ready):
             run.scheduler.call_soon(self._try_to_switch)
         elif self.takeover.in_rounds and isinstance(timing, RoundTiming):
             timing.before_next_round = self._take_over_rounds
@@ -122,22 +132,25 @@ class ScheduleTakeover:
             self._end_timed_faults()
             timing.before_next_move = self._begin_moves
         else:
-            self._stop_clock()
+            self._switch_to_untimed()
 
     def _take_over_rounds(self) -> None:
         """Let the schedule decide from the next round on. Every message arrives in that round."""
         run = self._run
         self._end_timed_faults()
         run.transport.due_rounds.clear()
+        # Keep only the devices' timers. The others belong to faults and checks that are now over.
         timers = run.scheduler.timers
-        timers[:] = [entry for entry in timers if _owner_of(entry[-1]) is not None]
+        timers[:] = [
+            (time, serial, item) for time, serial, item in timers if _owner_of(item) is not None
+        ]
         heapify(timers)
         further_rounds = self.takeover.plan.moves
         last_round = None if further_rounds is None else run.number_of_rounds + further_rounds
         run.limits = Limits(rounds=last_round, messages=run.limits.messages)
         self._begin()
 
-    def _stop_clock(self) -> None:
+    def _switch_to_untimed(self) -> None:
         """Replace the timing model and the scheduler by their untimed counterparts."""
         run = self._run
         self._end_timed_faults()
@@ -145,10 +158,11 @@ class ScheduleTakeover:
             run.observers.emit("swap", device=None, subject="async")
         run.timing.hand_over()
         tasks = list(run.scheduler.tasks)
-        unfinished = [task for task in tasks if _is_suspended_in(task, _UNFINISHED_CALLS)]
-        UntimedScheduler.convert(run.scheduler, run.ports.values(), unfinished)
+        # A task that is in the middle of a send or a receive runs on until it waits again.
+        tasks_in_calls = [task for task in tasks if _is_suspended_in(task, _UNFINISHED_CALLS)]
+        UntimedScheduler.convert(run.scheduler, run.ports.values(), tasks_in_calls)
 
-        # The unfinished calls still draw from the seed, and cannot be hit by a new fault.
+        # Until those tasks wait, draws still come from the seed, and the options allow no faults.
         timing = UntimedTiming(run, ScheduleOptions())
         timing.lasting_tasks = [task for task in tasks if _is_cue_or_request(task)]
         for port in run.ports.values():
@@ -173,10 +187,14 @@ class ScheduleTakeover:
             port.pause_injector = None
         run.connect_ports()
         run.scheduler.deadline = NEVER
-        run.max_messages += run.sent
+        run.max_messages += run.sent  # the limit on messages counts from now on
 
     def _begin_moves(self) -> None:
-        """Let the schedule choose the first move, now that all devices wait."""
+        """Let the schedule choose its first move, now that all devices wait.
+
+        The timing model is told which messages the schedule may duplicate: those that are in
+        transit or were received earlier, unless the duplicate would be dropped.
+        """
         run = self._run
         assert isinstance(run.timing, UntimedTiming)
         in_transit = {envelope[SERIAL]: envelope for envelope in run.raw_in_transit()}
@@ -193,7 +211,11 @@ class ScheduleTakeover:
         self._begin()
 
     def _blocks_copies_of(self, envelope: RawEnvelope) -> bool:
-        """Like `blocks`, but gives the same answer in a replay, whose choices depend on it."""
+        """Return whether a duplicate of a message would be dropped if it were sent now.
+
+        The choices of the schedule depend on the answer. So if a story drops the message, that is
+        recorded, and a replay gets the same answer.
+        """
         return self._is_blocked_in_run(envelope) or self._record_if_lost(envelope)
 
     def _begin(self) -> None:
@@ -212,11 +234,15 @@ class ScheduleTakeover:
     # -- the rules of a story
 
     def _is_dropped_by_story(self, envelope: RawEnvelope) -> bool:
+        """Return whether there is a story, and one of its rules drops this message."""
         story_drops = self.takeover.story_drops
         return story_drops is not None and bool(story_drops(open_envelope(envelope)))
 
     def _record_if_lost(self, envelope: RawEnvelope) -> bool:
-        """Return whether the story drops a message if it is sent now, and if so, note that."""
+        """Return whether the story drops a message. If it does, add the message to `lost`.
+
+        A replay has no story, and looks up the answer in the recording instead.
+        """
         serial = envelope[SERIAL]
         if self.takeover.story_drops is None:  # This is a replay.
             is_lost = serial in self.takeover.lost
@@ -233,10 +259,14 @@ def _owner_of(item: Resumable) -> Port | None:
 
 
 def _is_framework_callback(item: Resumable) -> bool:
+    """Return whether an item of the scheduler is a timer that belongs to no device."""
     return isinstance(item, TimerHandle) and _owner_of(item) is None
 
 
 def _is_cue_or_request(task: Task) -> bool:
-    """Return whether a task is neither a device's `run` nor a thread. A timer's task counts too."""
+    """Return whether a task of a device is neither its main task nor one of its threads.
+
+    Such a task carries out a cue, a request of the user, or the callback of a timer.
+    """
     port = task.owner
     return port is not None and task is not port.main_task and not is_thread(task)

@@ -94,6 +94,10 @@ class UntimedScheduler(Scheduler):
         super().__init__(choices)
 
     def _create_tables(self) -> None:
+        """Create the attributes that this class adds to a `Scheduler`.
+
+        This is separate from `__init__`, because `convert` needs it for an existing scheduler.
+        """
         self.spawns_immediately = False
         """Whether a new task starts without waiting to be chosen."""
         self.local_times: dict[Any, int] = {}
@@ -121,6 +125,7 @@ class UntimedScheduler(Scheduler):
         for owner in owners:
             with scheduler.on_behalf_of(owner):
                 local_times[owner] = scheduler.local_time()
+        # Collect all queued tasks and timers, each with the ticks that it still has to wait.
         queued = [(0, item) for item in scheduler.ready]
         queued += [(time - scheduler.now, item) for time, _, item in sorted(scheduler.timers)]
         scheduler.ready.clear()
@@ -273,7 +278,7 @@ class UntimedTiming(EventTiming):
         super().__init__(simulation)
         self.latency = zero_latency
         self.ports = simulation.ports
-        self._start_counting(plan)
+        self._reset_limits(plan)
         self.earlier_messages: list[RawEnvelope] = []
         """The messages that were received before the schedule took over, and can be duplicated."""
         self.unrepeatable_serials: set[int] = set()
@@ -304,8 +309,8 @@ class UntimedTiming(EventTiming):
         self._pending_fault: EnabledAction | None = None  # chosen at a send, and not injected yet
         self._chosen_messages: dict[Port | Task, RawEnvelope] = {}  # by `_receiver_key`
 
-    def _start_counting(self, plan: ScheduleOptions) -> None:
-        """Set the limits of a schedule, none of which has been used yet."""
+    def _reset_limits(self, plan: ScheduleOptions) -> None:
+        """Adopt the limits in `plan`, and count moves, faults and work from zero."""
         self.options = plan
         """The `plan`: the limits within which the schedule chooses."""
         self.moves = 0
@@ -320,9 +325,13 @@ class UntimedTiming(EventTiming):
         """By device index, how often a `WorkerDevice` has asked for work and been given some."""
 
     def begin_schedule(self, plan: ScheduleOptions, earlier_messages: list[RawEnvelope]) -> None:
-        """Let a new schedule continue the run, which has already delivered or lost messages."""
-        # These messages have times of arrival, by which even a loss would rearrange an inbox.
-        self._start_counting(plan._replace(strict_fifo=True))
+        """Let a new schedule, with the limits in `plan`, continue a run that is under way.
+
+        `earlier_messages` have already been received, and the schedule may duplicate them.
+        """
+        # The messages in transit have times of arrival, by which a loss would reorder an inbox.
+        # So the oldest message of a FIFO channel has to be found by its serial number.
+        self._reset_limits(plan._replace(strict_fifo=True))
         self.earlier_messages = earlier_messages
         self.begin()
 
@@ -333,7 +342,10 @@ class UntimedTiming(EventTiming):
             self.scheduler.on_switch_point = self.scheduler.offer_switch
 
     def replace_ended_main_task(self, port: Port) -> bool:
-        """Make the oldest of a device's `lasting_tasks` its main task, if any of them is left."""
+        """Make the oldest living one of a device's `lasting_tasks` its main task.
+
+        Return whether the device has such a task.
+        """
         for task in self.lasting_tasks:
             if task.owner is port and task.alive:
                 port.main_task = task
@@ -401,7 +413,7 @@ class UntimedTiming(EventTiming):
 
     @property
     def _is_replaced(self) -> bool:
-        """Whether a search has taken the devices out of the run. Their waits continue there."""
+        """Whether the run has moved on to another timing model, in which waits have to continue."""
         return self.simulation.timing is not self
 
     def _wait_for_choice(
@@ -504,7 +516,7 @@ class UntimedTiming(EventTiming):
                 offered_fifo_senders.add(sender)
                 if self.options.strict_fifo:
                     # The oldest need not be the first: a fault turns the inbox into a heap.
-                    serial = min(sent[SERIAL] for sent in port.inbox if sent[SENDER] == sender)
+                    serial = min(raw[SERIAL] for raw in port.inbox if raw[SENDER] == sender)
             serials.append(serial)
         return serials
 
@@ -523,12 +535,16 @@ class UntimedTiming(EventTiming):
         return faults
 
     def _messages_exposed_to(self, fault: str, port: Port) -> list[RawEnvelope]:
-        """Return the messages for a device that can be lost, or duplicated, as `fault` says."""
+        """Return the messages to a device that a fault can affect.
+
+        `fault` is "lose" or "duplicate". Only a message in transit can be lost, but one that was
+        received before the schedule took over can still be duplicated.
+        """
         if fault == "lose":
             return port.inbox
-        earlier = [sent for sent in self.earlier_messages if sent[DESTINATION] == port.index]
-        waiting = [sent for sent in port.inbox if sent[SERIAL] not in self.unrepeatable_serials]
-        return waiting + earlier
+        in_transit = [raw for raw in port.inbox if raw[SERIAL] not in self.unrepeatable_serials]
+        received = [raw for raw in self.earlier_messages if raw[DESTINATION] == port.index]
+        return in_transit + received
 
     def _device_faults(self) -> list[EnabledAction]:
         """Return the crashes and restarts that the options still allow."""
@@ -705,7 +721,11 @@ class UntimedTiming(EventTiming):
                 self._suspend_for_fault(decision_kind, port)
 
     def _decide_fault_at_send(self, decision_kind: str, port: Port) -> bool:
-        """Decide whether a sender crashes or restarts now, as `decision_kind` proposes."""
+        """Draw whether a device that is sending suffers a fault now, if the options allow one.
+
+        `decision_kind` is a key of `FAULTS_AT_SEND`, which says whether that is a crash or a
+        restart.
+        """
         if not self._allows_device_fault(FAULTS_AT_SEND[decision_kind], port):
             return False
         return self._draw_decision(decision_kind, alternatives=2) != 0  # 0 means no fault

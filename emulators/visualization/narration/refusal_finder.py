@@ -136,7 +136,7 @@ class RefusalFinder:
         action = f"request {name}"
         is_automatic = not self._run.critical_section.is_manual
         if is_automatic and obstacles.needs_live_run(port, request, self._workload):
-            if reason := obstacles.missing_clock(self._run, "cannot be live"):
+            if reason := obstacles.explain_missing_clock(self._run, "cannot be live"):
                 return Refusal(port.index, action, reason)
             if self._workload.needs_restart:
                 # The run starts over for this request, so the present state does not matter.
@@ -153,9 +153,9 @@ class RefusalFinder:
     def _find_obstacle(self, port: Port, request: ClientRequest, uncounted_steps: int) -> str:
         """Return why a device would refuse a request whatever its values, or an empty string."""
         run = self._run
-        if reason := obstacles.missed_start(run, request):
+        if reason := obstacles.explain_missed_start(run, request):
             return reason
-        if reason := obstacles.device_down(run, port, self._workload):
+        if reason := obstacles.explain_device_down(run, port, self._workload):
             return reason
         if isinstance(run, SteppingEmulator):
             step = run.steps + uncounted_steps
@@ -166,7 +166,7 @@ class RefusalFinder:
     def _iter_refused_timeouts(self) -> Iterator[Refusal]:
         """Yield a refusal for each device whose timeout the user cannot trigger now."""
         run = self._run
-        reason_for_all = obstacles.missing_timers(run)
+        reason_for_all = obstacles.explain_missing_timers(run)
         pending = run.pending_timeouts if isinstance(run, SteppingEmulator) else ()
         # A device that is about to make its next step is in no queue, and its wait is not known.
         task = run.scheduler.current_task()

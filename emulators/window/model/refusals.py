@@ -6,7 +6,7 @@ Each reason is a lowercase phrase. An empty string means that the action is poss
 from __future__ import annotations
 
 from emulators.base.time_units import NEVER
-from emulators.simulation.live.obstacles import missing_clock
+from emulators.simulation.live.obstacles import explain_missing_clock
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.device_menu import list_offers
 from emulators.window.model.snapshot import Snapshot
@@ -23,7 +23,7 @@ def list_run_refusals(emulator: SteppingEmulator) -> dict[str, str]:
         "heal": "" if emulator.needs_healing else "there is nothing to heal",
         "release": "" if emulator.holds_messages else "no message is held back",
         "swap": emulator.swap_refusal,
-        "live": missing_clock(emulator, "cannot be live"),
+        "live": explain_missing_clock(emulator, "cannot be live"),
         "partition": "" if len(emulator.ports) > 1 else "there is only one device",
     }
 
