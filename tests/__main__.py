@@ -57,7 +57,8 @@ def main() -> int:
 
     if not arguments:
         print("Left out: slow tests and most checks of the course's content; --all runs them.")
-    if changed_files := find_changed_exercises():
+    changed_files = find_changed_exercises()
+    if changed_files:
         print(f"Left out, because you have changed them: {', '.join(changed_files)}")
     return status
 
