@@ -158,7 +158,10 @@ class ExploreAnswer:
 
     @property
     def not_tried(self) -> list[str]:
-        """A phrase for each thing that the search left out, with the option to try it if known."""
+        """A phrase for each thing that the search did not try, such as lost messages.
+
+        Where `left_out` has a hint, which also names the option to try it, the hint is used.
+        """
         return [with_option or phrase for phrase, with_option in self.left_out.items()]
 
     @property
@@ -239,11 +242,11 @@ class ExploreAnswer:
             self.because = doubts + self.because
 
     def weaken_if_no_run_ended(self, at_end: list[str], is_asked: bool = True) -> None:
-        """Mark the properties `at_end` as undecided if no run has reached its end.
+        """Mark the end-of-run properties as undecided if the search has seen no run end.
 
-        `at_end` names the properties that are checked only at the end of a run, and is stored as
-        `end_properties` in any case. `is_asked` says that the user chose them. Then a positive
-        verdict also becomes `UNKNOWN`.
+        `at_end` names the properties that are checked only at the end of a run. They are always
+        stored as `end_properties`. If the user chose them (`is_asked`) and no run has ended, a
+        positive verdict also becomes `UNKNOWN`.
         """
         self.end_properties = at_end
         if not self.holds or not at_end or self.completed_runs:

@@ -39,7 +39,11 @@ def time_limit(seconds: float | None) -> Iterator[None]:
 
 @contextlib.contextmanager
 def cancelable(is_canceled: Callable[[], bool]) -> Iterator[None]:
-    """Let `is_canceled` stop the enclosed search as Ctrl-C would, which reaches only one thread."""
+    """Stop the search in the enclosed block as soon as `is_canceled` returns True.
+
+    The search stops as it does after Ctrl-C. This is for a search in a background thread, which
+    Ctrl-C does not reach.
+    """
     _budget.is_canceled = is_canceled
     try:
         yield
@@ -55,7 +59,10 @@ def raise_if_canceled() -> None:
 
 
 def deadline(seconds: float | None) -> float:
-    """Return the monotonic time that is `seconds` from now, or the current deadline if earlier."""
+    """Return the monotonic time at which work with a limit of `seconds` has to end.
+
+    The result is never later than the deadline of the whole search. None means no further limit.
+    """
     if seconds is None:
         return _budget.deadline
     return min(_budget.deadline, time.monotonic() + seconds)

@@ -149,10 +149,10 @@ class Explorer:
         return answer
 
     def random_runs(self, count: int, record: bool = True) -> Iterator[ScheduledRun]:
-        """Yield runs with random schedules, which are the same each time.
+        """Yield `count` runs with random schedules. Every call yields the same runs.
 
-        A run ends at its first violation, goal or prune. Without `record`, it is faster, but cannot
-        become a counterexample.
+        A run ends when it violates a property, reaches a goal or meets a prune. Without `record`, a
+        run is faster, but cannot become a counterexample.
         """
         self._load_fault_model()
         options = self.options
@@ -166,8 +166,8 @@ class Explorer:
             yield ScheduledRun(config, checks, policy, record=record, program=program)
 
     def _load_fault_model(self) -> None:
-        """Add the scenario's faults to `self.fault_model`, which building the system does."""
-        # What a search cannot model is no obstacle to a single run.
+        """Add the scenario's faults to `fault_model`, by building a system and discarding it."""
+        # A single run is possible even for a program that a search cannot model.
         with contextlib.suppress(SearchInconclusive):
             self._builder.build(self.options).close()
 
@@ -250,7 +250,7 @@ class Explorer:
             system.monitors.caller.reject_external_state()
             if system.situation is not None:
                 system.situation.reject_shared_changes()
-            answer = self._answer_of(search)
+            answer = self._build_answer(search)
             if answer.counterexample is None:
                 answer.unevaluated = _find_unevaluated(system)
         if isinstance(search, BreadthFirst) and search.result.stop_reason == "states":
@@ -268,7 +268,7 @@ class Explorer:
         checker = StateChecker(self._builder.build(options), self._quiescent_checks)
         return strategy(checker, options, self.on_progress)
 
-    def _answer_of(self, search: SearchStrategy) -> ExploreAnswer:
+    def _build_answer(self, search: SearchStrategy) -> ExploreAnswer:
         """Return the answer of a finished search, after looking for a livelock if requested."""
         checker = search.checker
         options = search.options
@@ -321,7 +321,7 @@ class Explorer:
 
     def _answer_without_violation(self, search: SearchStrategy) -> ExploreAnswer:
         """Return the strongest verdict that the search supports, with its reasons or bounds."""
-        doubts = _describe_doubts(search)
+        doubts = _list_doubts(search)
         if doubts:
             return ExploreAnswer(UNKNOWN, doubts)
         bounds = self._describe_bounds(search)
@@ -444,13 +444,14 @@ def _copy_statistics(search: SearchStrategy, answer: ExploreAnswer) -> None:
     answer.steps = _count_executed_steps(search.system)
 
 
-def _describe_doubts(search: SearchStrategy) -> list[str]:
+def _list_doubts(search: SearchStrategy) -> list[str]:
     """Return the reasons, if any, why finding no violation proves nothing in this search."""
     doubts = []
     if search.symmetry is not None:
         doubts.append(search.symmetry.describe_asymmetry())
     doubts.append(search.checker.doubt)
-    # A typo is reported at once. Any other value may still appear in a later turn of the search.
+    # A misspelled attribute in a condition is reported at once. Other missing values are not,
+    # because they may still appear in a later turn of the search.
     conditions = search.system.monitors.observed_states.conditions
     devices = search.system.sample_devices() if conditions else []
     doubts += [condition.describe_unknown_attribute(devices) for condition in conditions]

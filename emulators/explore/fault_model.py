@@ -144,10 +144,12 @@ class FaultModel:
     def device_factory(
         self, kind: Callable[..., Any], devices: int
     ) -> tuple[Callable[..., Any], dict[int, Byzantine]]:
-        """Return a function that constructs any device, and the devices whose messages are altered.
+        """Return a factory for all devices, and the Byzantine devices whose messages are altered.
 
         `kind` is the device class of the program. A Byzantine device either runs that class and has
-        its messages altered, or is replaced by another class, which the function then constructs.
+        its messages altered, or is replaced by another class, which the factory then constructs.
+        The second result maps the index of each device of the first sort to its entry in the
+        scenario.
         """
         replacements: dict[int, Any] = {}
         altered: dict[int, Byzantine] = {}
@@ -215,7 +217,7 @@ def _channels_with_fault(network: Network, fault: str, devices: int) -> tuple[Ch
     if fault == "loss":
         # A partition loses messages too, unless it holds them back until it heals.
         separation_tests = [
-            _separation_test(partition, devices)
+            _build_separation_test(partition, devices)
             for partition in network.partitions
             if not partition.hold
         ]
@@ -235,7 +237,7 @@ def _channels_with_fault(network: Network, fault: str, devices: int) -> tuple[Ch
     )
 
 
-def _separation_test(partition: Partition, devices: int) -> Callable[[int, int], bool]:
+def _build_separation_test(partition: Partition, devices: int) -> Callable[[int, int], bool]:
     """Return a function that tells whether a partition may separate two devices."""
     if partition.groups == "random":
         return lambda source, destination: True
@@ -269,7 +271,11 @@ def _crashing_devices(network: Network, devices: int) -> set[int]:
 
 
 def _with_both_outcomes(entry: Byzantine) -> Byzantine:
-    """Return the entry with a probability at which a search tries both to misbehave and not to."""
+    """Return a Byzantine device's entry, with its probability of misbehaving adapted to a search.
+
+    A search tries only a few random floats. The new probability ensures that they cover both
+    outcomes: that the device misbehaves, and that it does not.
+    """
     return replace(entry, probability=representative_probability(entry.probability))
 
 

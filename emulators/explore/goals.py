@@ -30,7 +30,10 @@ _RUNS_WITHOUT_LIMIT = 40
 
 
 class GoalAnswer(NamedTuple):
-    """Whether a goal is reached. If not, and without a counterexample, that is left open."""
+    """The result of looking for a goal.
+
+    If the goal is not reached and there is no counterexample, the question remains undecided.
+    """
 
     goal: str
     """The goal in words."""
@@ -60,7 +63,8 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
 
     answer = Explorer(question).search()
     if answer.is_complete and EARLY_TIMEOUTS in answer.left_out:
-        # A timeout has waited until nothing else could happen. In a busy system, that is never.
+        # Timeouts expired only when nothing else could happen, which in a busy system is never.
+        # The goal may need one, so search again with timeouts that can expire at any time.
         answer = Explorer(replace(question, timeouts=True)).search()
     example = answer.counterexample
     if example is not None and example.is_goal:
@@ -73,9 +77,10 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
     if unevaluated is not None and unevaluated.may_appear_later:
         unevaluated = None  # A goal whose value has not come about is simply not reached.
     if is_missed and unevaluated is None:
+        # No run reaches the goal, so any run serves as the counterexample.
         without_faults = replace(question, faults=Faults(), victims=(), prunes=())
         [run] = Explorer(without_faults).random_runs(1)
-        example = run.to_counterexample(_describe_missed_goal(run, answer, options))
+        example = run.to_counterexample(_build_missed_goal_violation(run, answer, options))
     if example is not None and options.save is not None:
         save_recording(example, (), options.save)
     return GoalAnswer(
@@ -89,13 +94,17 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
 
 
 class _GoalRuns:
-    """Watches random runs for the goal with this name, which is their first condition."""
+    """Checks random runs for the goal with the given name, which must be their first condition."""
 
     def __init__(self, name: str) -> None:
         self._name = name
         self.have_evaluated_goal = False
 
     def any_reaches_goal(self, runs: Iterator[ScheduledRun]) -> bool:
+        """Return whether one of the runs reaches the goal.
+
+        This also sets `have_evaluated_goal` if a run had all the values that the goal reads.
+        """
         for run in runs:
             if run.has_triggered(self._name):
                 return True
@@ -105,18 +114,19 @@ class _GoalRuns:
 
 
 def _runs_beyond_timer_limit(question: SearchOptions) -> Iterator[ScheduledRun]:
-    """Yield random runs without the limit on timers, if there is one.
+    """Yield random runs in which timers may expire any number of times.
 
-    That limit only makes a search finite. A correct program may need more timeouts.
+    The limit on timers only keeps a search finite, and a correct program may need more timeouts.
+    Half of the runs allow early timeouts. Nothing is yielded if the search had no such limit.
     """
     if question.timers is None:
         return
-    for are_early in (False, True):
-        unlimited = replace(question, timers=None, timeouts=are_early)
+    for allows_early_timeouts in (False, True):
+        unlimited = replace(question, timers=None, timeouts=allows_early_timeouts)
         yield from Explorer(unlimited).random_runs(_RUNS_WITHOUT_LIMIT // 2, record=False)
 
 
-def _describe_missed_goal(
+def _build_missed_goal_violation(
     run: ScheduledRun, answer: ExploreAnswer, options: SearchOptions
 ) -> Violation:
     """Return the violation of a goal that is out of reach, with one run as an example."""

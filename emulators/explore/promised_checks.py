@@ -63,6 +63,7 @@ def search_checkable_promises(
 
 
 def _promises_in(options: SearchOptions) -> list[str]:
+    """Return the names of the chosen checks that the algorithm promises, and so may be skipped."""
     return [name for name in options.checks if name not in _ALWAYS_CHECKED]
 
 

@@ -51,8 +51,9 @@ def format_report(
 ) -> Iterator[str]:
     """Yield the lines that come before the verdict: the counterexample, or else the bounds.
 
-    `with_run` includes the events of the counterexample and its chain of causes. `in_full` lists
-    all events even if there is such a chain, or else the verdict of every property.
+    With `with_run`, a counterexample is shown with its chain of causes, or with its events if it
+    has no such chain. With `in_full`, the events are listed in either case, and an answer without a
+    counterexample lists the verdict on every property.
     """
     example = answer.counterexample
     if example is not None:
@@ -158,7 +159,7 @@ def _device_failure(violation: Violation) -> Failure | None:
 
 
 def format_source_line(place: SourceLocation | None) -> str:
-    """Return the file, number and text of a line of the student's code, or "" for None."""
+    """Return a location in the student's code as ``file.py:12  source``, or "" for None."""
     if place is None:
         return ""
     return f"{Path(place.file).name}:{place.line}  {place.source}"
@@ -174,8 +175,8 @@ def format_verdict(answer: ExploreAnswer) -> str:
     if answer.verdict == UNKNOWN:
         return format_cannot_tell(answer.because[0])
     missed = "is never reached" if answer.verdict == HOLDS else "was not reached"
-    notes = [
-        *(f"the goal {missed}: {goal}" for goal in answer.missed_goals),
+    notes = [f"the goal {missed}: {goal}" for goal in answer.missed_goals]
+    notes += [
         describe_exemptions(*answer.judgements),
         answer.unchecked_note,
         _describe_untried(answer),
@@ -207,16 +208,20 @@ def _describe_untried(answer: ExploreAnswer) -> str:
     if answer.verdict != HOLDS:
         untried.insert(0, "schedules beyond the bounds above")
     *others, last = untried
-    return f"{', '.join(others)} and {last} were not tried"
+    enumeration = f"{', '.join(others)} and {last}" if others else last
+    return f"{enumeration} were not tried"
 
 
 def _format_summary(answer: ExploreAnswer, judgements: list[PropertyVerdict]) -> str:
-    """Return a sentence on how much was searched, and others on the properties, good news first."""
+    """Return a few sentences that say how much was searched, and how the properties fared.
+
+    The properties that hold come first, then those that had nothing to check, and then the rest.
+    """
     is_complete = answer.verdict == HOLDS
     holding = [judgement.name for judgement in judgements if judgement.tone == GOOD]
-    sentences = [f"{_describe_extent(answer)}.", *_describe_all_holding(holding, is_complete)]
-    if idle_count := sum(judgement.had_nothing_to_check for judgement in judgements):
-        sentences.append(f"{describe_nothing_to_check(count_properties(idle_count))}.")
+    sentences = [f"{_describe_extent(answer)}.", *_format_holding_sentences(holding, is_complete)]
+    if vacuous_count := sum(judgement.had_nothing_to_check for judgement in judgements):
+        sentences.append(f"{describe_nothing_to_check(count_properties(vacuous_count))}.")
     sentences += [
         f"{judgement}."
         for judgement in judgements
@@ -225,23 +230,31 @@ def _format_summary(answer: ExploreAnswer, judgements: list[PropertyVerdict]) ->
     return " ".join(sentences)
 
 
-def _describe_all_holding(names: list[str], is_complete: bool) -> list[str]:
-    """Return a sentence for each property that was not violated. Many are only counted."""
+def _format_holding_sentences(names: list[str], is_complete: bool) -> list[str]:
+    """Return sentences that say that the named properties were not violated.
+
+    If there are more than `_MAX_NAMED_PROPERTIES`, one sentence gives just their number. Deadlocks
+    and failures always have sentences of their own. `is_complete` says whether the search has
+    covered every schedule.
+    """
     count = sum(name not in _VIOLATION_NOUNS for name in names)
     if count <= _MAX_NAMED_PROPERTIES:
-        return [_describe_holding(name, is_complete) for name in names]
-    counted = (
+        return [_format_holding_sentence(name, is_complete) for name in names]
+    count_sentence = (
         describe_holding_count(count) if is_complete else f"{count} properties are not violated"
     )
-    built_in = [_describe_holding(name, is_complete) for name in names if name in _VIOLATION_NOUNS]
-    return [f"{counted}.", *built_in]
+    built_in_sentences = [
+        _format_holding_sentence(name, is_complete) for name in names if name in _VIOLATION_NOUNS
+    ]
+    return [f"{count_sentence}.", *built_in_sentences]
 
 
 def _format_properties(answer: ExploreAnswer) -> Iterator[str]:
     """Yield a line for each property of a search that has found no violation."""
     for judgement in answer.judgements:
         if judgement.tone == GOOD:
-            yield f"  {_describe_holding(judgement.name, is_complete=answer.verdict == HOLDS)}"
+            is_complete = answer.verdict == HOLDS
+            yield f"  {_format_holding_sentence(judgement.name, is_complete)}"
         else:
             yield f"  {judgement}."
 
@@ -269,7 +282,7 @@ def _describe_extent(answer: ExploreAnswer) -> str:
     return f"Searched {extent}: {amount} in {answer.seconds:.1f} s"
 
 
-def _describe_holding(name: str, is_complete: bool) -> str:
+def _format_holding_sentence(name: str, is_complete: bool) -> str:
     """Return a sentence that says that a property was not violated.
 
     Only a complete search may claim that the property holds.
@@ -288,6 +301,7 @@ def format_state_count(count: int) -> str:
 def answer_to_json(answer: ExploreAnswer) -> dict[str, Any]:
     """Return an answer as a dictionary that can be written as JSON."""
     example = answer.counterexample
+    start_entry = {"start": answer.start} if answer.start else {}
     return {
         "verdict": answer.verdict,
         "because": answer.because,
@@ -297,7 +311,7 @@ def answer_to_json(answer: ExploreAnswer) -> dict[str, Any]:
         "tone": answer.tone,
         "text": format_verdict(answer),
         "strategy": answer.strategy,
-        **({"start": answer.start} if answer.start else {}),
+        **start_entry,
         "states": answer.states,
         "moves": answer.moves,
         "depth": answer.depth,

@@ -118,6 +118,7 @@ class SearchOptions:
         self._validate_network_and_strategy()
 
     def _validate_network_and_strategy(self) -> None:
+        """Raise `UsageError` unless the checks and faults suit the network type and strategy."""
         if self.config.type not in ("sync", "async"):
             raise UsageError(
                 f"--type {self.config.type}: a search explores sync and async networks"
@@ -133,6 +134,7 @@ class SearchOptions:
             )
 
     def _validate_situation(self, situation: Situation) -> None:
+        """Raise `UsageError` unless a search with these options can start in mid-run."""
         if self.symmetric:
             raise UsageError("--symmetric needs devices that are alike, as they are at the start")
         if self.in_rounds and not situation.is_in_rounds:
@@ -141,6 +143,7 @@ class SearchOptions:
             )
 
     def _validate_timers(self, timers: int) -> None:
+        """Raise `UsageError` unless the limit on timers is valid, and suits the other options."""
         if timers < 0:
             raise UsageError(f"timers is the number of times that they may expire, not {timers}")
         if self.in_rounds:
@@ -149,6 +152,7 @@ class SearchOptions:
             raise UsageError(f"{self.graph_checks[0]} needs all states, so leave timers unlimited")
 
     def _validate_victims(self) -> None:
+        """Raise `UsageError` unless the victims exist, and some crash or restart is allowed."""
         devices = self.config.devices
         if not all(index in range(devices) for index in self.victims):
             raise UsageError(f"--victims: the devices are 0 to {devices - 1}")
@@ -160,6 +164,7 @@ class SearchOptions:
             )
 
     def _validate_guiding_conditions(self) -> None:
+        """Raise `UsageError` unless ``--prune`` and ``--stage`` suit the other options."""
         if self.strategy not in _BREADTH_FIRST_STRATEGIES:
             raise UsageError(f"--prune and --stage need --strategy bfs, not {self.strategy}")
         if self.graph_checks:
@@ -167,6 +172,7 @@ class SearchOptions:
             raise UsageError(f"--check {name} needs all states: leave out --prune and --stage")
 
     def _validate_symmetric(self) -> None:
+        """Raise `UsageError` unless the symmetric devices are valid, and suit the other options."""
         count = len(self.symmetric)
         has_duplicates = len(set(self.symmetric)) != count
         if has_duplicates or not 2 <= count <= MAX_SYMMETRIC_DEVICES:
@@ -195,6 +201,7 @@ class SearchOptions:
             )
 
     def _validate_jobs(self) -> None:
+        """Raise `UsageError` unless this search can run in several processes."""
         if self.in_rounds or self.strategy not in _BREADTH_FIRST_STRATEGIES:
             raise UsageError(
                 f"--jobs {self.jobs} works only for breadth-first searches of async networks"
@@ -206,7 +213,10 @@ class SearchOptions:
             )
 
     def with_rounds(self) -> SearchOptions | None:
-        """Return the same options for a synchronous network, or None if they rule that out."""
+        """Return the same options for a synchronous network.
+
+        Returns None if some option, such as a fault, is not allowed in rounds.
+        """
         try:
             return replace(self, config=replace(self.config, type="sync"))
         except UsageError:

@@ -60,7 +60,11 @@ class Situation:
         return cls(run, "the end of the story", config.starts_in_rounds)
 
     def run_config(self, plan: ScheduleOptions, in_rounds: bool) -> RunConfig:
-        """Return the configuration of a run that gets here, and then chooses within `plan`."""
+        """Return the configuration of a run that leads to this situation, and is then scheduled.
+
+        `plan` sets the bounds and faults of the scheduled part, and `in_rounds` makes it
+        synchronous.
+        """
         return self.config.with_takeover(plan=plan, in_rounds=in_rounds)
 
     def search_config(self, network_type: str) -> RunConfig:
@@ -71,7 +75,11 @@ class Situation:
 
 
 def _with_actions(config: RunConfig, actions: list[Action]) -> RunConfig:
-    """Return the same run in steps with these actions, and without what was found at its end."""
+    """Return a copy of `config` that runs in steps and performs `actions`.
+
+    The copy has no limit on steps, no checks and no stored violation, since those belong to the end
+    of the original run.
+    """
     return replace(
         config.for_stepping(),
         actions=tuple(actions),

@@ -231,7 +231,10 @@ class BoundedDecisions:
     """
 
     def __init__(self, below: Callable[[int], int], most: int) -> None:
-        """`below(n)` picks a number below n. `random` can return `most` different floats."""
+        """Take all decisions through `below`, which returns a number below its argument.
+
+        `most` is the number of distinct floats that `random` can return.
+        """
         self._below = below
         self._float_count = most
         self.has_drawn_float = False

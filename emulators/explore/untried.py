@@ -17,9 +17,10 @@ _FAULT_NAMES = ("loss", "duplicate", "crash", "restart")
 def list_untried(
     options: SearchOptions, fault_model: FaultModel, system: TransitionSystem
 ) -> dict[str, str]:
-    """Return a short phrase for everything that a finished search has not tried, with a hint.
+    """Return what a finished search has not tried, as a mapping from short phrases to hints.
 
-    The hint names the option that would try it. It is "" unless that matters for this program.
+    A hint names the option that would try it. The hint is "" if that does not matter for this
+    program.
     """
     config = options.config
     untried = {f"numbers of devices other than {config.devices}": ""}

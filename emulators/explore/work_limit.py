@@ -33,7 +33,10 @@ class WorkLimit:
         """Whether the search is running. Shrinking its counterexample may exceed the limit."""
 
     def spend(self, cost: int) -> None:
-        """Count work that is about to be done. Raises `SearchStopped` if that is too much."""
+        """Count work that is about to be done.
+
+        Raises `SearchStopped` if the work exceeds the limit while the limit `is_enforced`.
+        """
         self._work_left -= cost
         if self._work_left < 0 and self.is_enforced:
             raise SearchStopped("work")

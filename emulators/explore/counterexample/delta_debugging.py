@@ -40,11 +40,11 @@ def minimize(
     changes: Iterable[Callable[[list[Item]], Iterator[list[Item]]]],
     most: int,
 ) -> list[Item]:
-    """Return the smallest counterexample that up to `most` trials can find, starting from `first`.
+    """Shrink the counterexample `first`, and return the items of the smallest variant found.
 
     Each of the `changes` is a generator function that yields variants of the list that it is given.
     That list is overwritten in place whenever a variant is accepted, so the generator continues
-    from the best counterexample so far.
+    from the best counterexample so far. `most` is the maximum number of variants to try.
 
     `replay` tries a variant. It returns the size and the items of the run that really happens, or
     None if that run lacks the violation.
@@ -75,13 +75,15 @@ def shorter_variants(best: list[Item]) -> Iterator[list[Item]]:
     while True:
         length_before = len(best)
         for device in sorted({item.device for item in best[1:]}):
-            yield from _without_last_items_of(device, best)
-        yield from _without_chunks(best, chunk_size=max(1, length_before // _INITIAL_CHUNK_COUNT))
+            yield from _variants_without_last_items(device, best)
+        yield from _variants_without_chunks(
+            best, chunk_size=max(1, length_before // _INITIAL_CHUNK_COUNT)
+        )
         if len(best) >= length_before:
             return
 
 
-def _without_last_items_of(device: int, best: list[Item]) -> Iterator[list[Item]]:
+def _variants_without_last_items(device: int, best: list[Item]) -> Iterator[list[Item]]:
     """Yield variants of `best` without the last items of one device.
 
     The first variant drops all the items of the device. The caller accepts a variant by overwriting
@@ -99,7 +101,7 @@ def _without_last_items_of(device: int, best: list[Item]) -> Iterator[list[Item]
             count //= 2
 
 
-def _without_chunks(best: list[Item], chunk_size: int) -> Iterator[list[Item]]:
+def _variants_without_chunks(best: list[Item], chunk_size: int) -> Iterator[list[Item]]:
     """Yield variants of `best` without a chunk of consecutive items, in ever smaller chunks.
 
     The caller accepts a variant by overwriting `best` in place. The same position is then tried
@@ -117,9 +119,10 @@ def _without_chunks(best: list[Item], chunk_size: int) -> Iterator[list[Item]]:
 
 
 def regrouped_variants(best: list[Item]) -> Iterator[list[Item]]:
-    """Yield variants of `best` in which an item directly follows the previous one of its device.
+    """Yield variants of `best` that bring the items of one device together.
 
-    They are no shorter, but a run is easier to read if it switches devices less often.
+    Each variant moves one item to just after the previous item of the same device. The variants are
+    no shorter, but a run is easier to read if it switches devices less often.
     """
     for index, item in enumerate(best):
         previous = _previous_index_of_device(best, index)

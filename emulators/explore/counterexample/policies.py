@@ -35,7 +35,10 @@ class EndOfSchedule(ReplayDiverged):
 
 
 def is_scheduled_in_rounds(config: RunConfig) -> bool:
-    """Return whether the part of a run that a policy decides is synchronous."""
+    """Return whether a policy would schedule this run in synchronous rounds.
+
+    If the policy takes over in the middle of the run, only the part after the takeover counts.
+    """
     takeover = config.takeover
     return config.type == "sync" if takeover is None else takeover.in_rounds
 
@@ -108,7 +111,7 @@ class SchedulingPolicy:
             menu = self.emulator.timing.enabled
             choice = self.choose_action(menu, count)
             if choice < len(menu):  # A higher choice declines the faults on the menu.
-                step = self._step_of(menu[choice])
+                step = self._step_for_action(menu[choice])
                 self.steps.append(step)
                 # Count how often a device ends a wait although a message is still in transit.
                 if step.kind == "go" and any(port.inbox for port in self.emulator.running_ports()):
@@ -159,7 +162,7 @@ class SchedulingPolicy:
 
         self.emulator.draw = limited_draw
 
-    def _step_of(self, action: EnabledAction) -> ScheduleStep:
+    def _step_for_action(self, action: EnabledAction) -> ScheduleStep:
         """Return the step for an action of this run, in a form that another run can repeat.
 
         An action names its message by a serial number, which differs between runs. The step names
@@ -207,7 +210,10 @@ class SchedulingPolicy:
         return [envelope for envelope in earlier if envelope[DESTINATION] == device]
 
     def _earlier_position(self, device: int, serial: int) -> MessagePosition:
-        """Return the position of one of those messages, counted from the end of its channel."""
+        """Return the position of a message that `device` received before the schedule took over.
+
+        The index is negative, because it counts back from the sender's latest such message.
+        """
         earlier = self._earlier_messages(device)
         sender = next(envelope[SENDER] for envelope in earlier if envelope[SERIAL] == serial)
         channel = [envelope[SERIAL] for envelope in earlier if envelope[SENDER] == sender]
@@ -318,7 +324,10 @@ class ReplayPolicy(SchedulingPolicy):
         return stop == self._current_step.stop_kind and sends == self._current_step.sends
 
     def draw(self, count: int) -> int:
-        """Return the next draw of the current step, or 0 if it has no more."""
+        """Return the next draw of the current step, or 0 if the step has no more draws.
+
+        The result is capped at `count` - 1, because a changed run may have fewer alternatives.
+        """
         return min(next(self._remaining_draws, 0), count - 1)
 
 
@@ -330,11 +339,14 @@ class RecordedPolicy(SchedulingPolicy):
         self._remaining_decisions = iter((config.takeover or config).decisions)
 
     def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
-        """Return the recorded index in `menu`."""
+        """Return the next recorded decision, which is the index of an action in `menu`."""
         return self.draw(count)
 
     def should_stop_device(self, stop: str, sends: int) -> bool:
-        """Return whether the device crashed or restarted at this send in the recording."""
+        """Return whether the device crashed or restarted at this send in the recording.
+
+        The decisions are replayed in order, so `stop` and `sends` are not needed.
+        """
         return bool(self.draw(2))  # The decision is 0 for "no" and 1 for "yes".
 
     def draw(self, count: int) -> int:

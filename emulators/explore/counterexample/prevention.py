@@ -47,7 +47,10 @@ class _Delay(NamedTuple):
 
 
 def find_prevention_for_recording(config: RunConfig, checks: tuple[str, ...]) -> Prevention | None:
-    """Recover the counterexample in a recording, and look for a delay that prevents it."""
+    """Recover the counterexample in a recording, and look for a delay that prevents it.
+
+    Returns None if the recording violates none of the `checks`, or if no such delay is found.
+    """
     plan = config.latest_plan
     assert plan is not None
     policy = RecordedPolicy(config)

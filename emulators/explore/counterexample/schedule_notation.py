@@ -109,7 +109,8 @@ def schedule_from_path(
 ) -> StepSchedule:
     """Convert a path of the search to a schedule that an ordinary run can follow.
 
-    `earlier_messages` has, for each device, those that it had received before the search.
+    `earlier_messages` lists, for each device, the messages that it received before the search
+    began. The path may duplicate one of them.
     """
     builder = _ScheduleBuilder(table, in_rounds, earlier_messages)
     for transition in path:
@@ -132,12 +133,11 @@ class _ScheduleBuilder:
         self._unread_in_round: Counter[int] = Counter()  # by destination
 
     def add_transition(self, transition: Transition) -> None:
-        """Add those steps of a transition that are decisions in an ordinary run."""
-        self._in_transit += [
-            subject
-            for kind, subject in transition.outputs
-            if kind == IN_TRANSIT or (kind == "send" and subject not in self._table.blocked)
-        ]
+        """Append a transition's steps to the schedule, except where a run would have no choice."""
+        for kind, subject in transition.outputs:
+            is_sent = kind == "send" and subject not in self._table.blocked
+            if is_sent or kind == IN_TRANSIT:
+                self._in_transit.append(subject)
         for step in transition.steps:
             if step.kind == "duplicate" and step.message not in self._in_transit:
                 self._add_duplicate_of_earlier_message(step)

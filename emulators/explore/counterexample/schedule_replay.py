@@ -136,12 +136,16 @@ class ScheduledRun(Observer):
         """The steps that really happened."""
 
     def _attach_at_takeover(self, schedule_takeover: ScheduleTakeover) -> None:
-        """Let the policy decide from now on, unless this takeover is a part of the way here."""
+        """Hand the run over to the policy, if it has reached the point where the search starts.
+
+        The way to that point may contain the takeovers of earlier searches, which are ignored.
+        """
         if schedule_takeover.takeover is self._takeover:
             schedule_takeover.decide_by(self._source)
             self._lost = schedule_takeover.lost
             self._events_before_policy = len(self._trace)
-            self._violated_before_policy = [early.property for early in self._violations_so_far()]
+            violations = self._violations_so_far()
+            self._violated_before_policy = [violation.property for violation in violations]
             self._attach_policy()
 
     def _attach_policy(self) -> None:
@@ -206,7 +210,10 @@ class ScheduledRun(Observer):
         return name in self._condition_violations
 
     def describe_final_state(self, condition: StateCondition) -> Violation:
-        """Return a violation that names what a condition reads at the end of this run."""
+        """Return a `Violation` that lists the values which a condition reads in the final state.
+
+        It is built whether or not the condition is triggered, so that a report can show the values.
+        """
         return condition.build_violation(self._devices_by_index())
 
     def _check_conditions(self, devices: DevicesByIndex) -> None:
@@ -299,8 +306,13 @@ class ScheduledRun(Observer):
         return replace(violation, events=(), notes=(), about=remaining_subjects)
 
     def _count_lines_before_policy(self) -> int:
-        kinds = [kind for (kind, _, _, _), _ in self._trace[: self._events_before_policy]]
-        return sum(kind not in _KINDS_WITHOUT_LINE for kind in kinds)
+        """Return how many lines of the report describe events from before the policy took over."""
+        line_count = 0
+        for event, _ in self._trace[: self._events_before_policy]:
+            kind, _, _, _ = event
+            if kind not in _KINDS_WITHOUT_LINE:
+                line_count += 1
+        return line_count
 
     def _describe_events(self, names: Names) -> list[EventLine]:
         """Return the recorded events as lines of a report."""
@@ -338,7 +350,10 @@ def _config_for_policy(config: RunConfig, length: int | None) -> RunConfig:
 
 
 def with_decisions(config: RunConfig, decisions: Iterable[Decision]) -> RunConfig:
-    """Return the configuration in which the part that a search has scheduled follows these."""
+    """Return a copy of `config` whose run repeats the given decisions.
+
+    If a schedule takes the run over at some point, the decisions apply from that point on.
+    """
     if config.takeover is None:
         return replace(config, decisions=tuple(decisions))
     return config.with_takeover(decisions=tuple(decisions))

@@ -73,7 +73,7 @@ def shrink_path(
         followed_count += len(variant)
         if followed_count > _MAX_FOLLOWED_TRANSITIONS:
             return None
-        taken, state = _follow(system, initial_state, variant)
+        taken, state = _follow_variant(system, initial_state, variant)
         _, is_quiescent = system.expand(state)
         if judge(state, is_quiescent) != name:
             return None
@@ -88,7 +88,7 @@ def shrink_path(
         original_size = (len(path),)
         shrunk = minimize((original_size, path), replay, changes, _MAX_PATH_TRIALS)
         if shrunk != path:
-            path, last_state = _follow(system, initial_state, shrunk)
+            path, last_state = _follow_variant(system, initial_state, shrunk)
     # Replace the placeholder at the start by the real transitions that construct the devices.
     return system.construction_paths[initial_state] + path[1:], last_state
 
@@ -96,10 +96,11 @@ def shrink_path(
 def _transition_between(
     system: TransitionSystem, source: GlobalState, target: GlobalState
 ) -> Transition:
+    """Return the first transition from `source` to `target`. The two must be neighbors."""
     return next(transition for transition, state in system.edges(source) if state == target)
 
 
-def _follow(
+def _follow_variant(
     system: TransitionSystem, state: GlobalState, variant: list[Transition]
 ) -> tuple[list[Transition], GlobalState]:
     """Follow a variant from `state`, and return the path really taken and its last state.
@@ -151,9 +152,11 @@ def shrink_random_run(run: ScheduledRun) -> ScheduledRun:
     with suppress(KeyboardInterrupt):
         if in_rounds:
             # No step can be left out, because every device takes its turn in every round.
-            steps = minimize(_as_trial(run), replay, [_without_draws], _MAX_SHRINK_RUNS_IN_ROUNDS)
+            steps = minimize(
+                _as_trial(run), replay, [_variants_without_draws], _MAX_SHRINK_RUNS_IN_ROUNDS
+            )
         else:
-            changes = (shorter_variants, _without_draws, regrouped_variants)
+            changes = (shorter_variants, _variants_without_draws, regrouped_variants)
             steps = minimize(_as_trial(run), replay, changes, MAX_SHRINK_RUNS)
     # Without a length, a run ends at its first violation. The construction step is not a move.
     length = None if in_rounds else len(steps) - 1
@@ -166,7 +169,7 @@ def _as_trial(run: ScheduledRun) -> Trial[ScheduleStep]:
     return size, run.schedule.steps
 
 
-def _without_draws(best: list[ScheduleStep]) -> Iterator[list[ScheduleStep]]:
+def _variants_without_draws(best: list[ScheduleStep]) -> Iterator[list[ScheduleStep]]:
     """Yield variants of `best` in which the draws of one step all take their first alternative."""
     for index, step in enumerate(best):
         if any(step.draws):
@@ -178,6 +181,7 @@ def _without_draws(best: list[ScheduleStep]) -> Iterator[list[ScheduleStep]]:
 def shortest_counterexample(name: str, *examples: Counterexample | None) -> Counterexample:
     """Return the counterexample to the property `name` that has the fewest message events.
 
+    Arguments that are None or violate another property are ignored, but at least one must remain.
     In a tie, the earlier argument wins.
     """
     candidates = [

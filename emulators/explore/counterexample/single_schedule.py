@@ -65,10 +65,13 @@ class FairReplayPolicy(ReplayPolicy):
         return menu.index(action)
 
     def _take_turn(self, candidates: list[EnabledAction]) -> EnabledAction:
-        """Pick the next device that can act. Return its oldest message, or its first action."""
+        """Give the turn to the next device that can act, in round-robin order, and pick its action.
+
+        The device receives its oldest message if it can. Otherwise it takes its first action.
+        """
         devices = {action.device for action in candidates}
         later_devices = {device for device in devices if device > self._last_device}
-        self._last_device = min(later_devices or devices)
+        self._last_device = min(later_devices, default=min(devices))  # wraps around at the end
         actions = [action for action in candidates if action.device == self._last_device]
         receives = [action for action in actions if action.kind == "message"]
         if receives:

@@ -134,11 +134,12 @@ class CodeAnalysis:
         ]
 
     def _handlers_covering(self, index: int) -> list[_Handler]:
+        """Return the handlers that may catch an exception from the instruction at `index`."""
         return [handler for handler in self._handlers if handler.start <= index < handler.end]
 
     @cached_property
     def _successors(self) -> list[list[int]]:
-        """For each instruction, those that can run right after it, unless it raises."""
+        """For each instruction, the indices of those that can run next if it does not raise."""
         successors = []
         for index, instruction in enumerate(self.instructions):
             targets = []
@@ -180,7 +181,7 @@ class CodeAnalysis:
             return None
         accesses = []
         for instruction in self.instructions:
-            access = _variable_access_of(instruction)
+            access = _find_variable_access(instruction)
             if access is None:
                 return None
             accesses.append(access)
@@ -379,6 +380,7 @@ class CodeAnalysis:
 
 
 def _produces_value(instruction: dis.Instruction) -> bool:
+    """Return whether an instruction may leave a new value on top of the stack."""
     return instruction.opcode not in _JUMP_OPCODES and instruction.opname not in _NO_RESULT
 
 
@@ -396,7 +398,7 @@ def _loaded_name(instruction: dis.Instruction) -> str:
 _NO_ACCESS = _VariableAccess()
 
 
-def _variable_access_of(instruction: dis.Instruction) -> _VariableAccess | None:
+def _find_variable_access(instruction: dis.Instruction) -> _VariableAccess | None:
     """Return which local variables an instruction reads and writes, or None if it is unknown."""
     opname = instruction.opname
     if "FAST" not in opname:  # only these instructions touch ordinary local variables

@@ -168,6 +168,7 @@ def program_frames(suspended: Iterable[FrameType], base: CodeType) -> list[Frame
 
 
 def _is_scheduling_code(code: CodeType) -> bool:
+    """Return whether code belongs to the framework's part that starts and suspends devices."""
     file = code.co_filename
     return file.startswith(_SCHEDULING_FOLDERS) and file != _WORKLOAD_MIX
 
@@ -289,7 +290,11 @@ class FingerprintEncoder:
             self.encode(content)
 
     def keep_alive(self, value: Any) -> Any:
-        """Return a temporary value, and keep it alive so that no later object reuses its `id`."""
+        """Hold a reference to a temporary value, and return the value.
+
+        The encoder recognizes objects by `id`, so no later object may reuse the address of this
+        one.
+        """
         self._kept_alive.append(value)
         return value
 
@@ -356,7 +361,7 @@ def _encode_by_address(encoder: FingerprintEncoder, value: object) -> None:
 
 
 def _encode_by_type(encoder: FingerprintEncoder, value: object) -> None:
-    """Encode an object whose content is no part of a device's state."""
+    """Encode an object by its type alone, because its content is no part of a device's state."""
     encoder.tokens.append(type(value))
 
 

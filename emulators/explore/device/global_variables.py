@@ -95,7 +95,7 @@ class _WatchedObject(NamedTuple):
         return fingerprint(self.value, ()) != self.initial_fingerprint
 
     def reset(self) -> None:
-        """Give the object its `initial_content` again, if it has any."""
+        """Restore the object's initial content, if it has changed and a copy of that was saved."""
         if self.initial_content is None or not self.has_changed:
             return
         self.value.clear()
@@ -187,6 +187,7 @@ class SharedVariableStore:
         return self._capture_assignments()
 
     def _capture_assignments(self) -> int:
+        """Number the values that are now assigned to the variables, and return that number."""
         values = [vars(owner)[name] for owner, name in self._variables]
         # Most steps assign nothing, and comparing identities is the fastest way to see that.
         if self._values_by_number:
@@ -197,6 +198,7 @@ class SharedVariableStore:
         return self.current_number
 
     def _check_no_new_variables(self) -> None:
+        """Raise `UnsupportedSharing` if a module or class has gained or lost a variable."""
         if [len(vars(owner)) for owner in self._owners] != self._variable_counts:
             raise UnsupportedSharing("a class or module gets new variables while devices run")
 
@@ -221,8 +223,8 @@ class SharedVariableStore:
     def check_resettable(self) -> None:
         """Raise `UnsupportedSharing` unless `reset` can undo what a run has done so far.
 
-        That is possible for a bit more than `capture` allows: a list, dictionary or set of
-        immutable values may have changed, as when constructors register their indices in one.
+        Unlike `capture`, this accepts changes to a list, dictionary or set of immutable values. For
+        example, each constructor may add the index of its device to a shared list.
         """
         self._check_no_new_variables()
         for watched in self._watched_objects:
@@ -231,10 +233,13 @@ class SharedVariableStore:
                 raise UnsupportedSharing(f"{watched.qualified_name}, which devices change")
 
     def remember_assigned_objects(self) -> None:
-        """Take the fingerprints of the mutable objects that a run has assigned to variables.
+        """Start to watch the mutable objects that a run has assigned to shared variables.
 
-        An example is a topology that the first constructor draws. Each run to a situation creates
-        its own, and its devices may keep referring to it. So `capture` would miss their changes.
+        An example is a topology that the first constructor draws. Each replay of the run creates
+        its own copy, which its devices may keep using after the variable is reset. `capture` would
+        miss changes to such a copy, so `check_assigned_objects` looks for them.
+
+        Raises `UnsupportedSharing` if one of the objects cannot be inspected.
         """
         for (owner, name), initial_value in zip(self._variables, self._initial_values, strict=True):
             value = vars(owner)[name]
@@ -242,13 +247,15 @@ class SharedVariableStore:
                 continue
             qualified_name = f"{owner.__name__}.{name}"
             try:
-                watched = _WatchedObject(qualified_name, value, fingerprint(value, ()), None)
+                initial_fingerprint = fingerprint(value, frames=())
             except NotComparable:
                 raise UnsupportedSharing(f"{qualified_name}, which cannot be inspected") from None
-            self._assigned_objects.append(watched)
+            self._assigned_objects.append(
+                _WatchedObject(qualified_name, value, initial_fingerprint, initial_content=None)
+            )
 
     def check_assigned_objects(self) -> None:
-        """Raise `UnsupportedSharing` if an object of `remember_assigned_objects` has changed."""
+        """Raise `UnsupportedSharing` if an object has changed since `remember_assigned_objects`."""
         for watched in self._assigned_objects:
             if watched.has_changed:
                 raise UnsupportedSharing(f"{watched.qualified_name}, which devices change")
@@ -342,6 +349,7 @@ def _assigned_names(module: ModuleType) -> set[str]:
 
 @lru_cache(maxsize=4096)  # Disassembling is slow, and each search of a suite needs it again.
 def _names_assigned_in(code: CodeType) -> frozenset[str]:
+    """Return the names of the globals and attributes that some code assigns to or deletes."""
     return frozenset(
         instruction.argval
         for instruction in dis.get_instructions(code)

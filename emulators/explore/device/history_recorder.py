@@ -33,7 +33,10 @@ class HistoryRecorder(Observer):
         self._error: Unsupported | None = None
 
     def watch(self, run: Simulation) -> None:
-        """Begin to inspect the devices as a property in that run would, if any property does."""
+        """Start to record snapshots of the devices of `run`, if any property inspects devices.
+
+        The snapshots are taken at the same points at which an ordinary run inspects its devices.
+        """
         snapshots = self._monitors.snapshots
         if snapshots is None:
             return
@@ -46,9 +49,9 @@ class HistoryRecorder(Observer):
         def record_change(event: RawEvent) -> None:
             _, _, index, _ = event
             record_snapshot(index)
-            self._append(event)
+            self._append_observation(event)
 
-        on_quiet = self._append if snapshots.detects_quiet else None
+        on_quiet = self._append_observation if snapshots.detects_quiet else None
         self._watcher = RunWatcher(run, record_change, on_quiet, snapshots.watched)
         for index in self._watcher.indices():
             self._inspect_safely(record_snapshot, index)
@@ -62,11 +65,16 @@ class HistoryRecorder(Observer):
         return tuple(self._observations)
 
     def numbers_of_messages_to(self, device: int, envelopes: list[RawEnvelope]) -> list[int]:
-        """Return the search's numbers for those of the run's messages that go to a device."""
-        return [self._numbers[sent[SERIAL]] for sent in envelopes if sent[DESTINATION] == device]
+        """Select the envelopes addressed to `device`, and return their numbers in the search."""
+        serials = [envelope[SERIAL] for envelope in envelopes if envelope[DESTINATION] == device]
+        return [self._numbers[serial] for serial in serials]
 
     def on_event(self, event: RawEvent) -> None:
-        """Note an event, after the changes of its device that precede it."""
+        """Give any new message a number, and record the event if a monitor observes its kind.
+
+        If devices are watched, the watcher first records how the device has changed before the
+        event.
+        """
         kind, _, _, subject = event
         if kind in ("send", "undeliverable", "corrupt"):
             self._number_message(subject)
@@ -80,7 +88,10 @@ class HistoryRecorder(Observer):
     on_call = on_event
 
     def _inspect_safely(self, function: Callable[..., None], *arguments: Any) -> None:
-        """Call a function that takes snapshots. An error is kept for `finish`, not for the run."""
+        """Call a function that takes snapshots, and store its error if a device is unreadable.
+
+        Raising here would disturb the run, so `finish` raises the error later.
+        """
         try:
             function(*arguments)
         except CannotTell as reason:
@@ -91,18 +102,22 @@ class HistoryRecorder(Observer):
     def _append_if_observed(self, event: RawEvent) -> None:
         kind, _, _, _ = event
         if kind in self._monitors.observed_kinds:
-            self._append(event)
+            self._append_observation(event)
 
-    def _append(self, event: RawEvent) -> None:
+    def _append_observation(self, event: RawEvent) -> None:
+        """Add an event to the history, without its time and with any message as a number."""
         kind, _, device, subject = event
         if kind in KINDS_WITH_MESSAGE_NUMBER:
             subject = self._numbers[subject[SERIAL]]
         self._observations.append((kind, device, subject))
 
     def _number_message(self, raw: RawEnvelope) -> None:
+        """Add a message of the run to the search's table, and remember the number that it gets."""
         envelope = as_envelope(raw)
         sent = SentMessage(envelope.destination, envelope.cls, envelope.fields)
         table = self._monitors.message_table
+        # With a serial number of 0, messages with equal content share one number.
         serial = envelope.serial if self._monitors.observes_messages else 0
+        # The origin has to be unique, as it identifies a message whose content cannot be compared.
         origin = (envelope.sender, "before the situation", len(table.envelopes))
         self._numbers[envelope.serial] = table.number_of(envelope.sender, sent, origin, serial)

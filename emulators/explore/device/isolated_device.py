@@ -345,11 +345,13 @@ class IsolatedDevice(EmulatorStub):
         return self._response
 
     def _interrupts_lazy_loop(self, request: DeviceRequest) -> bool:
-        """Return whether a request inside a loop over a `LazyInbox` lets anybody else act.
+        """Return whether another device or thread may act during a request in a `LazyInbox` loop.
 
-        The loop then no longer behaves as if it had received all of its messages at the start.
+        If so, the loop no longer behaves as if it had received all of its messages at the start.
         """
-        return request.kind not in (RECEIVE_NEXT.kind, DRAW) or len(self.requests) > 1
+        is_answered_at_once = request.kind in (RECEIVE_NEXT.kind, DRAW)
+        has_other_tasks = len(self.requests) > 1
+        return has_other_tasks or not is_answered_at_once
 
     def _offer_switch(self, task: Task, next_action: str) -> None:
         """Let the search decide which thread continues, if the device has several.
@@ -377,6 +379,7 @@ class IsolatedDevice(EmulatorStub):
         return response
 
     def _count_timeout(self) -> None:
+        """Count an expired timer or timeout, if the search limits their number."""
         if self.program.max_timeouts is not None:  # Otherwise it would only make states differ.
             self.timeout_count += 1
 
@@ -425,10 +428,11 @@ class IsolatedDevice(EmulatorStub):
         finally:
             set_active_emulator(previous_emulator)
 
-    # -- the interface of `EmulatorStub`, which the device calls through its medium
+    # -- the interface of `EmulatorStub`, which the device calls through its medium. Most of these
+    # methods ignore their `index`, because only one device runs here.
 
     def queue(self, index: int, message: MessageStub) -> None:
-        """Send a message. If the device is Byzantine, send what its behavior makes of a copy."""
+        """Send a message. A Byzantine device may send altered copies instead, or nothing."""
         if self._is_stopped:
             # This raises `Killed`. Without it, a loop that only sends would never end.
             self.await_response(WAIT)
@@ -528,7 +532,10 @@ class IsolatedDevice(EmulatorStub):
         self.scheduler.time += ROUND
 
     def now(self) -> float:
-        """Return the sum of the device's waits: as a round number if synchronous, else seconds."""
+        """Return the device's local time, which is the sum of all its waits.
+
+        The result is a round number in a synchronous network, and a time in seconds otherwise.
+        """
         caller = sys._getframe(2)  # of `Medium.now`
         if only_times_retries(caller.f_code):
             # The result only says when a wait times out, and a search can try that at any time.
@@ -557,6 +564,7 @@ class IsolatedDevice(EmulatorStub):
         self._start_timer(self.scheduler.time + duration, callback)
 
     def _start_timer(self, due_time: int, callback: Callable[[], Any]) -> None:
+        """Set a timer that runs `callback` as a new task at the local time `due_time`, in ticks."""
         self._timers[callback] = self.scheduler.call_at(
             due_time, lambda: self.scheduler.spawn(callback, "timer", self.main_task.owner)
         )
@@ -593,7 +601,10 @@ class IsolatedDevice(EmulatorStub):
         self.record_output(CALL, as_hashable_subject((name, value)))
 
     def device_at(self, index: int) -> Device | None:
-        """Return the device if it has this index, or else None, since no other one runs here."""
+        """Return the isolated device if `index` is its index. No other device exists here.
+
+        For any other index, the result is None.
+        """
         return self.device if index == self.index else None
 
     def todo(self, text: str, file: str, line: int) -> None:

@@ -65,7 +65,10 @@ class IsolatedScheduler(Scheduler):
         return self.time
 
     def time_after(self, duration: int) -> int:
-        """Return when a timeout expires. The program never sees that, so it has read no clock."""
+        """Return the local time after `duration` ticks, at which a timeout will expire.
+
+        The program never sees the result, so this does not count as reading the clock.
+        """
         return self.time + duration
 
     def pause(self, duration: int) -> None:
@@ -79,11 +82,11 @@ class IsolatedScheduler(Scheduler):
         return timer
 
     def call_at_for_owner(self, owner: Any, time: int, function: Callable[[], Any]) -> TimerHandle:
-        """Set a timer like `call_at`. All timers here have the same owner."""
+        """Set a timer like `call_at`. `owner` is ignored, because only one device runs here."""
         return self.call_at(time, function)
 
     def add_timer(self, time: int, timer: TimerHandle) -> None:
-        """Let a timer be due at a local time."""
+        """Add a timer that is due at the local `time`, and note if it overtakes an older timer."""
         if self.alarms and time < self.alarms[-1].due_time:
             self.has_reordered_timers = True
         self.alarms.append(_PendingTimer(time, self.next_serial(), timer))

@@ -36,12 +36,13 @@ class MessageTable:
         self._is_blocked: Callable[[RawEnvelope], bool] = lambda envelope: False
 
     def block(self, is_blocked: Callable[[RawEnvelope], bool]) -> None:
-        """Set the test for `blocked`, and apply it to the messages that are already known."""
+        """Treat the messages for which `is_blocked` is true as lost, both known and future ones."""
         self._is_blocked = is_blocked
         for number in range(len(self.envelopes)):
             self._note_if_blocked(number)
 
     def _note_if_blocked(self, number: int) -> None:
+        """Add a message to `blocked` if the network drops it as soon as it is sent."""
         is_deliverable = isinstance(self.destinations[number], int)
         if is_deliverable and self._is_blocked(self.envelopes[number]):
             self.blocked.add(number)

@@ -101,7 +101,7 @@ class AutomatonState(NamedTuple):
 
     @property
     def is_kept_from_timing_out(self) -> bool:
-        """Whether only the limit on timeouts keeps a timer or a timeout from expiring."""
+        """Whether the device has a timer or timeout that the search no longer allows to expire."""
         return not self.may_time_out and (self.has_timer or LISTEN_WITH_TIMEOUT in self.requests)
 
     @property
@@ -133,7 +133,11 @@ class ProcessAutomaton:
         monitors: PropertyMonitors,
         situation: SituationReplay | None = None,
     ) -> None:
-        """With a `situation`, the device starts as it is there, instead of being constructed."""
+        """Create the automaton of device `index`, without running the device yet.
+
+        If there is a `situation`, the device starts in the state that it has there. Otherwise it
+        starts with its construction.
+        """
         self.program = program
         self.situation = situation
         self.index = index
@@ -195,8 +199,9 @@ class ProcessAutomaton:
     def timeout_steps(self, state: int) -> list[ScheduleStep]:
         """Return the steps in which a wait for a message times out, or the next timer fires.
 
-        In a schedule, the first is a ``nothing`` step (no message came), and the second an
-        ``alarm``.
+        A wait that times out is a ``nothing`` step, because no message came. A timer is an
+        ``alarm`` step. The list is empty once the device has reached the search's limit on
+        timeouts.
         """
         if not self.states[state].may_time_out:
             return []
@@ -237,9 +242,10 @@ class ProcessAutomaton:
         steps: Iterable[ScheduleStep],
         outputs: Sequence[DeviceOutput],
     ) -> Transition:
-        """Return a transition of this device that ends in `state`, with shared variables `shared`.
+        """Return a transition of this device that takes `steps` and ends in `state`.
 
-        Its messages and its events for the monitors are picked from `outputs`.
+        `shared` is the number that stands for the values of the shared variables afterward. The
+        sent messages, and the events that the monitors observe, are extracted from `outputs`.
         """
         messages = []
         observed = []
@@ -252,6 +258,7 @@ class ProcessAutomaton:
             if kind == IN_TRANSIT or subject not in self.message_table.blocked:
                 messages.append((destination, subject))
             elif "lose" in self.monitors.observed_kinds:
+                # A blocked message, as across a partition, is lost as soon as it is sent.
                 observed.append(("lose", destination, subject))
         return Transition(
             target=-1,  # unknown until `LocalStates` adds the inbox
@@ -357,7 +364,7 @@ class ProcessAutomaton:
             abstraction.require(reads_clock=True)
 
     def _note_uses_of_time(self, isolated: IsolatedDevice) -> None:
-        """Remember what a device has done that a search without a clock models only roughly."""
+        """Note how a device has used time, so that the verdict can name what was simplified."""
         if isolated.has_slept_in_round:
             self.has_slept_in_round = True
         if isolated.has_seen_time:
@@ -459,11 +466,11 @@ class ProcessAutomaton:
         self.max_work_count = max(self.max_work_count, isolated.work_count)
 
     def _count_empty_polls(self, origin: Stimulus) -> int:
-        """Return how many polls have found nothing since the last message, including this step."""
+        """Return how many polls in a row have found no message, up to the step in `origin`."""
         previous_state, step, _ = origin
         if previous_state == ABSENT:
-            # A device that counts gets no idle round before its first message, as that would double
-            # its states. In a situation, it has had such rounds already.
+            # In a situation, a device that counts its empty polls is taken to have made one
+            # already. Allowing it another before its first message would double its states.
             is_waiting = self.situation is not None and self.program.abstraction.counts_empty_polls
             return 1 if is_waiting else 0
         if step.kind == "message" or (step.kind == "batch" and step.message):
@@ -587,9 +594,10 @@ class ProcessAutomaton:
         return [after_wait]
 
     def _is_observed_after_draws(self, transition: Transition) -> bool:
-        """Return whether a monitor may observe the random draws that have to follow a transition.
+        """Return whether a transition stops at random draws whose events a monitor may observe.
 
-        If there are too many of them to tell, the answer is yes.
+        This follows all outcomes of consecutive draws. If they lead to too many states to check,
+        the result is True, to be safe.
         """
         shared = transition.shared_state
         pending = [transition.device_state]
@@ -656,7 +664,10 @@ class ProcessAutomaton:
         return isolated
 
     def sample_device(self) -> Any:
-        """Return the student's device in its newest state, or None if it was down all along."""
+        """Return the student's device in its most recently found state, for reading only.
+
+        Returns None if the device has been down for the whole search.
+        """
         state = max(self.states)
         return None if state == ABSENT else self.inspect(state).device
 
@@ -665,14 +676,14 @@ class ProcessAutomaton:
 
         Raises `Nondeterministic` if the device does not arrive in that state.
         """
-        history = self._history_of(state)
+        history = self._trace_history(state)
         self.program.work_limit.spend(STEP_COST * len(history))
         self._replay_count += 1
         if self._can_replay_at_once(history):
             return self._replay_at_once(history, self.states[state])
         return self._replay_step_by_step(history, self.states[state])
 
-    def _history_of(self, state: int) -> list[Stimulus]:
+    def _trace_history(self, state: int) -> list[Stimulus]:
         """Return the stimuli that first led to a state, beginning with the construction."""
         history = []
         while True:
@@ -684,7 +695,10 @@ class ProcessAutomaton:
             state = previous_state
 
     def _can_replay_at_once(self, history: list[Stimulus]) -> bool:
-        """Return whether this replay may take the fast way, which checks only where it ends."""
+        """Return whether a history may be replayed in one go, without checking each step.
+
+        That is faster, but detects less nondeterminism, so some replays are always checked in full.
+        """
         count = self._replay_count
         is_due_for_full_check = (
             count < _FULLY_CHECKED_REPLAYS or count % _REPLAY_CHECK_INTERVAL == 0

@@ -52,11 +52,12 @@ class _SuspendedState(NamedTuple):
 
 
 def resume_devices(run: SteppingEmulator, program: ProgramModel) -> dict[int, ResumedDevice]:
-    """Dissolve a run that a schedule has just taken over, and return its devices by index.
+    """Move the devices out of an ordinary run, and return them as isolated devices, by index.
 
-    Devices that are down are left out. The caller has to stop the others when it is done.
+    A schedule must have just taken over the run, which cannot be continued afterward. Devices that
+    are down are left out. The caller has to stop the returned devices when it is done.
     """
-    read_state = _state_between_rounds if run.in_rounds else _state_between_moves
+    read_state = _read_state_between_rounds if run.in_rounds else _read_state_between_moves
     ports = [port for port in run.ports.values() if port.main_task is not None]
     states = [read_state(run, port) for port in ports]
     devices = {
@@ -68,6 +69,7 @@ def resume_devices(run: SteppingEmulator, program: ProgramModel) -> dict[int, Re
     for port in ports:
         port.connect(run.timing, run.timing.put)
     _forward_calls_after_a_wait(run)
+    # Suspended functions still refer to the old scheduler, so it is changed in place.
     old_scheduler: object = run.scheduler
     vars(old_scheduler).clear()
     old_scheduler.__class__ = _ForwardingScheduler
@@ -77,15 +79,17 @@ def resume_devices(run: SteppingEmulator, program: ProgramModel) -> dict[int, Re
 
 
 def _forward_calls_after_a_wait(run: SteppingEmulator) -> None:
-    """Forward the calls of framework code that has kept its emulator in a variable while waiting.
+    """Replace some methods of the old `run`, so that they call the running isolated device.
 
-    The others go through the medium, which the isolated device has taken over.
+    Most calls go through the medium, which the isolated device has taken over. But suspended
+    framework code may hold the old run in a local variable, and call it when its wait ends.
     """
 
     def forward(name: str, *arguments: Any) -> None:
         getattr(active_emulator(), name)(*arguments)
 
-    # This one suspends its task. A fingerprint then demands that it has the name that was called.
+    # A task can be suspended in this call, and a fingerprint requires each suspended function to
+    # have the name by which it was called. So it cannot go through `forward`.
     def await_message(index: int, timeout: float | None) -> MessageStub | None:
         emulator = active_emulator()
         assert emulator is not None
@@ -107,7 +111,8 @@ def check_resumable(run: SteppingEmulator) -> None:
             raise Unsupported(f"device {item.owner.index} sleeps through several rounds")
 
 
-def _state_between_moves(run: SteppingEmulator, port: Port) -> _SuspendedState:
+def _read_state_between_moves(run: SteppingEmulator, port: Port) -> _SuspendedState:
+    """Return the clock, tasks and timers of a device in an asynchronous, untimed run."""
     timing = run.timing
     assert isinstance(timing, UntimedTiming)
     scheduler = timing.scheduler
@@ -123,18 +128,21 @@ def _state_between_moves(run: SteppingEmulator, port: Port) -> _SuspendedState:
     return _SuspendedState(scheduler.local_times.get(port, 0), tasks, sleeps, timers, lasting_tasks)
 
 
-def _state_between_rounds(run: SteppingEmulator, port: Port) -> _SuspendedState:
+def _read_state_between_rounds(run: SteppingEmulator, port: Port) -> _SuspendedState:
+    """Return the clock, tasks and timers of a device in a synchronous run.
+
+    The due times of the timers are converted from the run's clock to the device's local one.
+    """
     scheduler = run.scheduler
     time = (run.number_of_rounds - 1) * ROUND + port.ticks_ahead  # The first round begins at 0.
     tasks = [task for task in scheduler.tasks if task.owner is port]
     sleeps = {task: ROUND for task in tasks if not is_receiving(task)}
-    timers = [
-        (time + due_time - scheduler.now, item)
-        for due_time, _, item in sorted(scheduler.timers)
-        if isinstance(item, TimerHandle)
-        and getattr(item, "owner", None) is port
-        and not item.is_done
-    ]
+    timers = []
+    for due_time, _, item in sorted(scheduler.timers):
+        is_owned_by_device = getattr(item, "owner", None) is port
+        if isinstance(item, TimerHandle) and is_owned_by_device and not item.is_done:
+            ticks_left = due_time - scheduler.now
+            timers.append((time + ticks_left, item))
     return _SuspendedState(time, tasks, sleeps, timers, lasting_tasks=[])
 
 
@@ -175,7 +183,11 @@ class ResumedDevice(IsolatedDevice):
             self._adopt_waits()
 
     def _take_over_medium(self) -> None:
-        """Let the medium's calls come here. Methods that the program has wrapped stay wrapped."""
+        """Connect the device's medium to this emulator instead of to the old run's port.
+
+        Connecting overwrites the medium's methods, so any that the program has replaced with its
+        own wrappers are put back afterward.
+        """
         attributes = vars(self._port.medium)
         wrappers = {
             name: value
@@ -223,17 +235,26 @@ class ResumedDevice(IsolatedDevice):
         super()._resume(task)
 
     def _handle_task_end(self, task: Task, error: BaseException | None) -> None:
-        """Let a cue or a request take the place of a main task that returns, as a run does."""
+        """Handle the end of a task. If the main task returns, another task may become the main one.
+
+        As in an ordinary run, a device stays alive while one of its `lasting_tasks` does, such as a
+        request of the user. The oldest of those takes over.
+        """
         if task is self.main_task and error is None and not self._is_stopped:
-            successor = next((other for other in self._state.lasting_tasks if other.alive), None)
-            if successor is not None:
+            living_tasks = [other for other in self._state.lasting_tasks if other.alive]
+            if living_tasks:
+                successor = living_tasks[0]
                 self.main_task = successor
                 # The position of a request is the number of its task, and the main task has 0.
                 self.requests = {successor: self.requests[successor], **self.requests}
         super()._handle_task_end(task, error)
 
     def continue_waiting(self, duration: int | None) -> MessageStub | None:
-        """Go on waiting for a message, for at most `duration` more ticks."""
+        """Continue a wait for a message that began in the old run, and return the message.
+
+        `duration` is the number of ticks left, or None for no limit. Returns None if the time runs
+        out.
+        """
         if duration is None:
             return self.await_message(self.index, timeout=None)
         if not self.program.synchronous:
@@ -244,19 +265,23 @@ class ResumedDevice(IsolatedDevice):
         return self._await_message_for_rounds(self.rounds_left)
 
     def finds_work(self) -> bool:
-        """Return whether the device gets work. In a live run, only the user gives it any."""
+        """Return whether the device gets work for the critical section now.
+
+        Work that the user has assigned comes first. In a live run, there is no other work.
+        """
         section = self._run.critical_section
         if section.take_manual_work(self._port):
             return True
         return not section.is_manual and super().finds_work()
 
     def _emulator_state(self) -> tuple[Any, ...]:
+        """Return the state for the fingerprint, including whether the user has assigned work."""
         has_manual_work = self.index in self._run.critical_section.manual_work
         return (*super()._emulator_state(), has_manual_work)
 
 
 def _request_to_continue(task: Task) -> DeviceRequest:
-    """Return the request of a task that waits only to be chosen."""
+    """Return the request for a task that can run as soon as the search chooses it."""
     if not task.started:
         return BEGIN
     return SWITCH if is_preempted(task) else WAIT
@@ -267,7 +292,7 @@ class _ForwardingScheduler:
 
     @property
     def now(self) -> int:
-        """The time for the old run's events. It does not count as a look at the clock."""
+        """The local time of the running device. Reading it here does not count as using a clock."""
         scheduler = active_scheduler()
         assert scheduler is not None
         return scheduler.time_stamp()
@@ -295,7 +320,7 @@ class _ForwardingTiming(Timing):
         self._devices = devices
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
-        """Let the sender send the message in the search."""
+        """Send the message through the isolated device of its sender. `port` is not needed."""
         message = open_envelope(envelope)
         sender = self._devices[envelope[SENDER]]
         sender.queue(sender.index, message)
@@ -312,7 +337,7 @@ class _ForwardingTiming(Timing):
         return envelope
 
     def wait_for_round(self, port: Port, task: Task) -> None:
-        """Wait until the search lets the device continue."""
+        """Suspend the running task until the search continues it. `task` is not needed."""
         self._devices[port.index].done(port.index)
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:

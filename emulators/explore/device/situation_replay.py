@@ -78,10 +78,10 @@ class SituationReplay:
     def observe(
         self, monitors: PropertyMonitors, variables: SharedVariableStore
     ) -> SharedVariableStore:
-        """Run up to the situation for the first time, and describe it in the terms of the search.
+        """Run up to the situation for the first time, and set the public attributes from that run.
 
-        `variables` has the program's variables as they are after loading. Returns a store whose
-        initial values are those in the situation.
+        `variables` holds the program's shared variables as they are after loading. Returns a new
+        store, whose initial values are those that the variables have in the situation.
         """
         self._variables_at_start = variables
         recorder = HistoryRecorder(monitors)
@@ -93,8 +93,8 @@ class SituationReplay:
             self._history = recorder.finish()
             self._snapshot_numbers = dict(recorder.snapshot_numbers)
             self._running_devices = [port.index for port in run.running_ports()]
-            self._describe_messages(run, recorder)
-            self._describe_network(run)
+            self._store_messages(run, recorder)
+            self._store_network(run)
             self.requests = run.requests
             monitors.message_table.block(run.schedule_takeover.blocks)
         finally:
@@ -103,14 +103,16 @@ class SituationReplay:
         self._variables.reset()  # Closing runs the program's `finally` blocks.
         return self._variables
 
-    def _describe_messages(self, run: SteppingEmulator, recorder: HistoryRecorder) -> None:
+    def _store_messages(self, run: SteppingEmulator, recorder: HistoryRecorder) -> None:
+        """Set `inboxes` and `earlier_messages` from a run that has reached the situation."""
         earlier = run.timing.earlier_messages if isinstance(run.timing, UntimedTiming) else []
         in_transit = sorted(run.raw_in_transit(), key=lambda envelope: envelope[SERIAL])
         for index in run.ids:
             self.inboxes.append(recorder.numbers_of_messages_to(index, in_transit))
             self.earlier_messages.append(recorder.numbers_of_messages_to(index, earlier))
 
-    def _describe_network(self, run: SteppingEmulator) -> None:
+    def _store_network(self, run: SteppingEmulator) -> None:
+        """Store the topology, the scenario and the lasting faults of a run at the situation."""
         injector = run.ensure_fault_injector()
         self.graph = run.graph
         self.crashed_devices = {index for index in run.ids if run.ports[index].main_task is None}
@@ -119,7 +121,8 @@ class SituationReplay:
             byzantine = [
                 replace(entry, device=index) for index, entry in injector.byzantine_entries.items()
             ]
-            # Faults with a time have happened by now, or never will. Those with a rate go on.
+            # Timed faults, such as crashes, have happened by now or never will. Faults that have a
+            # rate, such as losses, remain possible.
             self.network = replace(
                 network, byzantine=tuple(byzantine), crashes=(), partitions=(), pauses=()
             )
@@ -134,7 +137,11 @@ class SituationReplay:
             self._lasting_faults.append("the rules that drop messages stayed in force")
 
     def describe_lasting_faults(self) -> Iterator[str]:
-        """Yield the bounds that the situation puts on a search: where it starts, and its faults."""
+        """Yield a line for each restriction that the situation puts on the verdict of a search.
+
+        The lines say where the search started, which faults stayed in force, and that the user made
+        no further requests.
+        """
         if self._config.takeover is not None and self._config.takeover.in_rounds:
             yield f"only the rounds after {self._description} were searched"
         else:
@@ -146,7 +153,7 @@ class SituationReplay:
             yield "as the run is live, only waiting for the critical section counted as a deadlock"
 
     def monitor_state(self, monitors: PropertyMonitors) -> int:
-        """Return the state of the monitors after they have seen the way to the situation."""
+        """Return the number of the monitors' state after the events that lead to the situation."""
         unread_counts = {index: len(self.inboxes[index]) for index in self._running_devices}
         return monitors.state_in_situation(self._history, unread_counts)
 
@@ -156,23 +163,30 @@ class SituationReplay:
             # The search would construct the device anew, and give it the usual workload.
             raise Unsupported("a device restarts in a live run, or in one with a mix")
         if not self._spares[index]:
-            program.work_limit.spend(REPLAY_COST)
-            self._variables_at_start.reset()
-            devices = resume_devices(self._run_to_situation(), program)
-            self._variables_at_start.remember_assigned_objects()
-            for device in devices.values():
-                if len(self._spares[device.index]) < _MAX_SPARES:
-                    self._spares[device.index].append(device)
-                else:
-                    device.stop()
-            self._variables.reset()
+            self._refill_spares(program)
         device = self._spares[index].pop()
         if device.reporter is not None:
             device.reporter.last_snapshot = self._snapshot_numbers[index]
         return device
 
+    def _refill_spares(self, program: ProgramModel) -> None:
+        """Run up to the situation again, and keep each device of that run if there is room."""
+        program.work_limit.spend(REPLAY_COST)
+        self._variables_at_start.reset()
+        devices = resume_devices(self._run_to_situation(), program)
+        self._variables_at_start.remember_assigned_objects()
+        for device in devices.values():
+            if len(self._spares[device.index]) < _MAX_SPARES:
+                self._spares[device.index].append(device)
+            else:
+                device.stop()
+        self._variables.reset()
+
     def reject_shared_changes(self) -> None:
-        """Raise `UnsupportedSharing` if devices have changed an object that they got on the way."""
+        """Raise `UnsupportedSharing` if devices have changed a shared object during the search.
+
+        This covers the objects that were assigned to shared variables on the way to the situation.
+        """
         self._variables_at_start.check_assigned_objects()
 
     def close(self) -> None:
@@ -182,6 +196,7 @@ class SituationReplay:
                 spares.pop().stop()
 
     def _create_decisions(self) -> DecisionSource:
+        """Return a new source of random decisions, which is the same for every replay."""
         return self._config.decision_source(Seeded(self._config.seed or 0))
 
     def _run_to_situation(self, recorder: HistoryRecorder | None = None) -> SteppingEmulator:
@@ -211,6 +226,7 @@ class SituationReplay:
         return run
 
     def _advance_to_takeover(self, run: SteppingEmulator) -> None:
+        """Advance a run to the situation. Raises `UsageError` if it cannot get there."""
         while not self._has_arrived(run):
             if run.ended or run.is_waiting:
                 where = self._description
@@ -218,5 +234,6 @@ class SituationReplay:
             run.advance()
 
     def _has_arrived(self, run: SteppingEmulator) -> bool:
+        """Return whether the takeover that marks the situation, not an earlier one, has begun."""
         latest: ScheduleTakeover | None = run.schedule_takeover
         return latest is not None and latest.takeover is self._config.takeover and latest.has_begun

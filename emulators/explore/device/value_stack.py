@@ -116,7 +116,9 @@ def _passes_self_test(version: tuple[int, int]) -> bool:
     # Before 3.14 only the 64-bit layout is known. The 32-bit Python of a browser is not that old.
     if _WORD_SIZE != 8 and version < (3, 14):
         return False
-    return _finds_iterators(_pause_in_one_loop, 1) and _finds_iterators(_pause_in_two_loops, 2)
+    if not _finds_iterators(_pause_in_one_loop, loop_count=1):
+        return False
+    return _finds_iterators(_pause_in_two_loops, loop_count=2)
 
 
 def _finds_iterators(sample: Callable[..., None], loop_count: int) -> bool:

@@ -289,7 +289,10 @@ class ConditionMonitor(Property):
         self._in_rounds = in_rounds
 
     def on_observe(self, event: RawEvent) -> None:
-        """Store the new attribute values of a device, or that it is gone."""
+        """Store the number for a device's new attribute values, or note that it has crashed.
+
+        In an asynchronous network, this also checks the conditions.
+        """
         _, _, device, number = event
         if number == UNOBSERVED:
             self.observed.pop(device, None)

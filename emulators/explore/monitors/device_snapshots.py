@@ -46,19 +46,27 @@ class SnapshotTable:
         self.by_number: list[ValueSnapshot] = []
 
     def number_of(self, device: object) -> int:
-        """Take a snapshot of a device, and return its number."""
+        """Take a snapshot of a device, and return its number.
+
+        Raises `Unsupported` if the device cannot be inspected.
+        """
         try:
             watched_part = self._watched_part(device)
             snapshot = snapshot_of(watched_part)
             number = self._numbers[snapshot.key]
             if number == len(self.by_number):
+                # The number is new. Properties get the whole device, even if only a part counts.
                 self.by_number.append(snapshot if watched_part is device else snapshot_of(device))
         except CannotTell as reason:
             raise Unsupported(str(reason)) from None
         return number
 
     def _watched_part(self, device: object) -> object:
-        """Return the index and the watched values of a device, or else the whole device."""
+        """Return the part of a device that decides whether two of its snapshots are equal.
+
+        That is a list of its index and its `watched` attributes, or the device itself if any
+        attribute may matter.
+        """
         stored = getattr(device, "__dict__", {})
         # An attribute that is not stored may be computed from any of the others.
         if not self.watched or any(name not in stored for name in self.watched):
@@ -77,12 +85,18 @@ class SnapshotReporter:
         self._is_idle = False
 
     def outputs_before_event(self, device: object) -> list[DeviceOutput]:
-        """Return the outputs that have to come before an event of the device."""
+        """Note that the device is active, and return a `SNAPSHOT` output if it has changed.
+
+        Call this just before an event of the device, so that properties see the change first.
+        """
         self._note_activity()
         return self._report_change(device)
 
     def outputs_at_wait(self, device: object, task: Task, is_blocked: bool) -> list[DeviceOutput]:
-        """Return the outputs for a task that has run, and now waits or has ended."""
+        """Note that a task has paused or ended, and return a `SNAPSHOT` output for any change.
+
+        `is_blocked` says whether the task waits to be woken, as opposed to polling.
+        """
         outputs = self._report_change(device)
         if self._snapshots.detects_quiet:
             try:
@@ -217,7 +231,11 @@ class VisibleState:
         yield event
 
     def enter_situation(self, unread_counts: Mapping[int, int]) -> None:
-        """Set which devices are running, and how many messages are in transit to each of them."""
+        """Set up the state for a search that starts in the middle of a run.
+
+        `unread_counts` maps each running device to the number of messages in transit to it. All
+        other devices count as stopped.
+        """
         self._all_constructed = True
         if self._detects_quiet:
             self._stopped_devices = set(range(self._device_count)) - set(unread_counts)

@@ -41,7 +41,7 @@ class MissingValues:
         self._last_failure: Evaluation | None = None
 
     def add(self, evaluation: Evaluation) -> None:
-        """Count a finished evaluation."""
+        """Record which attributes an evaluation has found or missed, and whether it had a value."""
         self._found_attributes |= evaluation.found_attributes
         for name, owner in evaluation.unknown_attributes.items():
             if name not in self._owners or not is_placeholder(owner):
@@ -83,8 +83,11 @@ class MissingValues:
         return UnevaluatedCondition(ValueError(f"{prefix}: {reason}"), may_appear_later=True)
 
     def _explain_attribute(self, name: str, devices: Iterable[Device]) -> UnevaluatedCondition:
+        """Return the error for an attribute that never existed, with a similar name as a hint."""
         message = f"the condition {self._text}: nothing ever had an attribute {name!r}"
-        existing = {attribute: None for device in devices for attribute in variables_of(device)}
+        existing: dict[str, None] = {}  # an ordered set
+        for device in devices:
+            existing.update(dict.fromkeys(variables_of(device)))
         suggestion = closest_match(name, existing)
         if suggestion:
             message += f" (did you mean {suggestion.lstrip('_')}?)"
@@ -94,7 +97,10 @@ class MissingValues:
 
 
 def _describe_missing_device(node: ast.expr, evaluation: Evaluation) -> str:
-    """Return why a node such as ``devices[3]`` has no value, or "" for any other kind of node."""
+    """Explain why the expression ``device[i]`` or ``devices[i]`` has no value.
+
+    Returns "" if `node` is any other expression.
+    """
     match node:
         case ast.Subscript(ast.Name("device"), ast.Constant(int(index))):
             return f"device {index} is down"

@@ -92,10 +92,11 @@ class PropertyCaller:
         ]
 
     def is_sealed(self, judge: Property) -> bool:
-        """Return whether a property is "sealed", so that the search takes no shortcuts with it.
+        """Return whether the property `judge` is "sealed": fully isolated from the search.
 
-        It then gets copies of events, and all its attributes are compared. A property can ask for
-        this. Once devices are inspected, it applies to every user's property.
+        A sealed property gets copies of events, and all its attributes are compared. A property can
+        ask for this with its `sealed` flag. Once devices are inspected, every user's property is
+        sealed.
         """
         return judge.sealed or (self.inspects_devices and is_user_defined(judge))
 
@@ -164,10 +165,11 @@ class PropertyCaller:
                 self._abstraction.require(inspects_devices=True)
 
     def fork(self, judge: Property) -> Property:
-        """Return an independent copy of a property.
+        """Return an independent copy of the property `judge`.
 
-        A user's property is copied by its `fork` method in a guarded call. The inherited `fork` is
-        replaced by a deep snapshot if the property is sealed (see `is_sealed`).
+        A user's property is copied by its `fork` method in a guarded call. If the property is
+        sealed (see `is_sealed`) and does not override `fork`, it is copied by a deep snapshot
+        instead.
         """
         if not is_user_defined(judge):
             return judge.fork()
@@ -180,18 +182,19 @@ class PropertyCaller:
         return copied
 
     def state_key(self, judge: Property) -> Hashable:
-        """Return a key that is equal for two copies of a property if they will behave the same.
+        """Return a key that is equal for two copies of the property `judge` that will act alike.
 
-        The key comes from the property's `state` method. The inherited `state` is replaced by a
-        deep snapshot if the property is sealed (see `is_sealed`). Raises `PropertyMistake` if the
-        state is not hashable.
+        The key comes from the property's `state` method. If the property is sealed (see
+        `is_sealed`) and does not override `state`, it comes from a deep snapshot instead. Raises
+        `PropertyMistake` if the state is not hashable.
         """
         inherits_state = type(judge).state is Property.state
         if inherits_state and self.is_sealed(judge):
             return _take_snapshot(judge).key
-        state = (
-            self.call(judge, judge.state, devices={}) if is_user_defined(judge) else judge.state()
-        )
+        if is_user_defined(judge):
+            state = self.call(judge, judge.state, devices={})
+        else:
+            state = judge.state()
         try:
             hash(state)
         except TypeError as error:
@@ -242,10 +245,10 @@ def _private_keys(checker: Property) -> Hashable:
 
 
 def _external_state(checker: Property) -> dict[str, Hashable]:
-    """Return a key for each value outside its attributes in which a property could keep state.
+    """Return the state that a property could keep outside its attributes, to detect changes.
 
-    These are its class variables, and whatever its methods can reach. The result maps a name for
-    the error message to the key.
+    That state consists of its class variables and whatever its methods can reach. The result maps
+    the name of each value, as an error message shows it, to a key that changes when the value does.
     """
     values: dict[str, object] = {}
     for cls in type(checker).__mro__:

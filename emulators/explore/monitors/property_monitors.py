@@ -157,7 +157,7 @@ class PropertyMonitors:
             return successor
 
         properties, visible_state = self._fork(number)
-        for output in self._real_events(observed):
+        for output in self._convert_to_events(observed):
             events = [output] if visible_state is None else visible_state.apply_output(output)
             for event in events:
                 self._dispatch(properties, visible_state, event)
@@ -166,31 +166,36 @@ class PropertyMonitors:
         return successor
 
     def state_in_situation(self, history: Observations, unread_counts: Mapping[int, int]) -> int:
-        """Return the number of the state in which a search from a situation starts.
+        """Return the number of the monitors' state for a search that starts in mid-run.
 
-        `history` has the events that have led there. `unread_counts` has the devices that are
-        running, each with the number of messages in transit to it.
+        `history` holds the events of the run so far. `unread_counts` maps each running device to
+        the number of messages in transit to it.
         """
         properties, visible_state = self._fork(0)
-        for past in self._real_events(history):
-            events = [past] if visible_state is None else visible_state.apply_past_event(past)
+        for past_event in self._convert_to_events(history):
+            events = (
+                [past_event]
+                if visible_state is None
+                else visible_state.apply_past_event(past_event)
+            )
             for event in events:
                 self._dispatch(properties, visible_state, event)
         if visible_state is not None:
             visible_state.enter_situation(unread_counts)
-        # A property's `state` may leave out what cannot change during a search, such as whether the
-        # run is live. So no later state may be taken for the one before the history.
+        # Forget the key of state 0, so that no later state is merged with it. The history may have
+        # changed something that a property's `state` omits, such as whether the run is live.
         self._numbers = {key: number for key, number in self._numbers.items() if number != 0}
         return self._add_successor(0, history, properties, visible_state)
 
     def _fork(self, number: int) -> tuple[list[Property], VisibleState | None]:
-        """Return copies of both parts of a state, which the caller may change."""
+        """Return copies of the properties and the visible state that make up state `number`."""
         visible_state = self._visible_states[number]
         return self.fork_properties(number), None if visible_state is None else visible_state.fork()
 
-    def _real_events(self, observed: Observations) -> Iterator[RawEvent]:
+    def _convert_to_events(self, observed: Observations) -> Iterator[RawEvent]:
+        """Yield the observations as the events of an ordinary run, each with a time of 0."""
         for kind, device, subject in observed:
-            yield kind, 0, device, self._real_subject(kind, device, subject)
+            yield kind, 0, device, self._convert_subject(kind, device, subject)
 
     def _add_successor(
         self,
@@ -199,7 +204,11 @@ class PropertyMonitors:
         properties: list[Property],
         visible_state: VisibleState | None,
     ) -> int:
-        """Return the number of the state that results if state `number` handles these events."""
+        """Store the state that consists of `properties` and `visible_state`, and return its number.
+
+        The caller has reached it from state `number` by the `observed` events. If the state is new,
+        that is recorded as its origin.
+        """
         self.vacuity.update_after_events(properties)
         successor = self._number_of(properties, visible_state)
         if successor == len(self.origins):  # The state is new.
@@ -252,7 +261,7 @@ class PropertyMonitors:
             ]
         return doubts
 
-    def _real_subject(self, kind: str, device: int, subject: Any) -> Any:
+    def _convert_subject(self, kind: str, device: int, subject: Any) -> Any:
         """Convert the subject of an observation to what the event has in an ordinary run."""
         if isinstance(subject, UnhashableSubject):
             return subject.value
@@ -308,7 +317,10 @@ def _kinds_handled_by(properties: list[Property]) -> set[str]:
 
 
 def _watched_attributes(properties: list[Property]) -> tuple[str, ...]:
-    """Return the only attributes of devices that the properties read, or () for all of them."""
+    """Return the names of the device attributes that users' properties declare they read.
+
+    The result is empty if some property declares none, and so may read any attribute.
+    """
     readers = [checker for checker in properties if is_user_defined(checker)]
     if not all(checker.watches for checker in readers):
         return ()

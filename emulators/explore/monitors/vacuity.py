@@ -43,13 +43,13 @@ class VacuityTracker:
         }
 
     def update_after_events(self, copies: list[Property]) -> None:
-        """Inspect the copies of the properties that have just handled some events."""
+        """Note which of the properties in `copies` have had something to check after an event."""
         for checker in copies:
             if checker.name in self._unchecked and checker.name not in self._known_only_at_end:
                 self._inspect(checker, devices={})
 
     def update_at_end(self, judge: Property, devices: Mapping[int, Any]) -> None:
-        """Inspect the copy of a property that has just seen the end of a run."""
+        """Note whether the property `judge` has had something to check by the end of a run."""
         if judge.name in self._unchecked:
             self._inspect(judge, devices)
 
@@ -70,7 +70,7 @@ class VacuityTracker:
         )
 
     def reasons(self) -> dict[str, str]:
-        """Return the names of the vacuous properties, each with why it had nothing to check."""
+        """Return, by name, why each property that is still unchecked had nothing to check."""
         reasons = {}
         for name, checker in self._unchecked.items():
             reason = self._reasons[name]
@@ -90,7 +90,10 @@ def _vacuity_reason(checker: Property, devices: Mapping[int, Any]) -> str:
 
 
 def always_exempt_devices(judge: Property) -> Mapping[int, str]:
-    """Return the devices that a property skips in every run of a search, each with the reason."""
+    """Return the devices that the property `judge` skips in every run, each with the reason.
+
+    The result is empty if the property cannot tell without a finished run.
+    """
     try:
         return dict(call_guarded(judge, judge.exempt, {}))
     except (PropertyMistake, CannotTell):

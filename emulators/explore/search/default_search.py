@@ -83,13 +83,14 @@ def run_default_search(
     if options.goals or options.guiding_conditions() or options.depth is not None:
         return search(options)
 
-    first = search(_options_for_turn(options, FIRST_SEARCH_STATES))
-    is_unfinished = first.verdict == UNKNOWN or first.stop_reason in ("states", "work", "time")
-    if first.interrupted or not is_unfinished:
-        return first
+    first_answer = search(_options_for_turn(options, FIRST_SEARCH_STATES))
+    is_inconclusive = first_answer.verdict == UNKNOWN
+    has_hit_limit = first_answer.stop_reason in ("states", "work", "time")
+    if first_answer.interrupted or not (is_inconclusive or has_hit_limit):
+        return first_answer
 
-    runs = _RandomRuns(options, run_config(), progress, is_last_resort=first.verdict == UNKNOWN)
-    answer = first
+    runs = _RandomRuns(options, run_config(), progress, is_last_resort=is_inconclusive)
+    answer = first_answer
     while _deserves_another_turn(answer, options):
         runs.try_up_to(max(FIRST_RANDOM_MOVES, _work_in_moves(answer)), answer.states)
         if runs.are_finished:
@@ -105,11 +106,11 @@ def run_default_search(
         answer = replace(
             answer, stop_reason="interrupted", because=["interrupted", *answer.because]
         )
-    elif first.verdict == BOUNDED and _can_search_further(answer, options):
-        full = search(options)
+    elif first_answer.verdict == BOUNDED and _can_search_further(answer, options):
+        full_answer = search(options)
         # A turn that ran out of time cannot be continued, so this search may have got less far.
-        if full.stop_reason != "time" or full.states >= answer.states:
-            answer = full
+        if full_answer.stop_reason != "time" or full_answer.states >= answer.states:
+            answer = full_answer
     return runs.with_statistics(answer)
 
 
@@ -121,7 +122,7 @@ def _options_for_turn(options: SearchOptions, states: int) -> SearchOptions:
 
 
 def _can_search_further(answer: ExploreAnswer, options: SearchOptions) -> bool:
-    """Return whether a search has stopped at the limit of its turn, and not at the user's."""
+    """Return whether a search was stopped by the limits of its turn, and has states left to use."""
     has_states_left = options.states is None or answer.states < options.states
     return answer.stop_reason in ("states", "time") and has_states_left
 
@@ -137,8 +138,8 @@ def _deserves_another_turn(answer: ExploreAnswer, options: SearchOptions) -> boo
 
 def _work_in_moves(answer: ExploreAnswer) -> int:
     """Estimate how many moves of random runs take as long as a search has taken so far."""
-    # A step of a device costs about the same in a search as in a run. What the answer calls its
-    # moves are transitions, which are only looked up in a table.
+    # A step of a device costs about the same in a search as in a run. `answer.moves` counts
+    # transitions, which are much cheaper because they are only looked up in a table.
     return answer.steps + answer.moves // _TRANSITIONS_PER_MOVE
 
 
@@ -222,7 +223,7 @@ class _RandomRuns:
         try:
             with optimized_for_many_runs():
                 while self._moves_spent < total_moves and not self.are_finished:
-                    self._try_one(states)
+                    self._try_next_run(states)
                     collect_garbage_between_runs()
                     self._seconds_left = deadline - time.monotonic()
         except EndOfSchedule:  # the budget ran out while the devices were being constructed
@@ -230,7 +231,11 @@ class _RandomRuns:
         except KeyboardInterrupt:
             self.were_interrupted = True
 
-    def _try_one(self, states: int) -> None:
+    def _try_next_run(self, states: int) -> None:
+        """Carry out one random run, store it if it has a violation, and update the statistics.
+
+        `states` is how far the search has got, and is only passed on to the progress callback.
+        """
         options = self._options
         policy = RandomPolicy(self._config, self._run_count, options.timeouts, options.timers)
         run = ScheduledRun(self._config, self._checks, policy, program=self._program)
@@ -249,7 +254,11 @@ class _RandomRuns:
         self._report_progress(states, moves_per_run, self._run_count)
 
     def with_statistics(self, answer: ExploreAnswer) -> ExploreAnswer:
-        """Return the answer of a search with the counts of these runs, which it calls *walks*."""
+        """Return a copy of a search's answer that also accounts for these random runs.
+
+        The answer calls the runs *walks*. A condition that one of them has evaluated no longer
+        counts as unevaluated.
+        """
         unevaluated = dict(answer.unevaluated)
         for condition in self._checks.conditions:
             if condition.missing_values.is_evaluated:  # A run gets further than the search.
@@ -289,7 +298,9 @@ class RandomPolicy(SchedulingPolicy):
         self._allows_early_timeouts = timeouts
         self._max_timeouts = timers
         self._timeout_counts: Counter[int] = Counter()  # by device
-        is_patient = timers != 0 and (timeouts or (number + 1) % _RUNS_PER_PATIENT_RUN == 0)
+        # A patient run lets idle devices keep polling, so that they can count up to a timeout.
+        is_due_for_patience = (number + 1) % _RUNS_PER_PATIENT_RUN == 0
+        is_patient = timers != 0 and (timeouts or is_due_for_patience)
         self._skips_idling = config.takeover is not None and not is_patient
         self._idle_moves: Counter[int] = Counter()  # by device
         self._messages_sent = 0
@@ -330,53 +341,70 @@ class RandomPolicy(SchedulingPolicy):
         return super().decide(count)
 
     def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
-        """Draw the next action by weight and return its index, or end a run that is too long.
+        """Draw the next action by weight, and return its index in `menu`.
 
-        If `count` exceeds the length of `menu`, the index ``len(menu)`` is allowed too, and means
-        that no fault happens.
+        `count` is the number of valid answers. It exceeds the length of the menu if only faults are
+        possible, and the answer ``len(menu)`` then declines them all.
+
+        Raises `EndOfSchedule` if the run has reached its length, or has no allowed action left.
         """
         if self.moves >= self._max_moves:
             raise EndOfSchedule
         self.moves += 1
-        if count > len(menu) and self._rng.random() < _NO_FAULT_PROBABILITY:
+        may_decline_faults = count > len(menu)
+        if may_decline_faults and self._rng.random() < _NO_FAULT_PROBABILITY:
             return len(menu)
         if self._rng.random() < self._redraw_probability:
             self._speeds.clear()
-        weights = [self._weight_of(action) for action in menu]
+        weights = [self._compute_weight(action) for action in menu]
         timeouts = set(self.emulator.timing.enabled_timeouts())
-        excluded = self._timeouts_beyond_limit(timeouts)
-        if self._skips_idling:
-            excluded |= self._idle_actions(menu) - timeouts
-        if not self._allows_early_timeouts and _can_act_without(timeouts | excluded, menu):
-            excluded |= timeouts
+        excluded = self._find_excluded_actions(menu, timeouts)
         if excluded:
-            weights = _without(excluded, weights, menu)
+            weights = _zero_excluded_weights(excluded, weights, menu)
             if not any(weights):
                 raise EndOfSchedule
         [index] = self._rng.choices(range(len(menu)), weights)
         self._count_move(menu[index], is_timeout=menu[index] in timeouts)
         return index
 
+    def _find_excluded_actions(
+        self, menu: Sequence[EnabledAction], timeouts: set[EnabledAction]
+    ) -> set[EnabledAction]:
+        """Return the actions in `menu` that this run must not take now.
+
+        These are timeouts beyond the limit, timeouts that would expire too early, and the polling
+        of idle devices if the run skips that. `timeouts` holds all timeouts on the menu.
+        """
+        excluded = self._timeouts_beyond_limit(timeouts)
+        if self._skips_idling:
+            excluded |= self._idle_actions(menu) - timeouts
+        if not self._allows_early_timeouts and _can_act_without(timeouts | excluded, menu):
+            excluded |= timeouts
+        return excluded
+
     def _timeouts_beyond_limit(self, timeouts: set[EnabledAction]) -> set[EnabledAction]:
+        """Return the timeouts of the devices that have already timed out as often as allowed."""
         limit = self._max_timeouts
         if limit is None:
             return set()
         return {action for action in timeouts if self._timeout_counts[action.device] >= limit}
 
     def _idle_actions(self, menu: Sequence[EnabledAction]) -> set[EnabledAction]:
-        """Return the actions of devices that have had nothing to send or receive for a while."""
+        """Return the waits and empty polls of devices that have not sent or received for a while.
+
+        This first resets the idle count of the device that moved last, if it has sent a message.
+        """
         if self.emulator.sent != self._messages_sent:  # The device of the last move has sent.
             self._messages_sent = self.emulator.sent
             del self._idle_moves[self.steps[-1].device]
         receivers = {action.device for action in menu if action.kind == "message"}
         idle_actions = set()
         for action in menu:
-            if (
-                action.kind not in ("go", "nothing")
-                or self._idle_moves[action.device] < _IDLE_MOVES
-            ):
+            is_wait_or_poll = action.kind in ("go", "nothing")
+            if not is_wait_or_poll or self._idle_moves[action.device] < _IDLE_MOVES:
                 continue
-            # A device with a message in transit has to go on until it can receive that.
+            # A device with a message in transit must keep moving until it can receive the message.
+            # Once it can, a poll that finds nothing is pointless.
             is_needless_poll = action.kind == "nothing" and action.device in receivers
             if is_needless_poll or not self.emulator.ports[action.device].inbox:
                 idle_actions.add(action)
@@ -391,20 +419,20 @@ class RandomPolicy(SchedulingPolicy):
         else:
             self._idle_moves[action.device] = 0
 
-    def _weight_of(self, action: EnabledAction) -> float:
+    def _compute_weight(self, action: EnabledAction) -> float:
         """Return the relative probability of an action, from the speeds of all that it involves."""
         kind, device, _, serial = action
         if kind in FAULT_STEP_KINDS:
             return self._fault_weight
-        device_speed = self._speed_of("device", device)
+        device_speed = self._draw_speed_once("device", device)
         if kind != "message":
             return device_speed * self._non_delivery_weight
-        sender = _sender_of(serial, self.emulator.ports[device].inbox)
-        message_speed = self._speed_of("message", serial)
-        channel_speed = self._speed_of("channel", (sender, device))
+        sender = _find_sender(serial, self.emulator.ports[device].inbox)
+        message_speed = self._draw_speed_once("message", serial)
+        channel_speed = self._draw_speed_once("channel", (sender, device))
         return device_speed * message_speed * channel_speed
 
-    def _speed_of(self, category: str, identity: Any) -> float:
+    def _draw_speed_once(self, category: str, identity: Any) -> float:
         """Return the speed of a device, channel or message: 1, or much less if it is slow.
 
         Whether it is slow is drawn on first use.
@@ -416,7 +444,10 @@ class RandomPolicy(SchedulingPolicy):
         return self._speeds[key]
 
     def should_stop_device(self, stop: str, sends: int) -> bool:
-        """Draw whether a device crashes or restarts at this send, which it rarely does."""
+        """Draw whether a device crashes or restarts at this send, which it rarely does.
+
+        The probability is the same at every send, so `stop` and `sends` are not needed.
+        """
         return self._rng.random() < self._stop_at_send_probability
 
     def draw(self, count: int) -> int:
@@ -424,7 +455,7 @@ class RandomPolicy(SchedulingPolicy):
         return int(self._rng.random() * count)
 
 
-def _sender_of(serial: int, inbox: Iterable[RawEnvelope]) -> int:
+def _find_sender(serial: int, inbox: Iterable[RawEnvelope]) -> int:
     """Return the sender of the message with this serial number, which must be in the inbox."""
     for envelope in inbox:
         if envelope[SERIAL] == serial:
@@ -433,11 +464,11 @@ def _sender_of(serial: int, inbox: Iterable[RawEnvelope]) -> int:
 
 
 def _can_act_without(actions: Collection[EnabledAction], menu: Sequence[EnabledAction]) -> bool:
-    """Return whether anything but these actions and faults can happen."""
+    """Return whether `menu` has an action that is neither a fault nor one of `actions`."""
     return any(action not in actions and action.kind not in FAULT_STEP_KINDS for action in menu)
 
 
-def _without(
+def _zero_excluded_weights(
     excluded: Collection[EnabledAction], weights: list[float], menu: Sequence[EnabledAction]
 ) -> list[float]:
     """Return the weights of the actions in `menu`, with those of the `excluded` ones set to 0."""

@@ -113,7 +113,7 @@ class TransitionSystem:
         return self.automata[index].inspect(state).device
 
     def sample_devices(self) -> list[Any]:
-        """Return each device in some state that it has had, for reading only."""
+        """Return each device in some state, for reading only. Any that never ran is omitted."""
         devices = [automaton.sample_device() for automaton in self.automata]
         return [device for device in devices if device is not None]
 
@@ -150,9 +150,11 @@ class TransitionSystem:
         if first_index == self.devices:
             yield []
             return
-        for first in self.automata[first_index].construction_transitions(shared):
-            for rest in self._ways_to_construct_in_order(first_index + 1, first.shared_state):
-                yield [first, *rest]
+        for construction in self.automata[first_index].construction_transitions(shared):
+            for later_constructions in self._ways_to_construct_in_order(
+                first_index + 1, construction.shared_state
+            ):
+                yield [construction, *later_constructions]
 
     def _state_after_construction(self, path: list[Transition]) -> GlobalState:
         """Return the global state after one construction transition of each device."""
@@ -252,7 +254,10 @@ class TransitionSystem:
         return unpack_state(number, self.devices + self.extra_fields)
 
     def expand(self, state: GlobalState) -> tuple[list[GlobalState], bool]:
-        """Return the successors of a state, and whether it is quiescent: only faults can happen."""
+        """Return the successors of a state, and whether the state is quiescent.
+
+        A state is quiescent if nothing but a fault can change it.
+        """
         successors = self.table.successors(pack_state(state))
         return list(map(self.unpack, successors)), self.table.was_quiescent
 

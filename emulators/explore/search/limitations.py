@@ -42,6 +42,7 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
 
 
 def _describe_bounds_of_each_device(system: TransitionSystem) -> Iterator[str]:
+    """Yield a sentence for each device whose internal steps or batches were not all explored."""
     for index, local_states in enumerate(system.local_states):
         reason = system.automata[index].opaque_reason
         if local_states.truncated_states and reason:
@@ -61,7 +62,11 @@ def _describe_bounds_of_each_device(system: TransitionSystem) -> Iterator[str]:
 
 
 def has_gaps(system: TransitionSystem) -> bool:
-    """Return whether the search has skipped behavior of the devices that nobody has ruled out."""
+    """Return whether the search has simplified or skipped some behavior of the devices.
+
+    Such a search is not complete, even if it has visited all of its states. Limits that the user
+    has set, such as the number of timeouts, are not gaps.
+    """
     if _has_truncated_draw(system) or _has_drawn_float(system):
         return True
     if _has_simplified_clock(system) or _has_slept_in_round(system):
@@ -83,7 +88,11 @@ def _has_simplified_clock(system: TransitionSystem) -> bool:
 
 
 def _has_assumed_order_of_timers(system: TransitionSystem) -> bool:
-    """Return whether a timer has overtaken an older one, which a slow message might prevent."""
+    """Return whether the search has fixed an order of timers that could differ in a real run.
+
+    A new timer may be due before an older one by the device's local clock. If a message had been
+    slow, the older timer might have fired first.
+    """
     if system.program.max_timeouts == 0:
         return False
     return any(automaton.has_reordered_timers for automaton in system.automata)
@@ -94,6 +103,7 @@ def _has_slept_in_round(system: TransitionSystem) -> bool:
 
 
 def _has_reached_timeout_limit(system: TransitionSystem) -> bool:
+    """Return whether the limit on timeouts has kept some timer or timeout from expiring."""
     return any(
         state.is_kept_from_timing_out
         for automaton in system.automata

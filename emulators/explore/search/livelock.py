@@ -37,10 +37,12 @@ _Paths = dict[GlobalState, list[Transition]]
 def find_livelock(
     judge: StateChecker, look: Callable[[int], object]
 ) -> tuple[list[Transition], Violation] | None:
-    """Return a path into a livelock and once around it, together with the violation; or None.
+    """Look for a livelock, and return a path that shows it together with the violation.
 
-    `judge` is the checker of a completed search. `look` is called with the number of states
-    visited so far, to show progress.
+    The path leads into the cycle and once around it. Returns None if there is no livelock.
+
+    `judge` is the checker of a completed search. `look` is a progress callback, which is called
+    with the number of states visited so far.
     """
     system = judge.system
     graph = _build_state_graph(system, look)
@@ -50,7 +52,7 @@ def find_livelock(
             entry = next(state for state in graph if state in cycle)
             lap = _lap_around(cycle, entry)
             approach = _shortest_path(graph, system.construction_paths, entry)
-            return approach + lap, _describe_livelock(starving, lap)
+            return approach + lap, _build_livelock_violation(starving, lap)
     return None
 
 
@@ -88,7 +90,7 @@ def _starving_devices(checker: StateChecker, cycle: StateGraph) -> list[int]:
     return starving
 
 
-def _describe_livelock(starving: list[int], lap: list[Transition]) -> Violation:
+def _build_livelock_violation(starving: list[int], lap: list[Transition]) -> Violation:
     """Return the violation in which the `starving` devices wait while `lap` is repeated."""
     moving = {transition.device for transition in lap}
     reason = (
@@ -105,12 +107,14 @@ def _fair_components(graph: StateGraph) -> Iterator[StateGraph]:
     while pending:
         for component in _components_without_progress(graph, pending.pop()):
             subgraph = _subgraph_without_progress(graph, component)
-            taken_actions = _actions_of(edge for edges in subgraph.values() for edge in edges)
+            taken_actions = _collect_actions(edge for edges in subgraph.values() for edge in edges)
             if not taken_actions:  # a single state without a cycle
                 continue
             # Revisiting a state forever is unfair if it enables an action that is never taken.
             fair_states = {
-                state for state in component if _actions_of(graph[state]) <= taken_actions
+                state
+                for state in component
+                if _collect_actions(graph[state]).issubset(taken_actions)
             }
             if fair_states == component:
                 yield subgraph
@@ -147,7 +151,7 @@ def _makes_progress(transition: Transition) -> bool:
     return any(output.kind in _PROGRESS_KINDS for output in transition.outputs)
 
 
-def _actions_of(edges: Iterable[Edge]) -> set[tuple[int, Any]]:
+def _collect_actions(edges: Iterable[Edge]) -> set[tuple[int, Any]]:
     """Return the actions on some edges, which a fair schedule may not postpone forever.
 
     The action ``(device, None)`` means that a device takes any step, and ``(device, message)``
@@ -186,14 +190,21 @@ def _path_through_move_of(
 
 
 def _shortest_path(graph: StateGraph, starts: _Paths, goal: GlobalState) -> list[Transition]:
-    """Return the path to one of `starts`, extended by as few edges as possible to reach `goal`."""
+    """Return a path to `goal` that passes through one of `starts`.
+
+    `starts` maps states to the paths that lead to them. The result is one of these paths, extended
+    by as few edges as possible. The goal must be reachable.
+    """
     return next(path for state, path in _breadth_first_paths(graph, starts) if state == goal)
 
 
 def _breadth_first_paths(
     graph: StateGraph, starts: _Paths
 ) -> Iterator[tuple[GlobalState, list[Transition]]]:
-    """Yield each state that `starts` can reach, with a path that extends the path of its start."""
+    """Yield each state that is reachable from `starts`, nearest first, with a path to it.
+
+    `starts` maps states to the paths that lead to them, and each yielded path begins with one.
+    """
     seen = set(starts)
     queue = deque(starts.items())
     while queue:

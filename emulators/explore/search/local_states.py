@@ -242,7 +242,10 @@ class LocalStates:
         return enabled
 
     def _deferred_timeout_steps(self, local: int, shared: int) -> list[_EnabledStep]:
-        """Return the steps in which a timer or timeout expires, unless a message can come first."""
+        """Return the steps in which a timer or timeout expires, each with the unchanged inbox.
+
+        The list is empty if the device can receive a message instead, because that comes first.
+        """
         state, inbox = self.contents[local]
         steps = self.automaton.timeout_steps(state)
         if not steps:
@@ -292,16 +295,16 @@ class LocalStates:
         state, _ = self.contents[local]
         by_effect: dict[Any, Transition] = {}
         for step, inbox in steps:
-            for start in self.automaton.joined_transitions(state, step, shared):
-                if self._counts_toward_timeout(step, start):
+            for beginning in self.automaton.joined_transitions(state, step, shared):
+                if self._counts_toward_timeout(step, beginning):
                     self.program.abstraction.require(counts_empty_polls=True)
                     self.stopped_counts.add(local)
                     continue
                 completions: Iterable[PartialTransition]
-                if self.is_complete(start, inbox):
-                    completions = [(start, inbox)]
+                if self.is_complete(beginning, inbox):
+                    completions = [(beginning, inbox)]
                 else:
-                    completions = self.complete_transitions([(start, inbox)])
+                    completions = self.complete_transitions([(beginning, inbox)])
                 for completed, rest in completions:
                     transition = self.with_inbox(completed, rest)
                     by_effect.setdefault(_effect_of(transition), transition)
@@ -309,10 +312,10 @@ class LocalStates:
         return [transition for transition in transitions if transition.has_effect(local, shared)]
 
     def _counts_toward_timeout(self, step: ScheduleStep, transition: Transition) -> bool:
-        """Return whether a step counts empty polls, in a search that allows no timeouts.
+        """Return whether a step only counts empty polls, in a search that allows no timeouts.
 
-        Such a count is a timeout in disguise, and each of its values would be another state. It
-        shows in that a second empty poll in a row still leads to a state that is new.
+        Such a count is a timeout in disguise, and each of its values would be another state. A
+        device is taken to count if a second empty poll in a row still leads it to a new state.
         """
         if self.program.max_timeouts != 0 or self.program.synchronous:
             return False
@@ -395,8 +398,9 @@ class LocalStates:
     ) -> list[Transition]:
         """Return a path into each dead end, where the device can never do anything visible again.
 
-        `closure` maps the states that internal steps reach to the paths there. `sources` are those
-        with a visible transition. If there are none, the device is in a dead end already.
+        `closure` maps each state that internal steps reach to the path there. `sources` are the
+        states of the closure that have a visible transition. If there are none, the device is in a
+        dead end already, and needs no path.
         """
         if not sources or len(sources) == len(closure):
             return []
@@ -425,7 +429,8 @@ class LocalStates:
     def _covering_transitions(self, group: list[Transition]) -> list[Transition]:
         """Reduce a group of transitions with the same visible effect to those that are needed.
 
-        A transition is not needed if internal steps lead to its target from a picked one's target.
+        One transition covers another if internal steps lead from the first one's target to the
+        second one's target. The covered transition is dropped.
         """
         if len(group) == 1:
             return group
@@ -483,7 +488,8 @@ class LocalStates:
     def _implied_states(self, local: int) -> dict[int, Transition]:
         """Return the local states that `local` stands for in this search, with a path to each.
 
-        A reduced search postpones internal steps, so `local` stands for all that those can reach.
+        A reduced search postpones internal steps, so `local` stands for every state that internal
+        steps can reach. In any other search, it stands only for itself.
         """
         if self.program.reduced:
             return self._internal_closure(local)
@@ -540,13 +546,17 @@ class LocalStates:
         while self._counting_steps < MAX_COUNTING_STEPS or len(path.steps) < _MIN_STEPS_PER_COUNT:
             self.automaton.check_deadline()
             executed_before = self.automaton.executed_steps
-            options = self.unreduced_transitions(path.target, _INITIAL_SHARED)
+            next_transitions = self.unreduced_transitions(path.target, _INITIAL_SHARED)
             self._counting_steps += self.automaton.executed_steps - executed_before
 
-            visible = [option for option in options if self._is_visible(option)]
+            visible = [
+                transition for transition in next_transitions if self._is_visible(transition)
+            ]
             if visible:
-                return [path.then(option) for option in visible]
-            unvisited = [option for option in options if option.target not in visited]
+                return [path.then(transition) for transition in visible]
+            unvisited = [
+                transition for transition in next_transitions if transition.target not in visited
+            ]
             if not unvisited:
                 self._internal_closure(path.target)  # updates `truncated_states`
                 return [] if path.target in self.truncated_states else [path]
@@ -572,7 +582,11 @@ class LocalStates:
             yield from self._permanent_crashes(own, shared)
 
     def _channel_faults(self, local: int, faults_left: Faults, shared: int) -> Iterator[Transition]:
-        """Yield a transition for each message in the inbox that may be lost or duplicated."""
+        """Yield a transition for each message to this device that may be lost or duplicated.
+
+        Those are the messages in its inbox. If the search starts in the middle of a run, a message
+        that the device received before that point may be duplicated too.
+        """
         scope = self.program.fault_scope
         state, inbox = self.contents[local]
 
@@ -602,22 +616,33 @@ class LocalStates:
     def _permanent_crashes(
         self, transitions: Iterable[Transition], shared: int
     ) -> Iterator[Transition]:
-        """Yield the ways to crash for good: right now, or at a send in one of `transitions`."""
+        """Yield the transitions in which the device crashes and stays down.
+
+        It may crash immediately, or just before any send in one of its ordinary `transitions`.
+        `shared` is the number that stands for the values of the shared variables.
+        """
         step = ScheduleStep("crash", self.index)
         outputs = [_CRASH_OUTPUT, _GONE_OUTPUT]
-        yield self.with_inbox(self.automaton.build_transition(ABSENT, shared, [step], outputs), ())
+        immediate_crash = self.automaton.build_transition(ABSENT, shared, [step], outputs)
+        yield self.with_inbox(immediate_crash, inbox=())
         for transition in transitions:
             send_indices = [
                 index for index, output in enumerate(transition.outputs) if output.kind == "send"
             ]
-            # A crash before the first send looks like a crash right now, if nothing is seen before.
+            # Skip the crash at the first send, unless a monitor observes an earlier output. Nobody
+            # could tell it from the immediate crash above.
             if send_indices and not self._is_observed(transition.outputs[: send_indices[0]]):
                 send_indices = send_indices[1:]
             for index in send_indices:
-                yield self.with_inbox(self._cut_at_send(transition, index, "crash", shared), ())
+                crash = self._cut_at_send(transition, index, "crash", shared)
+                yield self.with_inbox(crash, inbox=())
 
     def _is_observed(self, outputs: Iterable[DeviceOutput]) -> bool:
-        """Return whether a monitor can tell that the device has got as far as these outputs."""
+        """Return whether a monitor may observe any of these outputs.
+
+        If properties inspect the devices, any progress may be visible, so the result is always
+        True.
+        """
         if self.program.snapshots is not None:
             return True
         observed_kinds = self.automaton.monitors.observed_kinds

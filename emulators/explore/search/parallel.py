@@ -115,6 +115,7 @@ class _WorkerConnection:
 
 @contextmanager
 def _stop_search_if_worker_is_gone() -> Iterator[None]:
+    """Turn the error from a closed pipe to a worker into `SearchStopped`."""
     try:
         yield
     except (EOFError, OSError):
@@ -162,7 +163,10 @@ class ParallelSearch(SearchStrategy):
                 self._store_path_to(violating_state)
 
     def _distribute_initial_states(self) -> int | None:
-        """Send the initial states to their owners. Stop at a violating one, and return it."""
+        """Send each initial state to the worker that owns it.
+
+        Returns the first initial state that violates a property, packed, or None if none does.
+        """
         parents_by_worker: list[dict[int, int]] = [{} for _ in self.workers]
         violating_state = None
         for state in self.system.initial_states():
@@ -193,7 +197,10 @@ class ParallelSearch(SearchStrategy):
                 return self._first_violating(violating_states, quiescent=False)
 
     def _check_last_level(self) -> int:
-        """Return a state at the depth limit in which a run ends badly, or raise `SearchStopped`."""
+        """Check the states at the depth limit for violations at the end of a run, such as deadlock.
+
+        Returns the first violating state. Raises `SearchStopped` if there is none.
+        """
         counts_within_limit = (self.result.states, self.result.transitions)
         self._expand_level()  # Only the successors of a state show whether a run ends there.
         self.result.states, self.result.transitions = counts_within_limit
@@ -270,6 +277,7 @@ class ParallelSearch(SearchStrategy):
 
 
 def _refuse_to_compute(entry: TableKey) -> NoReturn:
+    """Stand in for the function that computes table entries, which a worker must never call."""
     raise AssertionError(f"only the main process can compute the table entry {entry}")
 
 

@@ -103,9 +103,10 @@ class RoundLocalStates(LocalStates):
         return turns
 
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
-        """Return whether the turn `one` is over: the device can do no more in this round.
+        """Return whether the turn `one` is over, so that the device can do no more in this round.
 
-        Raises `Unsupported` if the device listens for messages in a program that reads the clock.
+        `inbox` holds the messages that have arrived and are still unread. Raises `Unsupported` if
+        the device listens for messages in a program that reads the clock.
         """
         request = self._request_in(one.device_state)
         if request != LISTEN:

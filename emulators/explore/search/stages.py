@@ -35,7 +35,12 @@ class StageFilter:
         """For each stage reached so far, the moves in which a run without faults must reach it."""
 
     def filter_level(self, frontier: list[int], moves: int) -> list[int]:
-        """Return the packed states of a level to continue from. `moves` is the level's depth."""
+        """Return the packed states in `frontier` from which the search should continue.
+
+        `moves` is the depth of this level. A stage that is reached for the first time gets its move
+        limit here. A state is kept if it has reached every such stage, or still has moves left to
+        reach its next one.
+        """
         if not self._stages:
             return frontier
         stage_counts = [self._count_stages(state) for state in frontier]

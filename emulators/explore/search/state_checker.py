@@ -77,12 +77,13 @@ class StateChecker:
         """Return whether a state is quiescent only because the search limits the timeouts."""
         if self.system.program.max_timeouts is None:
             return False
-        return any(
-            local_states.device_state(path.target).is_kept_from_timing_out
-            or path.target in local_states.stopped_counts
-            for local_states in self.system.local_states
-            for path in local_states.paths_to_quiescence(state[local_states.index])
-        )
+        for local_states in self.system.local_states:
+            for path in local_states.paths_to_quiescence(state[local_states.index]):
+                if local_states.device_state(path.target).is_kept_from_timing_out:
+                    return True
+                if path.target in local_states.stopped_counts:  # It would count up to a timeout.
+                    return True
+        return False
 
     def _property_violated_at_end(self, state: GlobalState, final_paths: _FinalPaths) -> str:
         """Return the name of the first property that a finished run violates, or ""."""
@@ -101,7 +102,10 @@ class StateChecker:
         )
 
     def _note_endless_count(self, name: str, counting_devices: list[int]) -> None:
-        """Record as the first `doubt` that a violation depends on a loop whose end is unknown."""
+        """Set `doubt`, unless it is set already, because a possible violation cannot be confirmed.
+
+        The property `name` is violated only if the loops of the `counting_devices` never end.
+        """
         if self.doubt:
             return
         outcome = "there is a deadlock" if name == "deadlock" else describe_violated(name)
@@ -143,8 +147,10 @@ class StateChecker:
     def _stuck_devices(self, name: str, state: GlobalState) -> _FinalPaths:
         """Return the devices that violate the check `name`, ``deadlock`` or ``termination``.
 
-        A device that keeps polling for messages may be acting as a server. So it does not count
-        as deadlocked, unless no message was sent at all. Declared servers are never stuck.
+        Each device is mapped to the internal steps that lead it to where it is stuck.
+
+        A device that keeps polling for messages may be acting as a server. So it does not count as
+        deadlocked, unless no message was sent at all. Declared servers are never stuck.
         """
         must_end = name == "termination" or self._no_device_has_sent
         stuck: _FinalPaths = {}
@@ -154,7 +160,7 @@ class StateChecker:
             for path in local_states.paths_to_quiescence(state[device]):
                 final_state = local_states.device_state(path.target)
                 fails_to_end = must_end and not final_state.has_ended
-                is_stuck = name == "deadlock" and _waits_in_vain(self.system, final_state)
+                is_stuck = name == "deadlock" and _is_blocked(self.system, final_state)
                 if fails_to_end or is_stuck:
                     stuck[device] = path
                     break
@@ -226,7 +232,7 @@ class StateChecker:
         The violation is None if a monitor has found it, because the replay describes it better.
         """
         if name == CAN_FINISH:
-            return self._describe_inability_to_finish(state), []
+            return self._build_can_finish_violation(state), []
         if state[MONITOR_FIELD] in self.system.monitors.violations:
             return None, []
         final_paths = self._final_paths(state)
@@ -234,9 +240,9 @@ class StateChecker:
             return self._violation_at_end(state, final_paths), list(final_paths.values())
         stuck = self._stuck_devices(name, state)
         final_paths.update(stuck)
-        return self._describe_stuck_devices(name, list(stuck)), list(final_paths.values())
+        return self._build_stuck_violation(name, list(stuck)), list(final_paths.values())
 
-    def _describe_inability_to_finish(self, state: GlobalState) -> Violation:
+    def _build_can_finish_violation(self, state: GlobalState) -> Violation:
         """Return the violation of ``can_finish``, naming the devices that cannot finish."""
         culprits = self._unfinished_workers(state)
         goal = "enter the critical section"
@@ -251,7 +257,7 @@ class StateChecker:
         about = tuple(subjects.device(device) for device in culprits)
         return Violation(CAN_FINISH, GRAPH_CHECKS[CAN_FINISH], reason, about=about)
 
-    def _describe_stuck_devices(self, name: str, stuck: list[int]) -> Violation:
+    def _build_stuck_violation(self, name: str, stuck: list[int]) -> Violation:
         """Return the violation of ``deadlock`` or ``termination`` by the `stuck` devices."""
         about = []
         if name == "deadlock":
@@ -283,7 +289,7 @@ _ADVERTISED_MEMBERS = ("devices", "ids", "standing", "deadlocked")
 """The members of `_FinalRun` that are suggested to a property that asks for a missing one."""
 
 
-def _waits_in_vain(system: TransitionSystem, state: AutomatonState) -> bool:
+def _is_blocked(system: TransitionSystem, state: AutomatonState) -> bool:
     """Return whether a device in this state is deadlocked if nothing more happens."""
     if system.situation is not None and system.situation.awaits_requests:
         return state.has_work  # Any other device may just be waiting for the user.
@@ -294,6 +300,7 @@ class _FinalRun:
     """Stands in for a finished simulation, as the `RunView` that `Property.end` receives."""
 
     def __init__(self, system: TransitionSystem, final_paths: _FinalPaths) -> None:
+        """Describe the run that ends when each device has taken its path in `final_paths`."""
         survivors = []  # the devices that have not crashed
         self.deadlocked = False
         for index, path in final_paths.items():
@@ -301,7 +308,7 @@ class _FinalRun:
             state, _ = system.local_states[index].contents[path.target]
             if state != ABSENT:
                 survivors.append(automaton.inspect(state))
-            if _waits_in_vain(system, automaton.states[state]) and not automaton.is_server:
+            if _is_blocked(system, automaton.states[state]) and not automaton.is_server:
                 self.deadlocked = True
 
         self.devices: list[Device] = [

@@ -183,9 +183,11 @@ class BreadthFirst(SearchStrategy):
         self._next_frontier: list[int] = []
 
     def can_continue_with(self, options: SearchOptions) -> bool:
-        """Return whether a search with `options` would first repeat all that this one has done.
+        """Return whether a search with `options` can continue this one instead of starting anew.
 
-        This one must have stopped at its limit on states. Other limits can strike at any point.
+        The options may differ only in their time budget and in a higher limit on states. The caller
+        must ensure that this search stopped at its limit on states, as any other limit may
+        interrupt it in the middle of expanding a state.
         """
         if options.states is not None and options.states <= self.result.states:
             return False
@@ -241,11 +243,15 @@ class BreadthFirst(SearchStrategy):
         return None
 
     def _begin_level(self) -> None:
+        """Make the states that were found in the last level the frontier to expand next."""
         self._frontier = deque(self._narrow_frontier(self._next_frontier))
         self._next_frontier = []
 
     def _narrow_frontier(self, frontier: list[int]) -> list[int]:
-        """Return the states of a level from which ``--prune`` and ``--stage`` let it continue."""
+        """Drop the states that ``--prune`` or ``--stage`` rules out, and return the others.
+
+        This also updates the number of reached stages in `result`.
+        """
         pruned = self.system.monitors.pruned
         shift = self.system.table.monitor_shift
         if pruned:
@@ -255,13 +261,13 @@ class BreadthFirst(SearchStrategy):
         return frontier
 
     def _check_last_level(self) -> int:
-        """Return a state at the depth limit in which a run ends badly, or raise `SearchStopped`.
+        """Check the states at the depth limit for violations at the end of a run, such as deadlock.
 
-        Only the successors of a state show whether a run ends there, as it does in a deadlock.
+        Returns the first violating state. Raises `SearchStopped` if there is none.
         """
         table = self.system.table
         for state in self._frontier:
-            table.successors(state)
+            table.successors(state)  # Called only because it sets `was_quiescent`.
             if table.was_quiescent and self.violates(self.system.unpack(state), quiescent=True):
                 return state
             self.check_limits(self.result.states, len(self._frontier))
@@ -426,7 +432,10 @@ class RandomWalks(SearchStrategy):
     def choose_successor(
         self, state: GlobalState, successors: list[GlobalState], step: int
     ) -> GlobalState:
-        """Return the successor to visit in step number `step` of the walk: here, a random one."""
+        """Return the next state of the walk, which is a random one of the `successors`.
+
+        The current `state` and the number of the `step` are for subclasses that choose differently.
+        """
         # Not `choice`, which would give other walks for the same seed.
         return successors[int(self.rng.random() * len(successors))]
 
@@ -455,6 +464,7 @@ class PriorityWalks(RandomWalks):
         """Return a random successor among those of the enabled device with the highest priority.
 
         If `step` is one of the `change_points`, that device first drops to the lowest priority.
+        `successors` is not used, because it does not say which device moves.
         """
         successors_by_device: dict[int, list[GlobalState]] = {}
         for transition, successor in self.system.edges(state):
@@ -468,4 +478,5 @@ class PriorityWalks(RandomWalks):
         return self.rng.choice(successors_by_device[device])
 
     def _highest_priority(self, enabled_devices: Collection[int]) -> int:
+        """Return the enabled device that comes first in `priority_order`."""
         return next(device for device in self.priority_order if device in enabled_devices)

@@ -67,7 +67,11 @@ class DevicePermutation:
         return images[state]
 
     def permute_transition(self, device: int, stimulus: Stimulus) -> Transition:
-        """Return the transition in which ``mapping[device]`` takes the image of a step."""
+        """Return the permuted counterpart of the transition that `stimulus` causes in `device`.
+
+        Device ``mapping[device]`` takes the same step, from the permuted state and with the
+        permuted messages.
+        """
         state, step, _ = stimulus
         state = self.permute_device_state(device, state)
         if step.kind == "message":
@@ -188,9 +192,9 @@ class SymmetryReduction:
             for order in other_orders
         ]
 
-    def _create_permutation(self, moved: dict[int, int]) -> DevicePermutation:
-        """Return the permutation that maps devices as in `moved`, and leaves the others alone."""
-        mapping = [moved.get(device, device) for device in range(self.system.devices)]
+    def _create_permutation(self, new_indices: dict[int, int]) -> DevicePermutation:
+        """Return the permutation given by `new_indices`. All other devices keep their indices."""
+        mapping = [new_indices.get(device, device) for device in range(self.system.devices)]
         return DevicePermutation(self.system, mapping)
 
     def representative(self, state: int) -> int:
@@ -272,7 +276,9 @@ def _first_asymmetric_device(permutation: DevicePermutation) -> int | None:
             if image.device_state != expected_state:
                 return device
             expected_outputs = permutation.permute_outputs(original.outputs)
-            if _effects_of(expected_outputs, system) != _effects_of(image.outputs, system):
+            if _comparable_effects(expected_outputs, system) != _comparable_effects(
+                image.outputs, system
+            ):
                 return device
     return None
 
@@ -289,7 +295,7 @@ def _are_monitors_symmetric(permutation: DevicePermutation) -> bool:
     return True
 
 
-def _effects_of(
+def _comparable_effects(
     outputs: Sequence[DeviceOutput], system: TransitionSystem
 ) -> tuple[list[int], list[tuple[str, Any]]]:
     """Return the messages and the other events in `outputs`, in a form that can be compared.
