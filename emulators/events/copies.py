@@ -84,7 +84,7 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
                         if type(part) not in IMMUTABLE_TYPES:
                             break
                     else:
-                        continue
+                        continue  # A tuple of scalars can be shared.
                 copied[key] = deep_copy(item, memo)
         return copied
 

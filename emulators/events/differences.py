@@ -29,36 +29,41 @@ class _Parts(NamedTuple):
 
 
 def format_pair(
-    first: Any, second: Any, most: int = DEFAULT_LENGTH, *, exact: bool = False
+    first: Any, second: Any, max_length: int = DEFAULT_LENGTH, *, exact: bool = False
 ) -> tuple[str, str]:
-    """Return texts for two values, which differ if a difference between the values can be found.
+    """Return a text for each of two values, such that a reader can see how the values differ.
 
-    They are the texts of `format_value`, if possible with rounded floats. If those are alike, the
-    first part that differs follows in parentheses, as in ``[0, 1, … 100 in all] ([50] is 7)``.
+    The texts are those of `format_value`, with rounded floats unless rounding hides the difference.
+    If shortening to `max_length` hides it, the first part that differs is appended, as in ``[0, 1,
+    … 100 in all] ([50] is 7)``. If no difference is found, the two texts are equal.
     """
-    texts = _format_both(first, second, most, exact)
+    first_text, second_text = _format_both(first, second, max_length, exact)
     # Rounding shows 1.0000001 as 1.0, which looks equal to the integer 1.
-    if _POINT_ZERO.sub("", texts[0]) == _POINT_ZERO.sub("", texts[1]):
-        texts = _format_both(first, second, most, exact=True)
-    if texts[0] != texts[1]:
-        return texts
+    if _POINT_ZERO.sub("", first_text) == _POINT_ZERO.sub("", second_text):
+        first_text, second_text = _format_both(first, second, max_length, exact=True)
+    if first_text != second_text:
+        return first_text, second_text
 
-    text = format_value(first, most, exact=exact)
-    for count, parts in enumerate(_walk(_Parts("", first, second), _MAX_DEPTH)):
+    text = format_value(first, max_length, exact=exact)
+    for count, parts in enumerate(_walk_parts(_Parts("", first, second), _MAX_DEPTH)):
         if count == _MAX_COMPARED_PARTS:
             break
-        first_part, second_part = _format_both(parts.first, parts.second, _MAX_PART_LENGTH, True)
+        first_part, second_part = _format_both(
+            parts.first, parts.second, _MAX_PART_LENGTH, exact=True
+        )
         if first_part != second_part:
-            where = parts.path.lstrip(". ")
-            return f"{text} ({where} is {first_part})", f"{text} ({where} is {second_part})"
+            path = parts.path.lstrip(". ")
+            return f"{text} ({path} is {first_part})", f"{text} ({path} is {second_part})"
     return text, text
 
 
-def _format_both(first: Any, second: Any, most: int, exact: bool) -> tuple[str, str]:
-    return format_value(first, most, exact=exact), format_value(second, most, exact=exact)
+def _format_both(first: Any, second: Any, max_length: int, exact: bool) -> tuple[str, str]:
+    return format_value(first, max_length, exact=exact), format_value(
+        second, max_length, exact=exact
+    )
 
 
-def _common_length(first: str, second: str) -> int:
+def _common_prefix_length(first: str, second: str) -> int:
     """Return the number of characters with which both strings begin."""
     for index, (left, right) in enumerate(zip(first, second, strict=False)):
         if left != right:
@@ -66,8 +71,11 @@ def _common_length(first: str, second: str) -> int:
     return min(len(first), len(second))
 
 
-def _walk(parts: _Parts, depth: int) -> Iterator[_Parts]:
-    """Yield all pairs of parts inside two values, each before its own parts."""
+def _walk_parts(parts: _Parts, depth: int) -> Iterator[_Parts]:
+    """Walk through two values in parallel, and yield their corresponding parts with the path.
+
+    The walk is depth-first, and descends at most `depth` levels below `parts`.
+    """
     if depth == 0 or parts.first is parts.second:
         return
     first = outline(parts.first, _MAX_COMPARED_PARTS)
@@ -75,20 +83,24 @@ def _walk(parts: _Parts, depth: int) -> Iterator[_Parts]:
     for step, first_part, second_part in _matching_parts(first, second):
         inner = _Parts(parts.path + step, first_part, second_part)
         yield inner
-        yield from _walk(inner, depth - 1)
+        yield from _walk_parts(inner, depth - 1)
 
 
 def _matching_parts(first: Any, second: Any) -> Iterator[tuple[str, Any, Any]]:
-    """Yield the parts of two outlines in pairs, each after the step that leads to it."""
+    """Yield the corresponding parts of two outlines, as (path suffix, first part, second part).
+
+    A path suffix reads like ``[3]`` or ``.term``. The parts of two strings are what follows their
+    common prefix. Outlines of different types have no corresponding parts.
+    """
     if type(first) is not type(second):
         return
-    if type(first) is str and (start := _common_length(first, second)):
+    if type(first) is str and (start := _common_prefix_length(first, second)):
         yield f"[{start}:]", first[start:], second[start:]
     elif type(first) is Record:
-        others = dict(second.fields)
+        second_fields = dict(second.fields)
         for name, value in first.fields:
-            if name and name in others:
-                yield f".{display_name(name)}", value, others[name]
+            if name and name in second_fields:
+                yield f".{display_name(name)}", value, second_fields[name]
     elif type(first) is Collection:
         # The members of a set are in sorted order, and an item of a dictionary is a pair.
         items = zip(first.items, second.items, strict=False)

@@ -111,7 +111,11 @@ class Envelope(NamedTuple):
         return islice(parts(values, MAX_PARTS_DEPTH + 1), 1, None)
 
     def _read_indirectly(self, name: str, read: Callable[[Any, str], Any]) -> Any:
-        """Return the field `_name` if there is one, and otherwise `read(message, name)`."""
+        """Read a field that the message does not store under exactly this name.
+
+        Return the field `_name` if there is one. Otherwise open the message, and return
+        `read(message, name)`, which also finds methods and properties.
+        """
         fields = self.fields
         private_name = "_" + name
         if private_name in fields:

@@ -18,10 +18,11 @@ def format_error(error: BaseException) -> str:
     if isinstance(error, UnexpectedValue):
         return error.template.format(format_value(error.value, _MAX_VALUE_LENGTH, exact=True))
 
-    kind = type(error)
+    cls = type(error)
     arguments = error.args
-    shows_arguments = kind.__str__ in (BaseException.__str__, KeyError.__str__)
+    # These two implementations of `__str__` only show the arguments.
+    shows_arguments = cls.__str__ in (BaseException.__str__, KeyError.__str__)
     if not shows_arguments or all(isinstance(argument, str) for argument in arguments):
         return remove_addresses(describe(error))
-    shown = arguments[0] if len(arguments) == 1 else arguments
-    return f"{kind.__name__}: {format_value(shown, _MAX_VALUE_LENGTH, exact=True)}"
+    value = arguments[0] if len(arguments) == 1 else arguments
+    return f"{cls.__name__}: {format_value(value, _MAX_VALUE_LENGTH, exact=True)}"

@@ -36,8 +36,9 @@ OTHER_ENDS = {"send": "to", "receive": "from"}
 class EventDescriber:
     """Describes the events of one run.
 
-    `names` are those of its devices, and `declared` are its lecture's `Picture.sentences`. The end
-    of an operation can be described in full only if its `invoke` event was described or noted.
+    `names` are the names of the run's devices. `declared` has the sentences that the lecture
+    declares in `Picture.sentences`. The end of an operation can be described in full only if its
+    `invoke` event was described earlier, or was passed to `note`.
     """
 
     def __init__(self, names: Names = NO_NAMES, declared: Mapping[str, str] = NO_SENTENCES) -> None:
@@ -56,7 +57,11 @@ class EventDescriber:
         return shorten(_format_operation(self._operations.get(device, _UNKNOWN_OPERATION)))
 
     def special_template(self, event: RawEvent) -> str:
-        """Return the lecture's sentence for an event, or that of a special case, or else ""."""
+        """Return a template that replaces the usual sentence for an event, or an empty string.
+
+        Duplicates, forged messages and empty responses have their own templates, and a lecture may
+        declare templates for its operations. The event is also passed to `note`.
+        """
         self.note(event)
         kind, _, device, subject = event
         if kind == "receive" and isinstance(subject, DuplicateEnvelope):
@@ -67,9 +72,9 @@ class EventDescriber:
             return ""
 
         name, argument, key = self._operations.get(device, _UNKNOWN_OPERATION)
-        if declared := self.declared.get(f"{kind}:{safe_str(name)}"):
-            return declared.format(
-                device="{device}",
+        if lecture_template := self.declared.get(f"{kind}:{safe_str(name)}"):
+            return lecture_template.format(
+                device="{device}",  # The caller fills in this placeholder.
                 key=escape_braces(_format_plainly(key)),
                 value=escape_braces(_format_plainly(argument)),
                 result=escape_braces(subject_text(kind, subject) or "None"),
@@ -84,7 +89,7 @@ class EventDescriber:
         return capitalize_first(device_name(device, self.names))
 
     def name_devices_in(self, text: str) -> str:
-        """Return prose with the names of the devices that it mentions."""
+        """Replace mentions such as "device 0" in a text with the names of those devices."""
         return with_names(text, self.names)
 
     def clause(self, event: RawEvent) -> str:
@@ -93,7 +98,10 @@ class EventDescriber:
         return template.format_map(parts)
 
     def sentence(self, event: RawEvent) -> str:
-        """Describe an event for the start of a sentence. A message keeps its spelling there."""
+        """Describe an event with a capital letter, as in "Server 0 crashes".
+
+        If the sentence begins with a message, the spelling of that message is left unchanged.
+        """
         template, parts = self._template_and_parts(event)
         text = template.format_map(parts)
         return text if template.startswith("{message}") else capitalize_first(text)
@@ -111,16 +119,19 @@ class EventDescriber:
         return template.removeprefix("{device} ").format_map(parts)
 
     def _template_and_parts(self, event: RawEvent) -> tuple[str, dict[str, str]]:
+        """Return the template of an event's sentence, and the text for each of its placeholders."""
         kind, _, device, subject = event
         special_template = self.special_template(event)
         parts = {"device": self._name(device), "operation": self.operation_text(device), "text": ""}
         if kind in MESSAGE_KINDS:
             parts["message"] = format_message(subject)
             for placeholder, end in (("from", subject[SENDER]), ("to", subject[DESTINATION])):
+                # A device "sends to itself", and "receives from itself".
                 is_itself = end == device and placeholder == OTHER_ENDS.get(kind)
                 parts[placeholder] = "itself" if is_itself else self._name(end)
-            is_for_sender = isinstance(subject[DESTINATION], int) and parts["to"] == parts["from"]
-            if is_for_sender and kind not in OTHER_ENDS:
+            # Likewise, a fault hits a message "from device 1 to itself".
+            is_sent_to_self = isinstance(subject[DESTINATION], int) and parts["to"] == parts["from"]
+            if is_sent_to_self and kind not in OTHER_ENDS:
                 parts["to"] = "itself"
         elif kind in ("partition", "heal"):
             parts["text"] = describe_groups(subject, self.names)
@@ -129,14 +140,20 @@ class EventDescriber:
         return special_template or sentence_template(kind, device, parts["text"]), parts
 
     def _name(self, device: object) -> str:
-        """Return the name of a device. A message may have any value as its destination."""
+        """Return the name of a device, or "nobody" if `device` is not a whole number.
+
+        A program may use any value as the destination of a message.
+        """
         if isinstance(device, int) or (isinstance(device, float) and device.is_integer()):
             return device_name(int(device), self.names)
         return "nobody"
 
 
 def describe_event(event: RawEvent, liars: Collection[int] = (), names: Names = NO_NAMES) -> str:
-    """Describe a single event, as in "device 1 crashes". `liars` are labeled as Byzantine."""
+    """Describe a single event, as in "device 1 crashes".
+
+    `liars` are the indices of the Byzantine devices, which the text labels as such.
+    """
     return EventDescriber(label_byzantine(names, liars)).clause(event)
 
 
@@ -166,6 +183,7 @@ def subject_text(kind: str, subject: Any) -> str:
 
 
 def _format_operation(operation: Operation) -> str:
+    """Return an operation as its name, key and argument, as in "put x 1". None is left out."""
     name, argument, key = operation
     words = (_format_plainly(part) for part in (name, key, argument) if part is not None)
     return " ".join(words).rstrip()
@@ -190,12 +208,12 @@ def format_groups(groups: Iterable[Sequence[int]]) -> str:
 
 
 def shorten(text: str) -> str:
-    """Return a text that is not too long for a sentence, and has only printable characters."""
+    """Cut a text to `MAX_TEXT_LENGTH` characters, and replace its unprintable characters."""
     if len(text) > MAX_TEXT_LENGTH:
         text = text[: MAX_TEXT_LENGTH - 1] + "…"
     return replace_unprintable(text)
 
 
 def escape_braces(text: str) -> str:
-    """Return a shortened text that can be part of a template."""
+    """Shorten a text and double its braces, so that `str.format` takes it literally."""
     return shorten(text).replace("{", "{{").replace("}", "}}")

@@ -20,12 +20,17 @@ _MAX_ITEMS = 256
 _PLACEHOLDER = re.compile(r"\{(\w+)")
 
 
-def apply_label(top: Record | Collection, format_part: _Format) -> str:
-    """Return the text that a value's label gives it, or an empty string if that does not fit."""
-    label = top.label
+def apply_label(node: Record | Collection, format_part: _Format) -> str:
+    """Return the text that the lecture's label produces for the outline `node`.
+
+    A label is a template or a function. `format_part` formats the values that it inserts. The
+    result is an empty string if there is no label, or if the label fails on this value.
+    """
+    label = node.label
     if label is None:
         return ""
-    view = View(replace(top, label=None), format_part)  # so that the label can show the default
+    # The view has no label, so that a label can insert the default text without recursing.
+    view = View(replace(node, label=None), format_part)
     try:
         text = _fill_template(label, view) if isinstance(label, str) else label(view)
     except Exception:  # students rename fields, and store other things in them
@@ -34,14 +39,21 @@ def apply_label(top: Record | Collection, format_part: _Format) -> str:
 
 
 def _fill_template(template: str, fields: View) -> str:
-    """Fill in a template, and append the fields that it does not name: a student has added them."""
-    named = {name.lstrip("_") for name in _PLACEHOLDER.findall(template)}
-    others = [f"{name}={fields[name]!r}" for name in fields if name not in named]
-    return ", ".join([template.format_map(fields), *others])
+    """Fill in a label's template with the fields of an object.
+
+    Fields that the template does not mention were added by a student, and are appended as
+    ``name=value``.
+    """
+    placeholders = {name.lstrip("_") for name in _PLACEHOLDER.findall(template)}
+    extra_fields = [f"{name}={fields[name]!r}" for name in fields if name not in placeholders]
+    return ", ".join([template.format_map(fields), *extra_fields])
 
 
 def display_name(attribute: object) -> str:
-    """Return the name of an attribute without the underscores and the class of a private one."""
+    """Return an attribute's name for display: ``_term`` and ``_Node__term`` become ``term``.
+
+    A key of a `__dict__` that is not a string is shown as "?".
+    """
     if type(attribute) is not str:
         return "?"
     if not attribute.startswith("_"):
@@ -57,67 +69,80 @@ class View:
     over an object yields the names of its fields.
     """
 
-    def __init__(self, top: Record | Collection, format_part: _Format) -> None:
-        self.__top = top  # mangled, so that it hides no field
+    def __init__(self, node: Record | Collection, format_part: _Format) -> None:
+        self.__node = node  # mangled, so that it hides no field
         self.__format_part = format_part
 
     def __str__(self) -> str:
-        return self.__format_part(self.__top)
+        return self.__format_part(self.__node)
 
     __repr__ = __str__
 
     def __getattr__(self, name: str) -> Any:
-        if isinstance(self.__top, Record):
-            for attribute, value in (*self.__top.fields, *self.__top.route):
+        """Return a field of the object, by its real name or by its `display_name`.
+
+        A label can also ask for `class_name`, and for a message's `source` and `destination`.
+        """
+        if isinstance(self.__node, Record):
+            for attribute, value in (*self.__node.fields, *self.__node.route):
                 if name in (attribute, display_name(attribute)):
                     return self.__view(value)
             if name == "class_name":
-                return self.__top.name
+                return self.__node.name
         raise AttributeError(name)
 
     def __bool__(self) -> bool:
-        return isinstance(self.__top, Record) or self.__top.length > 0
+        return isinstance(self.__node, Record) or self.__node.length > 0
 
     def __len__(self) -> int:
-        if isinstance(self.__top, Record):
+        if isinstance(self.__node, Record):
             raise TypeError("an object has no length")
-        return self.__top.length
+        return self.__node.length
 
     def __getitem__(self, key: Any) -> Any:
-        top = self.__top
-        if isinstance(top, Record):
+        """Return an item of a collection, or a field of an object by name, as a template needs."""
+        node = self.__node
+        if isinstance(node, Record):
             return self.__getattr__(key)
-        if top.kind is dict:
+        if node.kind is dict:
             return dict(self.__entries())[key]
         return self.__view(self.__items()[key])
 
     def __iter__(self) -> Iterator[Any]:
-        if isinstance(self.__top, Record):
-            if not self.__top.is_whole:
+        """Iterate over an object's field names, a dictionary's keys, or a collection's items.
+
+        Raises `LookupError` if the outline is incomplete, so that a label never shows a part of a
+        value as if it were the whole.
+        """
+        if isinstance(self.__node, Record):
+            if not self.__node.is_whole:
                 raise LookupError("not all fields are known")
-            return (display_name(name) for name, _ in self.__top.fields)
-        if self.__top.kind is dict:
+            return (display_name(name) for name, _ in self.__node.fields)
+        if self.__node.kind is dict:
             return (key for key, _ in self.__entries())
         return map(self.__view, self.__items())
 
     def __entries(self) -> list[tuple[Any, Any]]:
+        """Return the (key, value) pairs of a dictionary, in the form in which a label sees them."""
         return [(self.__view(key), self.__view(value)) for key, value in self.__items()]
 
     def __items(self) -> tuple[Any, ...]:
-        top = self.__top
-        if isinstance(top, Record) or len(top.items) < top.length:
+        """Return all items of the collection. Raises `LookupError` if the outline lacks some."""
+        node = self.__node
+        if isinstance(node, Record) or len(node.items) < node.length:
             raise LookupError("not all items are known")
-        return top.items
+        return node.items
 
     def __view(self, value: Any) -> Any:
-        top = outline(value, _MAX_ITEMS)
-        if isinstance(top, (Record, Collection)):
-            return View(top, self.__format_part)
-        if isinstance(top, Word):
-            return _Name(top.text)
-        if isinstance(top, float):
-            return _Float(top, self.__format_part(top))
-        return top
+        """Wrap a part of the value for a label, so that the label gets no object of the program."""
+        node = outline(value, _MAX_ITEMS)
+        if isinstance(node, (Record, Collection)):
+            return View(node, self.__format_part)
+        if isinstance(node, Word):
+            return _Name(node.text)
+        if isinstance(node, float):
+            return _Float(node, self.__format_part(node))
+        return node
 
 
 class _Float(float):

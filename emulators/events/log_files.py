@@ -14,7 +14,7 @@ _MAX_VALUE_LENGTH = 300
 
 
 class LogLine(str):
-    """A logged line about which there is more to know than the text that files store."""
+    """A logged line that also names its log file, and has a separate text for display."""
 
     __slots__ = ("name", "shown")
     name: str
@@ -24,9 +24,11 @@ class LogLine(str):
 
 
 def make_log_line(text: str, name: str, shown: str = "") -> str:
-    """Return `text` as a line for the log file called `name`, which users see as `shown`.
+    """Return `text` as a line for the log file `name`, or for the device's log if `name` is empty.
 
-    Memory addresses are removed, because with them no replay would match its recording.
+    `shown` is a different text to display to users, if there is one. The result is a `LogLine` only
+    if a plain string would lose `name` or `shown`. Memory addresses are removed, because they would
+    keep a replay from matching its recording.
     """
     text = remove_addresses(text)
     shown = shown or text

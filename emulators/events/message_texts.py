@@ -21,11 +21,12 @@ class MessageTexts:
 
     def text_of(self, envelope: RawEnvelope) -> str:
         """Return the text of the message in an envelope."""
-        # Other fields may be unhashable, or be equal but look different, as (1,) and (True,) do.
-        # The flag alone is not enough, as an attacker or a person may have replaced a field since.
+        # Only messages with scalar fields are cached. Other values may be unhashable, or be equal
+        # but look different, as (1,) and (True,) do. The types are checked as well as `IS_PLAIN`,
+        # because an attack or the user may have replaced a field after the message was sent.
         if not envelope[IS_PLAIN] or not all_immutable(map(type, envelope[FIELDS].values())):
             return format_message(envelope, self._max_length)
-        key = _key_of(envelope)
+        key = _make_cache_key(envelope)
         if key not in self._texts:
             if len(self._texts) >= _MAX_TEXTS:
                 self._texts.clear()
@@ -33,8 +34,11 @@ class MessageTexts:
         return self._texts[key]
 
 
-def _key_of(envelope: RawEnvelope) -> Hashable:
-    """Return all that the text of a message depends on, which is its outline."""
+def _make_cache_key(envelope: RawEnvelope) -> Hashable:
+    """Return a key that is equal for two messages only if they have the same text.
+
+    The text depends on the class, the route and the fields in the message's outline.
+    """
     cls = envelope[CLASS]
     outline = outline_message(cls, envelope[FIELDS])
     fields = tuple((name, _as_key(value)) for name, value in outline.fields)
@@ -42,7 +46,11 @@ def _key_of(envelope: RawEnvelope) -> Hashable:
 
 
 def _as_key(value: Hashable) -> Hashable:
-    """Keep apart values that are equal but look different, such as 1 and True, or 0.0 and -0.0."""
+    """Return a cache key for the value of a field.
+
+    The key tells apart values that are equal but look different, such as 1 and True, or 0.0 and
+    -0.0.
+    """
     if type(value) is float:
         return float, repr(value)
     return type(value), value

@@ -21,23 +21,31 @@ from emulators.inspection.attributes import IMMUTABLE_TYPES, mangle_private_name
 CONTAINERS = (dict, list, set, deque)
 """The built-in types whose values can change."""
 
+_KEY_DEPTH = 2
+"""How many levels of a dictionary's key a snapshot keeps, however deep the dictionary lies."""
+
 ABSENT = Word("not there")
 OPAQUE = Word("…", is_whole=False)
 """The snapshot of what is not data: a device, a medium, a function, a class or a module."""
 
 
 def snapshot(value: Any, width: int = 6, depth: int = 2) -> Any:
-    """Return a value as it is now, `depth` levels deep and with `width` parts on each."""
+    """Return an immutable picture of a value, which later changes to the value do not affect.
+
+    It reaches `depth` levels into the value, and keeps the first `width` parts on each level.
+    Anything that is not data, such as a function or a device, becomes `OPAQUE`.
+    """
     if type(value) in IMMUTABLE_TYPES:
         return value
-    taken = _take(value, width, depth)
-    return OPAQUE if type(taken) is Name else taken
+    result = _capture(value, width, depth)
+    return OPAQUE if type(result) is Name else result
 
 
-def _take(value: Any, width: int, depth: int) -> Any:
+def _capture(value: Any, width: int, depth: int) -> Any:
     """Return the snapshot of a value that is not a scalar.
 
-    This is the tracer's hot path, so the loops test for scalars before they make a call.
+    This reads the value's outermost level, and replaces each part with its own snapshot. It is the
+    tracer's hot path, so the loops test for scalars before they make a call.
     """
     kind: Any = type(value)
     if kind is tuple and len(value) <= width and all_immutable(map(type, value)):
@@ -49,8 +57,8 @@ def _take(value: Any, width: int, depth: int) -> Any:
         if outline.kind is dict:
             items = [
                 (
-                    key if type(key) in IMMUTABLE_TYPES else _take(key, width, 2),
-                    item if type(item) in IMMUTABLE_TYPES else _take(item, width, depth),
+                    key if type(key) in IMMUTABLE_TYPES else _capture(key, width, _KEY_DEPTH),
+                    item if type(item) in IMMUTABLE_TYPES else _capture(item, width, depth),
                 )
                 for key, item in outline.items
             ]
@@ -58,14 +66,14 @@ def _take(value: Any, width: int, depth: int) -> Any:
             return outline
         else:
             items = [
-                item if type(item) in IMMUTABLE_TYPES else _take(item, width, depth)
+                item if type(item) in IMMUTABLE_TYPES else _capture(item, width, depth)
                 for item in outline.items
             ]
         return Collection(outline.kind, tuple(items), outline.length, outline.label)
 
     if type(outline) is Record and outline.fields:
         fields = [
-            (name, item if type(item) in IMMUTABLE_TYPES else _take(item, width, depth))
+            (name, item if type(item) in IMMUTABLE_TYPES else _capture(item, width, depth))
             for name, item in outline.fields
         ]
         return replace(outline, fields=tuple(fields))
@@ -76,13 +84,15 @@ def _take(value: Any, width: int, depth: int) -> Any:
 
 
 def part_of(value: Any, key: Hashable) -> Any:
-    """Return an item or an attribute of a value, or `ABSENT`. A name may have an underscore."""
+    """Return the part of a value that `key` selects, or `ABSENT` if there is no such part.
+
+    The key is a dictionary key, an index, or the name of an attribute. For a set, the result is
+    whether the set contains the key. The methods of the built-in types are called directly, so that
+    no override in the program runs.
+    """
     kind = type(value)
     if issubclass(kind, dict):
-        if isinstance(key, str) and not dict.__contains__(value, key):
-            members = (known for known in dict.keys(value) if issubclass(type(known), Enum))
-            key = next((member for member in members if member._name_ == key), key)
-        return dict.get(value, key, ABSENT)
+        return _dict_item(value, key)
     if issubclass(kind, (set, frozenset)):
         base: Any = set if issubclass(kind, set) else frozenset
         return base.__contains__(value, key)
@@ -90,47 +100,67 @@ def part_of(value: Any, key: Hashable) -> Any:
         base = next(base for base in (list, tuple, deque) if issubclass(kind, base))
         length = base.__len__(value)
         return base.__getitem__(value, key) if -length <= key < length else ABSENT
-    if issubclass(kind, tuple) and key in (names := getattr(kind, "_fields", ())):
-        return tuple.__getitem__(value, names.index(key))
+    if issubclass(kind, tuple):
+        field_names: Any = getattr(kind, "_fields", ())  # Only a named tuple has any.
+        if key in field_names:
+            return tuple.__getitem__(value, field_names.index(key))
+    return _attribute(value, key) if isinstance(key, str) else ABSENT
+
+
+def _dict_item(dictionary: Any, key: Hashable) -> Any:
+    """Return `dictionary[key]`, or `ABSENT`. A string also matches an enum member of that name."""
+    if isinstance(key, str) and not dict.__contains__(dictionary, key):
+        for stored_key in dict.keys(dictionary):
+            if issubclass(type(stored_key), Enum) and stored_key._name_ == key:
+                return dict.get(dictionary, stored_key, ABSENT)
+    return dict.get(dictionary, key, ABSENT)
+
+
+def _attribute(value: Any, name: str) -> Any:
+    """Return the attribute `name`, `_name` or `__name` of an object, or else `ABSENT`."""
     variables = variables_of(value)
-    if not isinstance(key, str):
-        return ABSENT
-    private = (mangle_private_name(f"__{key.lstrip('_')}", base.__name__) for base in kind.__mro__)
-    return next(
-        (variables[name] for name in (key, f"_{key}", *private) if name in variables), ABSENT
-    )
+    private_name = f"__{name.lstrip('_')}"
+    mangled_names = [mangle_private_name(private_name, cls.__name__) for cls in type(value).__mro__]
+    for candidate in (name, f"_{name}", *mangled_names):
+        if candidate in variables:
+            return variables[candidate]
+    return ABSENT
 
 
-def scalars_in(taken: Any) -> Iterator[Any]:
-    """Yield the integers and strings in a snapshot."""
-    if type(taken) in (int, str):
-        yield taken
-    for part in _parts(taken):
+def scalars_in(node: Any) -> Iterator[Any]:
+    """Yield the integers and strings in the snapshot `node`, at any depth."""
+    if type(node) in (int, str):
+        yield node
+    for part in _child_nodes(node):
         yield from scalars_in(part)
 
 
-def is_whole(taken: Any) -> bool:
-    """Return whether a snapshot has all of its value, so that equal ones are of equal values."""
-    if type(taken) in IMMUTABLE_TYPES:
+def is_whole(node: Any) -> bool:
+    """Return whether the snapshot `node` has captured its value completely.
+
+    Only then do two equal snapshots prove that their values were equal.
+    """
+    if type(node) in IMMUTABLE_TYPES:
         return True
-    if isinstance(taken, Collection) and len(taken.items) < taken.length:
+    if isinstance(node, Collection) and len(node.items) < node.length:
         return False
-    if isinstance(taken, (Word, Record)) and not taken.is_whole:
+    if isinstance(node, (Word, Record)) and not node.is_whole:
         return False
-    return all(map(is_whole, _parts(taken)))
+    return all(map(is_whole, _child_nodes(node)))
 
 
-def attribute_names_in(taken: Any) -> Iterator[str]:
-    """Yield the names of the attributes of all objects in a snapshot."""
-    if isinstance(taken, Record):
-        yield from (name for name, _ in taken.fields)
-    for part in _parts(taken):
+def attribute_names_in(node: Any) -> Iterator[str]:
+    """Yield the attribute names of all objects in the snapshot `node`, at any depth."""
+    if isinstance(node, Record):
+        yield from (name for name, _ in node.fields)
+    for part in _child_nodes(node):
         yield from attribute_names_in(part)
 
 
-def _parts(taken: Any) -> Sequence[Any]:
-    if isinstance(taken, Record):
-        return [item for _, item in taken.fields]
-    if isinstance(taken, Collection):
-        return taken.items
-    return taken if isinstance(taken, tuple) else ()  # a tuple is an entry of a dictionary
+def _child_nodes(node: Any) -> Sequence[Any]:
+    """Return the snapshots directly inside the snapshot `node`: its fields or its items."""
+    if isinstance(node, Record):
+        return [item for _, item in node.fields]
+    if isinstance(node, Collection):
+        return node.items
+    return node if isinstance(node, tuple) else ()  # a tuple is an entry of a dictionary

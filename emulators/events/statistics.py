@@ -240,14 +240,14 @@ class Statistics(Observer):
 
     def _format_deliveries(self) -> str:
         """Return a line such as ``8 of 10 messages received, 2 lost``."""
-        mishaps = {
+        counts_by_label = {
             "lost": self.lost,
             "duplicated": self.duplicated,
             "corrupted": self.corrupted,
             "addressed to nobody": self.undeliverable,
         }
         phrases = [f"{self.received:,} of {_format_count(self.sent, 'message')} received"]
-        phrases += [f"{count:,} {label}" for label, count in mishaps.items() if count]
+        phrases += [f"{count:,} {label}" for label, count in counts_by_label.items() if count]
         return ", ".join(phrases)
 
     def _format_faults(self) -> str:

@@ -65,7 +65,10 @@ def format_fault_reason(envelope: object) -> str:
 
 
 def byzantine_sender_note(envelope: RawEnvelope, liars: Collection[int]) -> str:
-    """Return a note to append to a message if its sender is in `liars`, or else an empty string."""
+    """Return a note such as " (device 2 is byzantine)" if a message's sender is Byzantine.
+
+    `liars` are the indices of the Byzantine devices. For any other sender, the note is empty.
+    """
     sender = envelope[SENDER]
     return f" (device {sender} is byzantine)" if sender in liars else ""
 
@@ -112,10 +115,15 @@ class ConsolePrinter(Observer):
             self.on_round = self._on_round
 
     def _listen(self, kinds: Collection[str], listener: Callable[[RawEvent], None]) -> None:
+        """Install `listener` as this observer's ``on_<kind>`` method for each of the `kinds`."""
         for kind in kinds:
             setattr(self, f"on_{kind}", listener)
 
     def _describer(self) -> EventDescriber:
+        """Return the describer from `get_describer`, or else one that calls devices by index.
+
+        The latter is imported and created on first use, because many runs never need it.
+        """
         if self.get_describer is not None:
             return self.get_describer()
         if self._nameless_describer is None:
@@ -131,7 +139,7 @@ class ConsolePrinter(Observer):
         label = WORDINGS[kind].label.capitalize()
         message = safe_str(open_envelope(envelope))
         reason = format_fault_reason(envelope)
-        if "device" in reason:
+        if "device" in reason:  # Only then is it worth loading the describer.
             reason = self._describer().name_devices_in(reason)
         note = byzantine_sender_note(envelope, self.byzantine_devices)
         _print_in_device_color(device, f"{label} {message}{reason}{note}")

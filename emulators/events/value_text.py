@@ -37,11 +37,14 @@ def format_value(value: Any, most: int = DEFAULT_LENGTH, *, exact: bool = False)
     return fit_in_line(value, most, exact)
 
 
-def format_unquoted(value: Any, most: int = DEFAULT_LENGTH) -> str:
-    """Return an exact value for a phrase such as ``write x 5``, where a string needs no quotes."""
+def format_unquoted(value: Any, max_length: int = DEFAULT_LENGTH) -> str:
+    """Format a value for a phrase such as ``write x 5``: strings lose their quotes.
+
+    Floats are not rounded. The result has at most `max_length` characters.
+    """
     if type(value) is str:
-        return cut_text(value.replace("\n", " "), most)
-    return format_value(value, most, exact=True)
+        return cut_text(value.replace("\n", " "), max_length)
+    return format_value(value, max_length, exact=True)
 
 
 def format_message(envelope: RawEnvelope, most: int = DEFAULT_LENGTH) -> str:
@@ -54,10 +57,14 @@ def format_message(envelope: RawEnvelope, most: int = DEFAULT_LENGTH) -> str:
     return format_value(outline_message(envelope[CLASS], envelope[FIELDS]), most)
 
 
-def format_phrase(value: Any, most: int = DEFAULT_LENGTH) -> str:
-    """Like `format_value`, but show a string without its quotes, as for a name or a role."""
+def format_phrase(value: Any, max_length: int = DEFAULT_LENGTH) -> str:
+    """Format a name or a role as plain words, in at most `max_length` characters.
+
+    A string is shown without quotes, and an enum member such as `NOT_VOTED` as "not voted". Any
+    other value is shown as by `format_value`.
+    """
     if isinstance(value, Enum):
         value = value.name.lower().replace("_", " ")
     if isinstance(value, str):
-        return cut_text(replace_unprintable(" ".join(str.split(value))), most)
-    return format_value(value, most)
+        return cut_text(replace_unprintable(" ".join(str.split(value))), max_length)
+    return format_value(value, max_length)

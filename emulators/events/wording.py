@@ -97,12 +97,18 @@ _UNKNOWN_KIND = Wording("event", "{device}: {text}", "{device}")
 
 
 def wording_of(kind: str) -> Wording:
-    """Return the row of a kind of event, or of a special case."""
+    """Return the wording for a kind of event, or for a special case such as "receive:copy".
+
+    An unknown kind gets a generic wording.
+    """
     return WORDINGS.get(kind, _UNKNOWN_KIND)
 
 
 def sentence_template(kind: str, device: int | None, text: str) -> str:
-    """Return the sentence, with its placeholders, for an event with this device and `{text}`."""
+    """Return the template of the sentence for an event, with its placeholders unfilled.
+
+    The template differs for a failure that has no `device`, and for an event whose `text` is empty.
+    """
     if kind == "fail" and device is None:
         kind = "fail:run"
     wording = wording_of(kind)

@@ -235,10 +235,13 @@ class Dispatcher:
         kind, _, _, _ = event  # hot path
         self.event_counts[kind] += 1
         subscriptions = self._raw_subscriptions[kind]
-        if named := self._named_subscriptions[kind]:
+        if named_subscriptions := self._named_subscriptions[kind]:
             # These handlers need an `Event`. It is a named tuple, so it suits the others too.
             event = as_event(event)
-            subscriptions = subscriptions + named if subscriptions else named
+            if subscriptions:
+                subscriptions = subscriptions + named_subscriptions
+            else:
+                subscriptions = named_subscriptions  # This avoids building a new list.
         for method, checker, guard in subscriptions:
             try:
                 method(event)

@@ -98,10 +98,11 @@ class FaultLog(Observer):
         return FaultSummary(text, tuple(self._last_crashes[device] for device in crashed))
 
     def summarize_losses(self, waiting: Collection[int]) -> FaultSummary | None:
-        """Name the most relevant lost message and count the others, or return None without any.
+        """Return a summary that names the most relevant lost message, and counts the others.
 
-        That is the last loss on the way to a device in `waiting`, or else from such a device.
-        Messages to a device that is down are left out, because its crash explains them.
+        The most relevant loss is the last one on the way to a device in `waiting`, or else from
+        such a device. Messages to a device that is down are left out, because its crash explains
+        them. Return None if no other message was lost.
         """
         channels = [
             (sender, destination)

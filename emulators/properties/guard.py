@@ -166,7 +166,7 @@ class PropertyGuard(Observer):
         self._copies: DeviceCopies | None = None
 
         self._is_user_defined = is_user_defined(judge)
-        self._describes_what_was_shown = self._is_user_defined
+        self._counts_observations = self._is_user_defined
         """Whether the verdict counts the events if the property does not say what it examined."""
         self._takes_raw_events = takes_raw_events(judge)
         # Only direct calls need named events from the run: `_isolate` adds the names itself.
@@ -319,7 +319,11 @@ class PropertyGuard(Observer):
         self._watcher.handle_event(event, self._listeners.get(kind))
 
     def _device_copies(self) -> Mapping[int, Any]:
-        """Return the devices for one call of the property. An untouched mapping is reused."""
+        """Return the mapping from indices to copies of the devices, for one call of the property.
+
+        The previous mapping is reused if the property has not taken anything from it. The mapping
+        is empty if the guard is not attached to a run.
+        """
         if self._run is None:
             return {}
         if self._copies is None or self._copies.was_used:
@@ -327,11 +331,17 @@ class PropertyGuard(Observer):
         return self._copies
 
     def _get_indices(self) -> Collection[int]:
-        """Return the indices of the visible devices. Only now is the lazy `_watcher` needed."""
+        """Return the indices of the visible devices.
+
+        Passing this method instead of `_watcher.indices` avoids creating the watcher too early.
+        """
         return self._watcher.indices()
 
     def _get_snapshot(self, index: int) -> Any:
-        """Return the latest snapshot of a device. Only now is the lazy `_watcher` needed."""
+        """Return the latest snapshot of a device.
+
+        Passing this method instead of `_watcher.snapshot` avoids creating the watcher too early.
+        """
         return self._watcher.snapshot(index)
 
     # -- violations and errors
@@ -411,8 +421,9 @@ class PropertyGuard(Observer):
         if self._dispatcher is None:  # The guard is not attached, so it must pass on all events.
             self._listen_to(self._dispatched_kinds)
         try:
-            is_watched = self.checker.sealed and overrides(self.checker, "begin")
-            with interrupt_endless_loop(is_watched):
+            # A sealed property may come from the user's file, and so may loop forever.
+            needs_watchdog = self.checker.sealed and overrides(self.checker, "begin")
+            with interrupt_endless_loop(needs_watchdog):
                 call_guarded(self.checker, self.checker.begin, {}, number_of_devices)
         except Exception as error:
             is_default_check = self.budget is not None
@@ -422,7 +433,11 @@ class PropertyGuard(Observer):
         self.note_violation()
 
     def holds_at_rest(self) -> bool:
-        """Return the property's `holds_at_rest()`. If that fails, store the error instead."""
+        """Return whether the property would hold if the servers only repeated themselves.
+
+        This calls the property's `holds_at_rest`. If that raises an exception, the exception is
+        stored in `error`, and the result is False.
+        """
 
         def true_or_none() -> bool | None:
             # `call_guarded` would take a result of False for a mistake.
@@ -435,7 +450,11 @@ class PropertyGuard(Observer):
             return False
 
     def end(self, run: Simulation) -> None:
-        """Let the property check the end of the run."""
+        """Let the property check the end of the run.
+
+        An exception is stored in `error`. If the guard was created with `raises`, a stored error is
+        raised now, even if it happened earlier in the run.
+        """
         self.is_over = True
         was_violated = self.checker.violation is not None
         try:
@@ -456,8 +475,8 @@ class PropertyGuard(Observer):
         run_view = run_view_for(checker, run)
         devices = _ReadTrackingDevices(self._device_copies())
         if self.budget is None:
-            is_watched = checker.sealed and checker.is_checked_only_at_end()
-            with interrupt_endless_loop(is_watched):
+            needs_watchdog = checker.sealed and checker.is_checked_only_at_end()
+            with interrupt_endless_loop(needs_watchdog):
                 call_guarded(checker, checker.end, devices, run_view)
         else:
             try:
@@ -483,13 +502,16 @@ class PropertyGuard(Observer):
 
     @classmethod
     def for_finished_run(cls, judge: PropertyInterface) -> PropertyGuard:
-        """Return a guard that gives the verdict of a property that has observed a run unguarded."""
+        """Return a guard whose only job is to compute the verdict of the property `judge`.
+
+        The property must already have observed a whole run by itself, without a guard.
+        """
         awaits_quiet = judge.awaits_quiet
         guard = cls(judge)
         judge.awaits_quiet = awaits_quiet  # The constructor has reset it for a new run.
         guard.is_over = True
         # The guard has counted no events, so it must not conclude that the property saw none.
-        guard._describes_what_was_shown = False
+        guard._counts_observations = False
         return guard
 
     def verdict(self) -> PropertyVerdict:
@@ -545,14 +567,14 @@ class PropertyGuard(Observer):
         if reason := call_guarded(checker, checker.not_judged, devices):
             return NOTHING_TO_JUDGE, str(reason)
         examined = str(call_guarded(checker, checker.looked_at, devices) or "")
-        if examined or not self._describes_what_was_shown:
+        if examined or not self._counts_observations:
             return HOLDS, examined
         # The property does not say what it has examined, so count what it was shown.
-        if shown := self._describe_what_was_shown():
-            return HOLDS, listed(shown)
+        if observations := self._describe_observations():
+            return HOLDS, listed(observations)
         return NOTHING_TO_JUDGE, describe_missing_events(checker)
 
-    def _describe_what_was_shown(self) -> list[str]:
+    def _describe_observations(self) -> list[str]:
         """Return a phrase for each part of the run that the property saw, such as ``3 rounds``."""
         counts = {
             kind: sum(listener.call_count for listener in listeners)

@@ -74,7 +74,10 @@ def handled_event_kinds(judge: PropertyInterface) -> list[str]:
 
 
 def describe_missing_events(judge: PropertyInterface) -> str:
-    """Say that none of the events that the property `judge` handles has happened."""
+    """Return why the property `judge` had nothing to check, as in "there was no send event".
+
+    Call this only if none of the events that the property handles has happened.
+    """
     kinds = handled_event_kinds(judge)
     if not kinds:
         return "it saw no events"
@@ -100,12 +103,12 @@ def takes_raw_events(judge: PropertyInterface) -> bool:
 
 
 def watches_devices(judge: PropertyInterface) -> bool:
-    """Return whether a property has `on_change` or `on_quiet`, which need device snapshots."""
+    """Return whether the property `judge` has `on_change` or `on_quiet`, which need snapshots."""
     return bool(handlers_for(judge, CHANGE) or handlers_for(judge, QUIET))
 
 
 def overrides_end(judge: PropertyInterface) -> bool:
-    """Return whether a property overrides `end`, and so checks something when the run is over."""
+    """Return whether the property `judge` overrides `end`, to check the end of a run."""
     return overrides(judge, "end")
 
 
@@ -136,7 +139,7 @@ class _RunWithCopies:
 
 
 def run_view_for(judge: PropertyInterface, run: object) -> object:
-    """Return the argument for a property's `end`: the run, or a proxy for it.
+    """Return the argument for the `end` method of the property `judge`: the run, or a proxy.
 
     A `sealed` property may see only copies, so it gets a proxy that hides the real devices.
     """

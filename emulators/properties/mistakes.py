@@ -45,9 +45,10 @@ def is_user_defined(judge: object) -> bool:
 
 
 def user_code_objects(*authored: object) -> list[CodeType]:
-    """Return the code objects of some functions and classes, except those of the framework.
+    """Return the code objects of the functions and classes in `authored` that a user has written.
 
-    A class contributes all its methods, including the inherited ones.
+    A class contributes all its methods, including the inherited ones. The framework's own code is
+    left out.
     """
     candidates: list[object] = []
     for definition in authored:
@@ -67,7 +68,7 @@ def user_code_objects(*authored: object) -> list[CodeType]:
 
 
 def user_callback_code(judge: object) -> list[CodeType]:
-    """Return the code of the user-defined functions that a property holds in its attributes."""
+    """Return the code of the user-defined functions in the attributes of the property `judge`."""
     callbacks = [
         value for value in vars(judge).values() if callable(value) and not isinstance(value, type)
     ]
@@ -75,9 +76,11 @@ def user_callback_code(judge: object) -> list[CodeType]:
 
 
 def mistake_at_definition(problem: str, *authored: object) -> PropertyMistake:
-    """Return a mistake that points to the first user-defined function or class in `authored`.
+    """Return a `PropertyMistake` for `problem`, located at a user-defined function or class.
 
-    If there is none, the mistake names the module of the last one, without a line.
+    `authored` are the functions and classes that may be to blame, and must not be empty. The
+    mistake points to the first of them that has user-defined code. If none has, the mistake names
+    the module of the last of them, without a line.
     """
     code_objects = user_code_objects(*authored)
     if code_objects:

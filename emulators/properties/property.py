@@ -219,15 +219,17 @@ class Property(PropertyInterface):
         if self.violation is not None:
             return
         # A trace has no `change` or `quiet` events, so a diagram could not show them.
-        shown = [index for index, (kind, *_) in enumerate(events) if kind not in (CHANGE, QUIET)]
-        shown_notes = [str(notes[index]) for index in shown if index < len(notes)]
+        traced_indices = [
+            index for index, (kind, *_) in enumerate(events) if kind not in (CHANGE, QUIET)
+        ]
+        traced_notes = [str(notes[index]) for index in traced_indices if index < len(notes)]
         self.violation = Violation(
             self.name,
             self.sentence,
             remove_addresses(str(reason)),
-            tuple(as_event(events[index]) for index in shown),
+            tuple(as_event(events[index]) for index in traced_indices),
             str(hint),
-            notes=tuple(remove_addresses(note) for note in shown_notes),
+            notes=tuple(remove_addresses(note) for note in traced_notes),
             about=as_subjects(about),
         )
 
@@ -283,6 +285,7 @@ class Held(tuple[Any, ...]):  # noqa: SLOT001  (a tuple has no slots for more)
 
 
 def _format_held(held: Iterable[Any]) -> str:
+    """Return the frozen form of an object as text, such as ``Entry(term=1)``."""
     class_name, *attributes = held
     arguments = ", ".join(f"{name}={value!r}" for name, value in attributes)
     return f"{class_name}({arguments})"

@@ -123,22 +123,26 @@ def summarize_verdicts(judgements: Sequence[PropertyVerdict]) -> list[str]:
 
 
 def count_verdicts(judgements: Sequence[PropertyVerdict]) -> str:
-    """Say how many properties hold and how many had nothing to check, or return "" if none did."""
+    """Return a phrase that counts the properties that hold and those with nothing to check.
+
+    An example is "all 8 properties hold". The phrase is empty if no verdict is of either kind.
+    """
     total = len(judgements)
-    holding = sum(verdict.outcome == HOLDS for verdict in judgements)
-    idle = sum(verdict.had_nothing_to_check for verdict in judgements)
-    if not holding and not idle:
+    holding_count = sum(verdict.outcome == HOLDS for verdict in judgements)
+    vacuous_count = sum(verdict.had_nothing_to_check for verdict in judgements)
+    if not holding_count and not vacuous_count:
         return ""
     if total == 1:
         only = judgements[0]
-        return describe_holds(only.name) if holding else str(only)
-    if holding == total:
+        return describe_holds(only.name) if holding_count else str(only)
+    if holding_count == total:
         return describe_all_holding(total)
-    if not holding:
-        return describe_nothing_to_check(count_properties(idle))
-    if not idle:
-        return describe_holding_count(holding)
-    return f"{describe_holding_count(holding)}, and {describe_nothing_to_check(idle)}"
+    if not holding_count:
+        return describe_nothing_to_check(count_properties(vacuous_count))
+    if not vacuous_count:
+        return describe_holding_count(holding_count)
+    holding_text = describe_holding_count(holding_count)
+    return f"{holding_text}, and {describe_nothing_to_check(vacuous_count)}"
 
 
 def describe_exemptions(*judgements: PropertyVerdict) -> str:

@@ -40,14 +40,17 @@ def track_reads(function: Callable[[list[Any]], object], devices: Iterable[Any])
 
 
 def reads_as_subjects(reads: AttributeReads, first: Iterable[int] = ()) -> list[Subject]:
-    """Convert the most relevant reads to subjects.
+    """Return the most relevant attribute reads as the subjects of a violation.
 
-    The devices in `first` come first. Apart from that, later reads come before earlier ones.
+    Reads from the devices in `first` are the most relevant. Apart from that, later reads come
+    before earlier ones.
     """
     preferred = [index for index in first if index in reads]
-    indices = dict.fromkeys([*preferred, *reversed(reads)])
-    values = [subjects.value(index, name) for index in indices for name in reversed(reads[index])]
-    return values[:_MAX_SUBJECTS]
+    indices = dict.fromkeys([*preferred, *reversed(reads)])  # in order, without duplicates
+    attributes = []
+    for index in indices:
+        attributes += [subjects.value(index, name) for name in reversed(reads[index])]
+    return attributes[:_MAX_SUBJECTS]
 
 
 def subjects_read_by(

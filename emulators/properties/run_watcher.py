@@ -120,7 +120,11 @@ class RunWatcher:
             self._report_if_quiet()
 
     def _after_step_without_task(self) -> None:
-        """Check for quiet in a run with faults, since the time to recover may have passed."""
+        """Check for quiet after a step in which no device ran, such as a scheduled fault.
+
+        This matters only in a run under attack. Such a run cannot be quiet until the devices have
+        had time to recover from the faults, and that time may just have passed.
+        """
         if self._run.attack_injector is not None:
             self._report_if_quiet()
 

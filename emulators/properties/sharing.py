@@ -51,6 +51,6 @@ class SharingProperty(Property):
         `on_change`, `on_send` or `on_receive`, or if its violations are not final.
         """
         cls = type(self)
-        default = SharingProperty.on_change
-        has_default_handlers = cls.on_change is cls.on_send is cls.on_receive is default
+        handlers = (cls.on_change, cls.on_send, cls.on_receive)
+        has_default_handlers = all(handler is SharingProperty.on_change for handler in handlers)
         return cls.follow if has_default_handlers and self.final else None

@@ -21,7 +21,10 @@ class TallyEntry(NamedTuple):
 
     @classmethod
     def from_verdict(cls, judgement: PropertyVerdict, is_fault: bool) -> TallyEntry:
-        """Return the entry for a verdict. `is_fault` says whether the property had an error."""
+        """Return the entry for the verdict `judgement`.
+
+        `is_fault` says whether the property itself has failed, or could not tell.
+        """
         details = [judgement.detail] if judgement.detail else []
         if judgement.outcome == HOLDS and judgement.exempt:
             details.append(describe_exemptions(judgement))
@@ -75,7 +78,11 @@ class PropertyTally:
 
 
 def format_tallies(tallies: Sequence[PropertyTally]) -> Iterator[str]:
-    """Yield the lines that sum up several tallies of the same property."""
+    """Yield the lines that sum up one or more tallies of the same property.
+
+    One line counts the violations and another the unchecked runs, each with the first such run. If
+    there are neither, a single line says so.
+    """
     name = tallies[0].name
     violated = sum(tally.violated for tally in tallies)
     unchecked = sum(tally.not_judged + tally.undecided for tally in tallies)

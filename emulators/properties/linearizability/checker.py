@@ -76,7 +76,7 @@ def linearize(
         for key in keys:  # The keys take turns, so a hard one cannot hide a conflict.
             has_order = searches[key].advance(STEPS_PER_TURN)
             if has_order is None:
-                continue
+                continue  # The search for this key has not finished yet.
             search = searches.pop(key)
             if not has_order:
                 undecided = [histories[other_key] for other_key in searches]
@@ -196,7 +196,11 @@ def _shrink_history(
 def _minimize(
     items: list[_Item], fails: Callable[[list[_Item]], bool], deadline: float
 ) -> list[_Item]:
-    """Return a sublist of `items` that still fails, by trying to remove ever smaller chunks."""
+    """Return a small sublist of `items` for which `fails` is still true.
+
+    This is delta debugging: it tries to remove ever smaller chunks. After `deadline`, a value of
+    `time.monotonic`, nothing more is removed.
+    """
     chunk_size = max(1, len(items) // 2)
     while True:
         start = 0

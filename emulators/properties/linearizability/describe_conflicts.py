@@ -37,13 +37,13 @@ def explain(
     specification = specification or Register()
     # Pending operations sort first, so the last one has the response that does not fit.
     in_order_of_response = sorted(conflict, key=lambda operation: operation.end or 0)
-    shown = in_order_of_response[-_MAX_SHOWN:]
-    last = shown[-1]
+    timeline_operations = in_order_of_response[-_MAX_SHOWN:]
+    last = timeline_operations[-1]
 
     specific_reason = ""
     if refused is not None:
         specific_reason = _describe_refused_effect(last, refused)
-        shown.append(refused._replace(result="refused"))
+        timeline_operations.append(refused._replace(result="refused"))
     elif last.name == "read" and is_read_write_register(conflict, specification):
         specific_reason = _describe_wrong_read(last, conflict, specification.initial)
     general_reason = _describe_conflict(last, len(conflict))
@@ -54,12 +54,15 @@ def explain(
         caption += f": {general_reason}"
     if len(conflict) > _MAX_SHOWN:
         caption += f"; the last {_MAX_SHOWN} operations"
-    timeline = textwrap.indent(_draw_timeline(shown, in_rounds), "    ")
+    timeline = textwrap.indent(_draw_timeline(timeline_operations, in_rounds), "    ")
     return f"{headline}\n  {caption}\n{timeline}"
 
 
 def _describe_conflict(last: Operation, count: int) -> str:
-    """Give the reason that fits any conflict of `count` operations, of which `last` ends last."""
+    """Return a generic reason why `count` operations have no valid order.
+
+    `last` is the operation whose response came last.
+    """
     if count == 1:
         return f"nothing that came before explains the response that device {last.client} receives"
     operations = f"{count:,} operations"
@@ -95,10 +98,10 @@ def _describe_wrong_read(read: Operation, conflict: Sequence[Operation], initial
     newer = _find_newer_operation(read, same_value, operations_by_value.values())
     if newer is None:
         return ""
-    who = "it" if newer.client == read.client else f"device {newer.client}"
+    actor = "it" if newer.client == read.client else f"device {newer.client}"
     if newer.name == "write":
-        return f"{text} after {who} wrote the newer {format_unquoted(newer.argument)}"
-    return f"{text} after {who} read the newer {format_unquoted(newer.result)}"
+        return f"{text} after {actor} wrote the newer {format_unquoted(newer.argument)}"
+    return f"{text} after {actor} read the newer {format_unquoted(newer.result)}"
 
 
 def _group_by_value(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:

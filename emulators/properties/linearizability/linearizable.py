@@ -264,7 +264,7 @@ class Linearizable(Property):
         return ""
 
     def looked_at(self) -> str:
-        """Say how many operations were answered, and how many were refused."""
+        """Return a summary of what was checked, such as "5 of 6 operations answered"."""
         refused_count = len(self._history.refused)
         total = len(self._history) + refused_count
         text = f"{len(self._answered_names()):,} of {total:,} operations answered"

@@ -51,7 +51,7 @@ def is_read_write_register(
 ) -> bool:
     """Return whether the object is a register, and the operations only read and write it."""
     names = {operation.name for operation in operations}
-    return type(specification) is Register and names <= {"read", "write"}
+    return type(specification) is Register and names.issubset({"read", "write"})
 
 
 # -- a register in which each value is written only once
@@ -361,6 +361,7 @@ class _BacktrackingSearch:
         prefix_length = lowest_clear_bit.bit_length() - 1
         key = (prefix_length, completed >> prefix_length, state)
         earlier_visits = self._visited.setdefault(key, [])
+        # `earlier & pending == earlier` tests whether `earlier` is a subset of `pending`.
         if any(earlier & pending == earlier for earlier in earlier_visits):
             return False
         earlier_visits.append(pending)

@@ -178,9 +178,10 @@ def is_specification(value: object) -> bool:
 
 
 def specification_of(given: SpecificationLike) -> SequentialSpecification:
-    """Return the specification for a built-in name, a class or an instance.
+    """Return the specification for `given`, which is a built-in name, a class or an instance.
 
-    A user-defined specification is wrapped, so that its mistakes raise `PropertyMistake`.
+    Raises `ValueError` for an unknown name. A user-defined specification is wrapped, so that its
+    mistakes raise `PropertyMistake`.
     """
     # A name resolves to a class, and a class to an instance.
     specification = given

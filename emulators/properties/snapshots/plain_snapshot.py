@@ -45,26 +45,47 @@ _DEVICE_SLOTS = frozenset({"_medium", "_finished", "_id", "_number_of_devices"})
 _set_attribute = object.__setattr__  # It bypasses a `__setattr__` in the student's class.
 
 
+_BuildRecipe = list[Any]
+"""The recipe for a mutable value: ``[build, argument]``, where ``build(argument)`` returns a copy.
+
+It is a list rather than a tuple or an object, because no immutable value is a list. The fast test
+``type(recipe) is list`` therefore tells the two kinds of recipes apart.
+"""
+
+
 class _NotPlain(Exception):
     """Raised for a value that is not a tree of plain data."""
 
 
 def _build_list(recipes: Iterable[Any]) -> list[Any]:
-    """Build a list from the recipes of its items."""
-    # Hot path: a recipe that is a list is `[function, argument]`, and any other is the value.
-    return [recipe[0](recipe[1]) if type(recipe) is list else recipe for recipe in recipes]
+    """Build a list from the recipes of its items.
+
+    A recipe is either an immutable value, which is used as it is, or a list ``[build, argument]``,
+    where ``build(argument)`` returns a new copy of a mutable value.
+    """
+    items = list(recipes)
+    for index, recipe in enumerate(items):
+        if type(recipe) is list:
+            build, argument = recipe
+            items[index] = build(argument)
+    return items
 
 
 def _build_dict(recipes: dict[Any, Any]) -> dict[Any, Any]:
-    """Build a dictionary from its keys and the recipes of its values."""
-    # Hot path: a recipe that is a list is `[function, argument]`, and any other is the value.
-    return {
-        key: recipe[0](recipe[1]) if type(recipe) is list else recipe
-        for key, recipe in recipes.items()
-    }
+    """Build a dictionary from its keys and the recipes of its values.
+
+    A recipe is either an immutable value, which is used as it is, or a list ``[build, argument]``,
+    where ``build(argument)`` returns a new copy of a mutable value.
+    """
+    dictionary = recipes.copy()
+    for key, recipe in recipes.items():
+        if type(recipe) is list:
+            build, argument = recipe
+            dictionary[key] = build(argument)
+    return dictionary
 
 
-def _build_from_template(parts: tuple[Any, list[Any]]) -> Any:
+def _build_from_template(parts: tuple[Any, _BuildRecipe]) -> Any:
     """Build a deque or a subclass of `dict` from an empty one and the recipe of its contents."""
     template, (build_contents, argument) = parts
     collection = template.copy()
@@ -81,7 +102,7 @@ def _build_tuple(parts: tuple[Any, Any]) -> Any:
     return tuple.__new__(cls, _build_list(recipes))
 
 
-def _build_object(parts: tuple[Any, list[Any]]) -> Any:
+def _build_object(parts: tuple[Any, _BuildRecipe]) -> Any:
     """Build an object from its class and the recipe of its `__dict__`, without calling its code."""
     cls, (build_attributes, argument) = parts
     instance = object.__new__(cls)
@@ -108,9 +129,10 @@ class _AttributeSnapshot:
         self.copies: list[Any] = []
         self.recipe: Any
         if previous is not None and previous.is_extended_by(value):
+            # All items are immutable, so a copy is built by calling `list.copy` on them.
             self.recipe = [list.copy, self._track(value)]
         else:
-            self.recipe = self._make_recipe(value, set(), 0)
+            self.recipe = self._make_recipe(value, seen=set(), depth=0)
 
     def is_extended_by(self, value: Any) -> bool:
         """Return whether `value` differs from the list in this snapshot at most at its end.
@@ -122,7 +144,10 @@ class _AttributeSnapshot:
             return False
         # The recipe for a list of immutable items is `[list.copy, items]`.
         function, old_items = self.recipe
-        if function is not list.copy or not all(map(is_, old_items, value)):
+        if function is not list.copy:
+            return False
+        has_same_start = all(map(is_, old_items, value))  # `map` stops at the end of the shorter.
+        if not has_same_start:
             return False
         return all(map(is_deeply_immutable, value[len(old_items) :]))
 
@@ -150,8 +175,8 @@ class _AttributeSnapshot:
         seen.add(id(value))
         if cls is list or cls is set or cls is deque:
             copied = self._track(value)
-            # The test of the types alone is faster, and is usually enough.
-            if all_immutable(map(type, value)) or all(map(is_deeply_immutable, value)):
+            has_scalar_items = all_immutable(map(type, value))  # the fast test, usually enough
+            if has_scalar_items or all(map(is_deeply_immutable, value)):
                 return [cls.copy, copied]
             if cls is set:
                 raise _NotPlain
@@ -171,12 +196,17 @@ class _AttributeSnapshot:
             return [_build_tuple, (cls, recipes)]
         return self._make_object_recipe(value, seen, depth)
 
-    def _make_object_recipe(self, value: Any, seen: set[int], depth: int) -> list[Any]:
-        """Return the recipe for an object with all its state in `__dict__`. Raises `_NotPlain`."""
+    def _make_object_recipe(self, value: Any, seen: set[int], depth: int) -> _BuildRecipe:
+        """Return the recipe for an object that has all its state in `__dict__`.
+
+        The recipe is a list ``[build, argument]``, where ``build(argument)`` returns a copy of the
+        object. Raises `_NotPlain` for any other object.
+        """
         cls: Any = type(value)
         if cls is Timer:  # A copy of a timer only says whether it is running.
             attributes = self._track(vars(value))
-            return [_build_object, (cls, [dict, {"is_running": attributes["is_running"]}])]
+            attributes_recipe = [dict, {"is_running": attributes["is_running"]}]
+            return [_build_object, (cls, attributes_recipe)]
         has_only_dict = pure_python_slots(cls) == () and cls.__dictoffset__ != 0
         if not has_only_dict or callable(value):
             raise _NotPlain
@@ -185,15 +215,22 @@ class _AttributeSnapshot:
             raise _NotPlain
         return [_build_object, (cls, self._make_dict_recipe(vars(value), seen, depth))]
 
-    def _make_dict_recipe(self, table: dict[Any, Any], seen: set[int], depth: int) -> list[Any]:
-        """Return the recipe for a dictionary. Raises `_NotPlain` unless its keys are immutable."""
-        copied = self._track(table)
-        # Each test of the types alone is faster than the deep test, and is usually enough.
-        if not all_immutable(map(type, table)) and not all(map(is_deeply_immutable, table)):
+    def _make_dict_recipe(self, table: dict[Any, Any], seen: set[int], depth: int) -> _BuildRecipe:
+        """Return the recipe for a dictionary, and track the dictionary for changes.
+
+        The recipe is a list ``[build, argument]``, where ``build(argument)`` returns a copy of the
+        dictionary. Copies share the keys, so this raises `_NotPlain` if a key is mutable.
+        """
+        shallow_copy = self._track(table)
+        # Hot path: keys and values are usually scalars, which their types show. Only otherwise is
+        # the slower `is_deeply_immutable` needed, which also accepts tuples.
+        has_scalar_keys = all_immutable(map(type, table))
+        if not has_scalar_keys and not all(map(is_deeply_immutable, table)):
             raise _NotPlain
         values = table.values()
-        if all_immutable(map(type, values)) or all(map(is_deeply_immutable, values)):
-            return [dict, copied]
+        has_scalar_values = all_immutable(map(type, values))
+        if has_scalar_values or all(map(is_deeply_immutable, values)):
+            return [dict, shallow_copy]  # `dict(shallow_copy)` is a complete copy.
         recipes = {key: self._make_recipe(item, seen, depth + 1) for key, item in table.items()}
         return [_build_dict, recipes]
 
@@ -239,6 +276,7 @@ class PlainSnapshot:
         # An immutable value is its own recipe. Every other value is replaced with its recipe.
         self.attributes: dict[str, _AttributeSnapshot] = {}
         previous_attributes = before.attributes if before else {}
+        # All live collections in the device, and their shallow copies, for `is_up_to_date`.
         originals = []
         copies = []
         for name, value in recipes.items():
@@ -278,7 +316,7 @@ class PlainSnapshot:
         variables = recipes.copy()
         for name in self.attributes:
             recipe = variables[name]
-            if type(recipe) is list:
+            if type(recipe) is list:  # Any other recipe is an immutable value, and stays.
                 build, argument = recipe
                 variables[name] = build(argument)
         device = object.__new__(type(self.device))
@@ -307,7 +345,12 @@ class SnapshotCache:
         """For each class, how many attempts in a row have found a device that was not plain."""
 
     def snapshot(self, index: int, device: Any) -> ValueSnapshot | PlainSnapshot:
-        """Return a current snapshot of a device, a plain one if possible. Raises `CannotTell`."""
+        """Return a current snapshot of the device with this index.
+
+        That is a fast `PlainSnapshot` if the device holds only plain data, and otherwise a
+        `ValueSnapshot`. After too many failures in a row, a class gets only the latter. Raises
+        `CannotTell` if the device cannot be copied at all.
+        """
         cls = type(device)
         if self._failures[cls] < _MAX_FAILURES:
             latest = self._latest.get(index)

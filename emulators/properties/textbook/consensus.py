@@ -105,7 +105,10 @@ class Consensus(Property):
             self._byzantine_sends.append(event)
 
     def on_end(self, event: AnyEvent) -> None:
-        """Store the end of a device, which a report shows after the Byzantine messages to it."""
+        """Store the event in which a device ends, so that a report can show it.
+
+        A report that shows Byzantine messages to a device also shows the end of that device.
+        """
         _, _, device, _ = event
         self._end_events[device] = event
         if self._byzantine_sends and self.violation:
@@ -138,7 +141,7 @@ class Consensus(Property):
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Describe how many devices have decided."""
+        """Return a summary of what was checked, such as "3 of 4 devices decided"."""
         who = "correct devices" if self.faulty else "devices"
         return f"{len(self.decisions)} of {len(self.correct)} {who} decided"
 
@@ -219,8 +222,12 @@ class Consensus(Property):
         ends = [event for device, event in self._end_events.items() if device in deciders]
         return byzantine_sends[-_MAX_BYZANTINE_SENDS_SHOWN:] + calls + ends
 
-    def _as_decided(self, device: int, value: Hashable) -> object:
-        """Return a decision as the device passed it. Its frozen form has tuples for lists."""
+    def _original_decision(self, device: int, value: Hashable) -> object:
+        """Return the original object that a device has decided, given its frozen form `value`.
+
+        A report should show the original, because freezing turns lists into tuples. If the original
+        is unknown or has changed since, `value` is returned.
+        """
         event = self._decision_events.get((device, value))
         if event is None:
             return value
@@ -228,7 +235,7 @@ class Consensus(Property):
         if kind != CALL:
             return value
         _method_name, original = subject
-        return original if frozen(original) == value else value  # it may have changed since
+        return original if frozen(original) == value else value
 
     def deciding(self, *deciders: int) -> list[Subject]:
         """Return the `consensus_reached` calls of these devices, as the subjects of a violation."""
@@ -332,7 +339,8 @@ class Agreement(Consensus):
         for device, (original, *later_values) in self.decisions.items():
             for value in later_values:  # Of several violations, only the first one counts.
                 later, earlier = format_decisions(
-                    self._as_decided(device, value), self._as_decided(device, original)
+                    self._original_decision(device, value),
+                    self._original_decision(device, original),
                 )
                 self.violated(
                     f"device {device} decides {later}, but it already decided {earlier}",
@@ -344,7 +352,8 @@ class Agreement(Consensus):
         for device, value in decided:
             if value != first_value:
                 later, earlier = format_decisions(
-                    self._as_decided(device, value), self._as_decided(first_device, first_value)
+                    self._original_decision(device, value),
+                    self._original_decision(first_device, first_value),
                 )
                 self.violated(
                     f"device {device} decides {later}, "
@@ -520,7 +529,7 @@ class ByzantineIntegrity(Consensus):
         There are no values if one of these devices is faulty or has not proposed yet.
         """
         proposers = set(self._proposers or self.correct)
-        if self.faulty & proposers or not proposers <= self.proposals.keys():
+        if self.faulty & proposers or not proposers.issubset(self.proposals):
             return proposers, set()
         return proposers, {self.proposals[device] for device in proposers}
 

@@ -121,7 +121,10 @@ class Deadlock(Property):
         return "" if was_checked else "no device sent a message or asked for anything"
 
     def looked_at(self) -> str:
-        """Describe how far the run was checked, because a deadlock may lie beyond its limit."""
+        """Return how far the run was checked, such as "up to the limit of the run".
+
+        This matters because a deadlock may lie beyond that limit.
+        """
         return self._checked_extent
 
     def _report_stuck_requests(self, quiet_rounds: int) -> None:
@@ -228,7 +231,10 @@ class Termination(Property):
         return "only servers are left" if self._servers else "every device has crashed"
 
     def looked_at(self) -> str:
-        """Describe how many devices have ended. Without a violation, all that had to end did."""
+        """Return a summary of what was checked, such as "3 of 3 devices ended".
+
+        This is called only if the property holds, so every device that had to end has ended.
+        """
         count = self.number_of_devices - len(self.crashed | self._servers)
         noun = "clients" if self._servers else "devices"
         text = f"{count} of {count} {noun} ended"
@@ -254,22 +260,25 @@ class MessageBudget(Property):
     vacuous = ("sent", "nothing was sent")
 
     def __init__(self, most: int | Callable[[int], int]) -> None:
-        """Allow `most` messages, which is a number or a function of the number of devices."""
+        """Set the limit on the number of messages that all devices together may send.
+
+        `most` is that limit, or a function that computes it from the number of devices.
+        """
         super().__init__()
-        self._budget = most
+        self._message_limit = most
         self.sent = 0
         self.allowed = 0
 
     def begin(self, number_of_devices: int) -> None:
         """Compute the allowed number of messages for this number of devices."""
         super().begin(number_of_devices)
-        if isinstance(self._budget, int):
-            self.allowed = self._budget
+        if isinstance(self._message_limit, int):
+            self.allowed = self._message_limit
         else:
-            self.allowed = self._budget(number_of_devices)
+            self.allowed = self._message_limit(number_of_devices)
 
     def looked_at(self) -> str:
-        """Describe how much of the budget was used."""
+        """Return a summary of what was checked, such as "12 of at most 18 messages"."""
         return f"{self.sent:,} of at most {self.allowed:,} messages"
 
     def on_send(self, event: AnyEvent) -> None:

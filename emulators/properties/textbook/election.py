@@ -106,10 +106,11 @@ class Election(Property):
         return leaders
 
     def current_leaders(self, run: RunView) -> dict[int, Any]:
-        """Return `leaders`, without the devices that follow a larger device that won and crashed.
+        """Return the leader that each device knows, except where that knowledge is out of date.
 
-        The winner may have informed only some devices. Those have not noticed its crash yet, while
-        the others may already be electing a successor.
+        A device is left out if its leader is a larger device that won the election and then
+        crashed. Such a device has not noticed the crash yet, while the others may already be
+        electing a successor.
         """
         crashed_winners = [
             device._id
@@ -146,7 +147,7 @@ class Election(Property):
         return "" if self._informed_count else "there is no leader"
 
     def looked_at(self) -> str:
-        """Describe how many devices know a leader."""
+        """Return how many devices know a leader, as in "3 of 4 devices know one"."""
         return f"{self._informed_count} of {self._participant_count} devices know one"
 
     def exempt(self) -> dict[int, str]:

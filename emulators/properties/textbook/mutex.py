@@ -78,7 +78,7 @@ class MutualExclusion(Property):
     on_crash = on_leave
 
     def looked_at(self) -> str:
-        """Describe how many entries there were, and how many devices have entered."""
+        """Return a summary of what was checked, such as "6 entries by 3 of 3 devices"."""
         workers = f"{len(self._enter_events)} of {self.number_of_devices} devices"
         return f"{_format_entries(self._entry_count)} by {workers}"
 
@@ -126,7 +126,7 @@ class WaitingProperty(Property):
         return "" if self._granted_count else "no request was granted"
 
     def looked_at(self) -> str:
-        """Describe how many requests were granted."""
+        """Return a summary of what was checked, such as "5 of 6 requests were granted"."""
         return f"{self._granted_count:,} of {self._request_count:,} requests were granted"
 
 
@@ -194,7 +194,7 @@ class EveryoneEnters(WaitingProperty):
             self._check_deadline(request, run.time, outcome="is not inside when the run ends,")
 
     def looked_at(self) -> str:
-        """Describe how many requests were granted, and how many may still be."""
+        """Return a summary of how many requests were granted, and how many still had time."""
         text = super().looked_at()
         if self._open_requests:
             text += f", {len(self._open_requests):,} still had time"
@@ -243,7 +243,7 @@ class Fairness(WaitingProperty):
     sentence = "While a device waits for the critical section, no other enters again and again."
 
     def __init__(self, most: int = 3) -> None:
-        """Allow each other device to enter `most` times while a device waits."""
+        """Set `most`, the limit on how often each other device may enter while a device waits."""
         super().__init__()
         self._max_entries = most
         self.overtaken: dict[int, dict[int, int]] = {}
@@ -308,7 +308,7 @@ class Fairness(WaitingProperty):
         self.overtaken.pop(device, None)
 
     def looked_at(self) -> str:
-        """Describe how many entries were counted."""
+        """Return a summary of what was checked, such as "6 entries"."""
         return _format_entries(self._granted_count)
 
 
@@ -417,5 +417,5 @@ class EntryOrder(WaitingProperty):
         self.request_histories.pop(device, None)
 
     def looked_at(self) -> str:
-        """Describe how many entries were compared with the open requests."""
+        """Return a summary of what was checked, such as "6 entries"."""
         return _format_entries(self._granted_count)

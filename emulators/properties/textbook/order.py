@@ -155,18 +155,18 @@ def seen_among(
     `Contents` view that is not exact lets a program deliver a payload along with other text: a
     delivered value that contains exactly one sent payload counts as that payload.
     """
-    seen = view.see(event)
-    if seen is None:
+    observation = view.see(event)
+    if observation is None:
         return None
-    action, device, content = seen
+    action, device, content = observation
     if content in sent or action == "send":
-        return seen
+        return observation
     if not isinstance(view, Contents) or view.is_exact:
-        return seen
+        return observation
     matches = _find_embedded_contents(content, sent)
     if len(matches) == 1:
         return action, device, matches[0]
-    return seen
+    return observation
 
 
 def _find_embedded_contents(delivered: Hashable, sent: Collection[Hashable]) -> list[str]:
@@ -231,7 +231,7 @@ class OrderProperty(Property):
         return ""
 
     def looked_at(self) -> str:
-        """Describe how many deliveries were compared."""
+        """Return a summary of what was checked, such as "12 deliveries"."""
         return f"{len(self._checked_deliveries()):,} deliveries"
 
     def _checked_deliveries(self) -> list[tuple[int, Hashable]]:
@@ -249,10 +249,10 @@ class OrderProperty(Property):
         device is checked. `self.calls` is empty if the view looks at messages instead of method
         calls.
         """
-        seen = seen_among(self._view, event, self.sent_contents)
-        if seen is None:
+        observation = seen_among(self._view, event, self.sent_contents)
+        if observation is None:
             return
-        action, device, content = seen
+        action, device, content = observation
         if self.original_serials and self._view is MESSAGES:
             # The payload is a serial number here, and a duplicate counts as its original.
             content = self.original_serials.get(content, content)
@@ -397,6 +397,7 @@ class Causal(OrderProperty):
         sender, stamp = self.stamps[content]
         delivered_clock = self.delivered_clocks[device]
         clock = self.clocks[device]
+        # The clock covers this payload only if the device has delivered one of its effects.
         if delivered_clock[sender] >= stamp[sender]:
             self._report_late_cause(device, content, event)
         for other, count in enumerate(stamp):
@@ -477,10 +478,10 @@ class TotalOrder(OrderProperty):
         delivery is identified by its payload and by which copy it is. Repeated payloads are
         compared only in `end`.
         """
-        seen = seen_among(self._view, event, self.send_counts)
-        if seen is None:
+        observation = seen_among(self._view, event, self.send_counts)
+        if observation is None:
             return
-        action, device, content = seen
+        action, device, content = observation
         if action == "send":
             if self.calls:  # The application has called `send`.
                 self.send_counts[content] += 1

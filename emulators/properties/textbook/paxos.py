@@ -138,6 +138,6 @@ class OwnNumbers(Property):
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Describe how many numbers were used, and by how many proposers."""
+        """Return a summary of what was checked, such as "4 numbers of 2 proposers"."""
         proposers = set(self.owners.values())
         return f"{len(self.owners)} numbers of {len(proposers)} proposers"

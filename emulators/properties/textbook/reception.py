@@ -78,9 +78,9 @@ class AllReceived(Property):
         return "" if self._received_count else f"no {self._class_name} was received"
 
     def looked_at(self) -> str:
-        """Describe how many of the messages were received."""
+        """Return a summary of what was checked, such as "8 of 9 messages were received"."""
         return f"{self._received_count:,} of {self._sent_count:,} messages were received"
 
     def exempt(self) -> dict[int, str]:
-        """Return the crashed devices."""
+        """Return the crashed devices, each with the reason why it is exempt."""
         return dict.fromkeys(self.crashed, "it has crashed")

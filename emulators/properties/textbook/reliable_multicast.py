@@ -110,8 +110,8 @@ class Multicast(Property):
         """
         kind, time, device, subject = event
         if kind in self._view.kinds:
-            if seen := seen_among(self._view, event, self.senders):
-                action, acting_device, content = seen
+            if observation := seen_among(self._view, event, self.senders):
+                action, acting_device, content = observation
                 self._note_content(event, action, acting_device, content)
             return
         if kind == CALL:
@@ -277,7 +277,7 @@ class Multicast(Property):
         return "the devices were still busy" if self._is_busy else super().not_judged()
 
     def exempt(self) -> dict[int, str]:
-        """Return the crashed devices."""
+        """Return the crashed devices, each with the reason why it is exempt."""
         return dict.fromkeys(self.crashed, "it has crashed")
 
 
@@ -340,7 +340,7 @@ class Integrity(Multicast):
             )
 
     def looked_at(self) -> str:
-        """Describe how many deliveries there were."""
+        """Return a summary of what was checked, such as "12 deliveries"."""
         count = sum(len(deliverers) for deliverers in self.given.values())
         return f"{count:,} deliveries"
 
@@ -378,7 +378,7 @@ class Validity(Multicast):
                 )
 
     def looked_at(self) -> str:
-        """Describe how many payloads were delivered by their own senders."""
+        """Return a summary such as "3 of 3 payloads reached their senders"."""
         expected = [
             (content, sender)
             for content, sender in self.senders.items()
@@ -393,9 +393,9 @@ class Validity(Multicast):
 
         That is so if the sender has recently delivered an earlier one, and has not skipped ahead.
         """
-        contents = [sent for sent, device in self.senders.items() if device == sender]
+        contents = [payload for payload, device in self.senders.items() if device == sender]
         # `_events` has the first delivery of each payload by each device.
-        delivered = [sent for sent in contents if (sent, sender) in self._events]
+        delivered = [payload for payload in contents if (payload, sender) in self._events]
         if not delivered:
             return False
         newest = delivered[-1]
@@ -429,7 +429,7 @@ class Agreement(Multicast):
     """How many of those the whole group has delivered."""
 
     def looked_at(self) -> str:
-        """Describe how many of the delivered payloads have reached the whole group."""
+        """Return a summary such as "3 of 3 payloads reached the whole group"."""
         return _describe_progress(self._complete_count, self._delivered_count, "the whole group")
 
     def end(self, run: RunView) -> None:
@@ -441,20 +441,20 @@ class Agreement(Multicast):
         if self.is_busy(run):
             return
         for content, deliverers in self.given.items():
-            correct = [device for device in deliverers if device not in self.crashed]
+            correct_deliverers = [device for device in deliverers if device not in self.crashed]
             missing = self.missing(run, content)
-            if not correct:
+            if not correct_deliverers:
                 continue
             self._delivered_count += 1
             if not missing:
                 self._complete_count += 1
                 continue
-            first_delivery = self._events[content, correct[0]]
+            first_delivery = self._events[content, correct_deliverers[0]]
             if self.is_old(run, first_delivery):
                 verb = "has" if len(missing) == 1 else "have"
                 self.violated(
-                    f"device {correct[0]} has delivered {self._view.show(content)}, but "
-                    f"{devices(missing)} {verb} not",
+                    f"device {correct_deliverers[0]} has delivered {self._view.show(content)}, "
+                    f"but {devices(missing)} {verb} not",
                     self._events.get((content, _SEND), first_delivery),
                     first_delivery,
                     hint=self.undelivered_hint(missing[0], content),
