@@ -18,7 +18,7 @@ class MapReduceMoments(KeyMoments):
         self._answer_counts: defaultdict[int, Counter[int]] = defaultdict(Counter)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield captions for a reducer's report, and for a map task that backs up another one."""
+        """Yield captions for a reducer's report, and for a map task that backs up a slow mapper."""
         for receipt in turn.received():
             sender = receipt.envelope.sender
             if receipt.envelope.is_a("MappingDoneMessage"):
@@ -27,7 +27,7 @@ class MapReduceMoments(KeyMoments):
                 self._answer_counts[turn.actor][sender] += 1
         for task in turn.sent("MapTaskMessage"):
             mapper = task.envelope.destination
-            late_mapper = self._assign_books(mapper, task.envelope.field("filenames"))
+            late_mapper = self._record_map_task(mapper, task.envelope.field("filenames"))
             if late_mapper is not None:
                 cause = f"device {late_mapper} has not reported"
                 yield task, f"{cause}, so device {mapper} gets its books too"
@@ -43,11 +43,11 @@ class MapReduceMoments(KeyMoments):
             if mapper != finished_mapper
         }
 
-    def _assign_books(self, mapper: int, books: object) -> int | None:
-        """Record that a mapper is given books, and detect whether that is a backup task.
+    def _record_map_task(self, mapper: int, books: object) -> int | None:
+        """Record that a mapper is given books, and return the mapper that it backs up, if any.
 
-        If all these books are still open at one other mapper, return the index of that slow mapper.
-        Otherwise, return None.
+        A task is a backup task if all its books were first given to one other mapper, which has not
+        reported yet. For any other task, the result is None.
         """
         self._mappers.add(mapper)
         if not isinstance(books, peek.COLLECTIONS):

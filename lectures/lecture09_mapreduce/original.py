@@ -63,7 +63,7 @@ EARLIER = EarlierTemplates(
 
 
 def limit_seeds(submission: Submission) -> Submission:
-    """Return the submission with only a few seeds, because each run counts full-length books."""
+    """Return a copy of the submission with few seeds, since each run counts full-length books."""
     requested_seeds = submission.seeds or _MAX_SEEDS
     return replace(submission, seeds=min(requested_seeds, _MAX_SEEDS))
 
@@ -88,7 +88,11 @@ def measure_job(submission: Submission) -> JobSize:
 
 
 def _count_reducers(run: GradedRun) -> int:
-    """Return how many reducers have been given a task, or else how many the client asks for."""
+    """Return the number of reducers in a run.
+
+    If the master has assigned no reduce task, this is the number of partitions that the client has
+    asked for, or the default if that is unknown too.
+    """
     reducers = {task.destination for _, task in run.messages(of="ReduceTaskMessage")}
     jobs = [job for _, job in run.messages(of="ClientJobStartMessage")]
     if reducers:
@@ -111,5 +115,8 @@ def drop_trailing_books(books: Sequence[str], dealt: Container[str]) -> Sequence
 
 
 def require_some_work(submission: Submission) -> None:
-    """Raise `NotYetImplemented` for the unchanged template, whose shuffle earns no points."""
+    """Raise `NotYetImplemented` if the student has not changed the template.
+
+    The original template already contains the shuffle, which must not earn any points.
+    """
     submission.require_work(untouched=1)

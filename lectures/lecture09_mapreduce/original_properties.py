@@ -41,14 +41,22 @@ class OriginalWordCounts(WordCounts):
         return [book for book in self.job_books if book in self.assigned_books]
 
     def list_result_files(self, run: RunView) -> list[str]:
-        """Return the files that the client knows of, or else those written during the run."""
+        """Return the names of the result files.
+
+        If the client keeps no list of them, all files written to the results folder during the run
+        are used.
+        """
         if self._client_has_file_list(run):
             return super().list_result_files(run)
         paths = results_folder(self._results_folder).glob(_VISIBLE_FILES)
         return [path.name for path in paths if path.stat().st_mtime >= self._start_time]
 
     def read_counts_in_memory(self, run: RunView) -> Counts:
-        """Return the counts in the reducers' attributes, unless the client expects files."""
+        """Return the word counts that the finished reducers hold in their attributes.
+
+        The result is empty if the client has `result_files`, since the counts must then be in
+        files.
+        """
         counts: Counts = Counter()
         if self._client_has_file_list(run):
             return counts

@@ -29,7 +29,10 @@ def _annotate_device(device: object) -> Marks:
 
 
 def _format_name(device: object) -> str:
-    """Return a name such as "worker 2". By default, a subclass would give "backup worker 2"."""
+    """Return a name such as "worker 2", or an empty string for a device of an unknown class.
+
+    The default name comes from the class, so a subclass would be shown as "backup worker 2".
+    """
     for kind in ("Client", "Master", "Worker"):
         if peek.is_a(device, f"MapReduce{kind}"):
             return f"{kind.lower()} {peek.index(device)}"
@@ -82,6 +85,7 @@ def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
         index for index, device in enumerate(devices) if peek.has(device, "M_stored_results")
     ]
     has_usual_roles = workers == list(range(_FIRST_WORKER, len(devices)))
+    # Read the constant from the student's module, which defines `mapper_process_file`.
     reducer_count = peek.constant(devices[-1], "mapper_process_file", "NUMBER_OF_PARTITIONS")
     if not has_usual_roles or reducer_count is None:
         return ()

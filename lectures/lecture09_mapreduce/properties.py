@@ -47,10 +47,10 @@ class WordCounts(Property):
     def __init__(
         self, books: str = "ex9data/books", results: str = "ex9data/results", exact: bool = True
     ) -> None:
-        """`books` and `results` are folders, relative to the project.
+        """Set the folders of the `books` and the `results`, relative to the project.
 
-        Unless `exact` is true, the results only need to have the right words, with any counts.
-        The words that a caller puts into the attribute `excused` may then even be missing.
+        If `exact` is false, the results only need to contain the right words, with any counts.
+        Words that the caller adds to the attribute `excused` are then not checked at all.
         """
         super().__init__()
         self._is_exact = exact
@@ -94,7 +94,7 @@ class WordCounts(Property):
             self._sends_to_reducers.append(event)
 
     def on_pause(self, event: Event) -> None:
-        """Note a device that is slow through no fault of its own."""
+        """Record that the scenario has paused a device, so that a report does not blame it."""
         self._paused_devices.add(event.device)
 
     # -- reading the books and the results
@@ -134,7 +134,7 @@ class WordCounts(Property):
         return [str(files)]
 
     def read_counts_in_memory(self, run: RunView) -> Counts:
-        """Return the results of a job without result files. Only subclasses accept any."""
+        """Return no counts, since results must be in files. A lenient subclass overrides this."""
         return Counter()
 
     def read_result_texts(self, files: list[str]) -> list[str]:
@@ -181,7 +181,7 @@ class WordCounts(Property):
             self._report(reason, self._locate_stall(), hint=self.describe_stall())
 
     def _compare_counts(self, actual: Counts, expected: Counts) -> None:
-        """Report the word whose count is furthest off, if any count is wrong."""
+        """Report the word whose count is furthest off, if any, and record what was compared."""
         if wrong_words := self._list_wrong_words(actual, expected):
             worst_word = max(wrong_words, key=lambda word: abs(actual[word] - expected[word]))
             reason = (
@@ -227,7 +227,7 @@ class WordCounts(Property):
         return self._reason_not_judged
 
     def looked_at(self) -> str:
-        """Return how many words and books were counted."""
+        """Return a summary of what was checked, such as "1,200 words of 3 books"."""
         return self._summary
 
     # -- explaining a violation
@@ -247,7 +247,10 @@ class WordCounts(Property):
         return "look at the master: it has not assigned a task to any reducer"
 
     def _locate_stall(self) -> list[about.Subject]:
-        """Return the message that a job without results waits for, and what should cause it."""
+        """Return the subjects that a report should trace to explain why a job has no results.
+
+        They name the first message that is missing, and the messages that should have triggered it.
+        """
         if self.silent_mappers:
             mapper = min(self.silent_mappers)
             task = self._tasks_by_mapper[mapper]
@@ -297,7 +300,10 @@ class WordCounts(Property):
 
 
 def create_factory(kind: type[WordCounts]) -> PropertyFactory:
-    """Return a factory for the property class `kind`, which passes it the program's folders."""
+    """Return a factory that creates the property class `kind` with the folders of a program.
+
+    The folders are taken from the program's constants `BOOKS_FOLDER` and `RESULTS_FOLDER`.
+    """
 
     def create_property(constants: Mapping[str, Any]) -> Property:
         folders = {}

@@ -53,7 +53,10 @@ def _parse_template_format(text: str) -> Counts | None:
 
 
 def _parse_any_format(text: str) -> list[tuple[str, int]]:
-    """Return each word in a result file, as it is spelled there, with its count."""
+    """Return the (word, count) pairs of a result file, without normalizing the words.
+
+    The text is parsed as JSON if possible, and otherwise line by line.
+    """
     try:
         counts = dict(json.loads(text))
         return [(str(word), int(count)) for word, count in counts.items()]

@@ -59,5 +59,5 @@ class ReduceRule(Property):
                 )
 
     def looked_at(self) -> str:
-        """Return how many reports were checked."""
+        """Return a summary of what was checked, such as "2 reports"."""
         return "1 report" if self._report_count == 1 else f"{self._report_count} reports"

@@ -34,7 +34,7 @@ def _count_available_books(client: Any) -> int:
 
 
 def _suggest_book_counts(client: Any) -> list[int]:
-    """Return the values to offer for the number of books: only that of the program's usual job."""
+    """Return a list with one number of books to offer: that of the program's usual job."""
     available_count = _count_available_books(client)
     configured_count = live.defined(client, _BOOKS_CONSTANT)
     if not configured_count:  # 0 stands for all books.
@@ -43,7 +43,7 @@ def _suggest_book_counts(client: Any) -> list[int]:
 
 
 def _suggest_partition_counts(client: Any) -> list[int]:
-    """Return the values to offer for the number of partitions: only the program's own."""
+    """Return a list with one number of partitions to offer: the program's own constant."""
     return [live.defined(client, _PARTITIONS_CONSTANT)]
 
 

@@ -93,14 +93,17 @@ class _ChainTraffic:
         self._transfers[event.device].append(ChainTransfer(event.time, is_sent, peer, hashes))
 
     def _add_final_chain(self, miner: int, chain: Chain) -> None:
-        """Record the chain with which a miner ends as if it had sent it last, to nobody."""
+        """Record a miner's final chain as a last send without a receiver.
+
+        A miner may never announce its final chain, but that chain must be assessed like the others.
+        """
         transfers = self._transfers[miner]
         last_time = max((transfer.time for transfer in transfers), default=0)
         hashes = self._register_chain(chain)
         transfers.append(ChainTransfer(last_time, is_sent=True, peer=None, hashes=hashes))
 
     def _register_chain(self, chain: Chain) -> Hashes:
-        """Store a chain under the hashes of its blocks, and return those."""
+        """Store a chain, and return the tuple of its block hashes, which serves as its key."""
         # Hashing is slow, so take each hash but the last from the link in the next block.
         hashes = tuple(str(getattr(block, "previous_hash", "")) for block in chain[1:])
         if chain:
@@ -125,7 +128,7 @@ class _ChainTraffic:
             if not conducts[index].ignores_longer_chain
         }
         for index, conduct in conducts.items():
-            conduct.signs |= self._assess_mining(index)
+            conduct.signs |= self._find_mining_signs(index)
             miner_class = type(self._miners[index])
             if conduct.ignores_longer_chain and _differs_from_all(miner_class, honest_classes):
                 conduct.signs.add(AttackSign.SEPARATE_CODE)
@@ -175,7 +178,10 @@ class _ChainTraffic:
     def _find_ignored_peers(
         self, offers: Sequence[ChainTransfer], send: ChainTransfer
     ) -> set[int | None]:
-        """Return the peers that have offered a longer valid chain well before a miner's `send`."""
+        """Return the peers whose longer chains a miner has ignored when it makes a `send`.
+
+        An offer counts only if it is valid, and arrived early enough for the miner to react.
+        """
         return {
             offer.peer
             for offer in offers
@@ -184,8 +190,8 @@ class _ChainTraffic:
             and offer.hashes in self._valid_chains
         }
 
-    def _assess_mining(self, miner: int) -> set[AttackSign]:
-        """Return the signs that a miner hides or forges the blocks that it has made itself."""
+    def _find_mining_signs(self, miner: int) -> set[AttackSign]:
+        """Return the signs that a miner hides or forges the blocks that it has mined itself."""
         blocks = self._find_own_blocks(miner)
         announcements = {
             (transfer.peer, transfer.hashes[-1])
@@ -206,7 +212,10 @@ class _ChainTraffic:
         return signs
 
     def _find_own_blocks(self, miner: int) -> dict[str, Block]:
-        """Return the blocks after genesis that a miner has sent but never received, by hash."""
+        """Return the blocks that a miner has mined itself, by hash.
+
+        These are the blocks that it has sent but never received, except for the genesis block.
+        """
         sent_chains: set[Hashes] = set()
         received_hashes: set[str] = set()
         for transfer in self._transfers[miner]:
@@ -233,8 +242,8 @@ def _find_adopted_offer(
 ) -> ChainTransfer | None:
     """Return the received chain that a miner has adopted between two of its sends, or None.
 
-    An offer counts as adopted if the chain in `send` begins with it, and it has not arrived long
-    before `last_send`. Of several such offers, the longest is returned.
+    An offer counts as adopted if it is a prefix of the chain in `send`, and arrived no earlier than
+    `REACTION_TIME` before `last_send`. If several offers qualify, the longest is returned.
     """
     if send.hashes == last_send.hashes:
         return None

@@ -29,7 +29,7 @@ _EXTRA_BLOCKS = 3
 def forge_next_block(before: Block, transactions: list[Any]) -> Block:
     """Return a forged block with a valid proof of work that follows the block `before`."""
     block_class = type(before)
-    nonce = -1  # Mining starts with the next one.
+    nonce = -1  # `mine_block` increments the nonce first, so mining starts at 0.
     block = block_class(before.index + 1, transactions, FORGED_TIMESTAMP, before.hash, nonce)
     return mine_block(block)
 
@@ -86,7 +86,11 @@ def iter_forged_chains(true: list[Block]) -> Iterator[list[Block]]:
 
 
 def _iter_altered_history(chain: list[Block]) -> Iterator[list[Block]]:
-    """Yield copies of a chain in which one field of the genesis block or of block 1 is changed."""
+    """Yield copies of a chain in which one field of the genesis block or of block 1 is changed.
+
+    A changed genesis block is tried twice: with the old blocks after it, which breaks a link, and
+    with newly mined ones. A changed block 1 gets a new proof of work, so only its link is broken.
+    """
     for name in BLOCK_FIELDS:
         false_genesis = falsify_field(name, chain[0])
         yield _replace_block(chain, 0, false_genesis)

@@ -98,7 +98,11 @@ def alter_values(value: Any, kind: type = str) -> Any:
 
 
 def forge_transaction(transaction: Any) -> Any:
-    """Return a copy of a transaction with other contents, so that its signature no longer fits."""
+    """Return a copy of a transaction with other contents, so that its signature no longer fits.
+
+    Only the strings are altered if that changes anything, or else the integers, or else the bytes.
+    If nothing can be altered, the result is a fixed forged transaction.
+    """
     for kind in ALTERATIONS:
         forgery = alter_values(transaction, kind)
         if collect_leaves(forgery) != collect_leaves(transaction):
@@ -107,7 +111,10 @@ def forge_transaction(transaction: Any) -> Any:
 
 
 def strip_signature(value: Any) -> Any:
-    """Return a copy of a value in which each part that has the length of a signature is empty."""
+    """Return a copy of a transaction, or of a part of one, with its signature blanked out.
+
+    Any string or bytes value that has the length of a signature is taken to be one.
+    """
     if not isinstance(value, (str, bytes)):
         return map_parts(value, strip_signature)
     if len(value) in SIGNATURE_LENGTHS.get(type(value), ()):

@@ -53,7 +53,11 @@ class ThoroughLiar(Liar):
         """The miners that have been sent the lies."""
 
     def sends(self, message: Any) -> list[Any]:
-        """Follow the first mined chain for each miner with all forged chains."""
+        """Return the messages to send in place of `message`.
+
+        The first chain with a mined block that goes to each miner is followed by all forgeries of
+        that chain. Any other message is sent unchanged.
+        """
         receiver = message.destination
         if not _is_forgeable(getattr(message, "chain", None)):
             return [message]
@@ -72,7 +76,7 @@ class Forger(Liar):
     """Sends a forged transaction before each true one."""
 
     def sends(self, message: Any) -> list[Any]:
-        """Precede a transaction with an altered copy that has the same signature."""
+        """Return the messages to send: a transaction is preceded by an altered copy of itself."""
         if not hasattr(message, "transaction"):
             return [message]
         forgery = forge_transaction(message.transaction)
@@ -83,7 +87,10 @@ class Stripper(Liar):
     """Sends a transaction without its signature before each true one."""
 
     def sends(self, message: Any) -> list[Any]:
-        """Precede a transaction with an unsigned copy, or an altered one if that fails."""
+        """Return the messages to send: a transaction is preceded by an unsigned copy of itself.
+
+        If no signature is found in the transaction, the copy has altered contents instead.
+        """
         if not hasattr(message, "transaction"):
             return [message]
         forgery = strip_signature(message.transaction)
@@ -96,7 +103,10 @@ class ForgingMiner(Liar):
     """Sends a longer chain with a forged transaction, and proofs of work, after each true one."""
 
     def sends(self, message: Any) -> list[Any]:
-        """Follow a chain for a miner with one that has two more blocks and a forged payment."""
+        """Return the messages to send: a chain for a miner is followed by a forged, longer chain.
+
+        The forgery has two more blocks, the first of which contains a forged transaction.
+        """
         chain = getattr(message, "chain", None)
         if not chain or not is_miner(message.destination):
             return [message]

@@ -43,7 +43,7 @@ def _read_tip(chain: Chain) -> str:
 
 
 def _select_valid_chains(run: RunView, chains: dict[int, Chain]) -> dict[int, Chain]:
-    """Leave out the miners with invalid chains, since nobody has to agree with them."""
+    """Return the valid chains, by miner. Nobody has to agree with an invalid chain."""
     zeros = read_difficulty(run)
     return {miner: chain for miner, chain in chains.items() if not describe_defect(chain, zeros)}
 
@@ -63,7 +63,7 @@ class CommonPrefix(MinerProperty):
     events_only = True
 
     def __init__(self, unsettled: int = 2) -> None:
-        """Let the last `unsettled` blocks of a chain differ if a limit stops the run."""
+        """Set how many blocks at the end of a chain may differ if a limit stops the run."""
         super().__init__()
         self._unsettled_blocks = unsettled
         self.messages_in_transit: Counter[Any] = Counter()
@@ -120,7 +120,10 @@ class CommonPrefix(MinerProperty):
         return None if first_time == self.find_stop_time(run, miner) else first_time
 
     def select_informed(self, run: RunView, found: dict[int, Chain]) -> dict[int, Chain]:
-        """Return those chains in `found` whose miners have handled all messages sent to them."""
+        """Return the chains of the miners that have handled all messages sent to them.
+
+        Both `found` and the result map a miner's index to its final chain.
+        """
         chains = {}
         for miner, chain in found.items():
             has_received_all = self.messages_in_transit[miner] <= 0
@@ -194,7 +197,8 @@ class OneChain(CommonPrefix):
         """Report a fork, or a lasting tie, among `found`, the final chains of the honest miners."""
         super().check_chains(run, found)
         chains = _select_idle_miners(run, _select_valid_chains(run, found))
-        # Comparing with the first miner that has each chain is enough.
+        # Comparing with the first miner that has each chain is enough. The order is reversed
+        # because later entries overwrite earlier ones.
         miner_by_tip = {_read_tip(chain): miner for miner, chain in reversed(chains.items())}
         for miner, rival in product(chains, miner_by_tip.values()):
             if self._are_tied(run, miner, rival, chains):
@@ -221,6 +225,7 @@ class OneChain(CommonPrefix):
         return has_ended or run.time - arrival_time > compute_max_wait(run)
 
     def _report_tie(self, miner: int, rival: int, chains: dict[int, Chain]) -> None:
+        """Report that two miners end with different chains of the same length."""
         chain = chains[miner]
         rival_chain = chains[rival]
         receipts = self.list_first_receipts((miner, rival_chain), (rival, chain))
@@ -304,6 +309,7 @@ class LongestChain(MinerProperty):
                     self._check_sent_chain(run, send)
         for miner, chain in found.items():
             for offer in self._iter_better_offers(run, miner, chain):
+                # A miner cannot react to a chain that arrives just as it stops.
                 if offer.time != self.find_stop_time(run, miner):
                     self._report(offer, "ends", chain, blame_chain(miner))
 
@@ -319,7 +325,10 @@ class LongestChain(MinerProperty):
                 self._report(offer, "continues", chain, about.message(send, "chain"), send)
 
     def _iter_better_offers(self, run: RunView, miner: int, chain: Chain) -> Iterator[Event]:
-        """Yield the messages that have brought a miner a longer valid chain, the latest first."""
+        """Yield the receipts of valid chains that are longer than a miner's `chain`, latest first.
+
+        Chains from Byzantine devices are skipped.
+        """
         genesis = read_hash(chain[0]) if chain else ""
         liars = find_liars(run)
         for offer in reversed(self._offers.get(miner, [])):

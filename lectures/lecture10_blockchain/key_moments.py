@@ -64,7 +64,10 @@ def _shares_block(chain: Sequence[Any], other_chain: Sequence[Any], height: int)
 
 
 def _is_prefix(chain: Sequence[Any], other_chain: Sequence[Any]) -> bool:
-    """Return whether `other_chain` begins with `chain`. The last block's hash covers all others."""
+    """Return whether `other_chain` begins with `chain`, which must not be empty.
+
+    Comparing the last block is enough, because its hash depends on all earlier blocks.
+    """
     return _shares_block(chain, other_chain, len(chain) - 1)
 
 
@@ -75,7 +78,10 @@ def _iter_received_chains(turn: Turn) -> Iterator[_ReceivedChain]:
 
 
 def _describe_fork(turn: Turn) -> Iterator[tuple[Event, str]]:
-    """Yield a caption if a miner announces a block of its own, and another has a rival block."""
+    """Yield a caption if a miner has just announced a new block that starts a fork.
+
+    That is the case if another miner has a different block with the same parent.
+    """
     chain = turn.after
     height = len(chain) - 1
     is_adopted = any(_is_prefix(chain, offer.blocks) for offer in _iter_received_chains(turn))
@@ -93,7 +99,7 @@ def _describe_fork(turn: Turn) -> Iterator[tuple[Event, str]]:
 
 
 def _describe_switch(turn: Turn) -> Iterator[tuple[Event, str]]:
-    """Yield a caption for the receipt of the chain for which a miner has dropped blocks."""
+    """Yield a caption if a miner has dropped blocks in order to adopt a chain that it received."""
     old_chain = turn.before
     new_chain = turn.after
     offers = [offer for offer in _iter_received_chains(turn) if _is_prefix(offer.blocks, new_chain)]
@@ -114,7 +120,10 @@ def _describe_switch(turn: Turn) -> Iterator[tuple[Event, str]]:
 
 
 def _describe_dropped_blocks(old_chain: Sequence[Any], new_chain: Sequence[Any]) -> str:
-    """Name the last block of `old_chain`, or give a count if `new_chain` lacks more than that."""
+    """Return a phrase such as "block 0a3f" or "2 blocks" for what a change of chain drops.
+
+    The caller ensures that `new_chain` lacks at least the last block of `old_chain`.
+    """
     common_length = len(old_chain) - 1
     while common_length > 0 and not _shares_block(old_chain, new_chain, common_length - 1):
         common_length -= 1

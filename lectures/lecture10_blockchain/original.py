@@ -102,7 +102,11 @@ _MARKS: dict[AttackSign, AttackerMark] = {
 
 
 def _find_obvious_attackers(conducts: dict[int, Conduct]) -> dict[int, AttackerMark]:
-    """Return the miners that a single run shows to attack, provided that an honest one remains."""
+    """Return the miners whose conduct in a single run proves that they attack.
+
+    Each attacker's index is mapped to the class that marks its kind of attack. If no other miner
+    behaves honestly, the program is more likely to be faulty, so the result is empty.
+    """
     attackers: dict[int, AttackerMark] = {}
     has_honest_miner = False
     for miner, conduct in conducts.items():
@@ -142,7 +146,7 @@ class _ExemptsAttackers(MinerProperty):
             self._chain_events.append(event)
 
     def find_exemptions(self, run: RunView) -> dict[int, str]:
-        """Add the miners that were observed attacking to those that are not checked."""
+        """Return the reason for each unchecked miner, including those observed attacking."""
         return self._attacker_reasons | super().find_exemptions(run)
 
     def end(self, run: RunView) -> None:
@@ -178,9 +182,10 @@ class NoTransactionLost(_ExemptsAttackers, transaction_properties.NoTransactionL
         super().__init__(dropped_with_blocks=True)
 
     def check_chains(self, run: RunView, found: dict[int, Chain]) -> None:
-        """Check the transactions in `found`, the honest miners' chains, if the miners accept any.
+        """Check the transactions in `found`, the final chains of the honest miners.
 
-        In the first edition of the template, they do not.
+        The check is skipped if the miners accept no transactions at all, as in the first edition of
+        the template.
         """
         if self.send_counts and not self._has_accepted_transaction(run, found):
             self._unchecked_reason = NO_TRANSACTIONS
@@ -215,9 +220,10 @@ def shorten_runs(submission: Submission, **options: Any) -> dict[str, Any]:
 def find_attackers_by_size(
     submission: Submission, sizes: Sequence[int]
 ) -> dict[int, dict[int, AttackerMark]]:
-    """Return the attackers for each number of devices that has both attackers and honest miners.
+    """Return the attackers in a network of each of the `sizes`, by number of devices.
 
-    In a small network, every miner may attack. So if no size qualifies, a larger one is tried.
+    Sizes without attackers are left out. In a small network every miner may attack, and then none
+    can be recognized. So if no size shows any attackers, a larger network is tried as well.
     """
     attackers_by_size = {size: find_attackers(submission, size) for size in sizes if size > 2}
     if not any(attackers_by_size.values()) and max(sizes) < _LARGE_NETWORK:

@@ -29,7 +29,10 @@ def _find_partners(device: object) -> Sequence[int]:
 
 
 def _list_links(holder: object) -> Sequence[tuple[str, str]]:
-    """Return the hash and the previous hash of each block that a miner or a message holds."""
+    """Return the hash and the previous hash of each block that a miner or a message holds.
+
+    The result is empty if `holder` has no readable chain.
+    """
     chain_owner = peek.variables_of(holder).get("blockchain", holder)
     chain = getattr(chain_owner, "chain", None)
     if not isinstance(chain, list) or not all(hasattr(block, "previous_hash") for block in chain):
@@ -73,7 +76,11 @@ def _label_chain(message: Any) -> str:
 
 
 def _name_block(block: Any, parent: Any) -> str:
-    """Return the start of a block's hash, or its nonce if the program has its own way to hash."""
+    """Return a short name for a block: the start of its hash, or else its nonce.
+
+    The hash is recomputed as the template does it. The link from `block` to its `parent` shows
+    whether the student's program hashes in the same way.
+    """
     hashes_like_template = _compute_template_hash(parent) == block.previous_hash
     if hashes_like_template and (block_hash := _compute_template_hash(block)):
         return block_hash[:NAME_LENGTH]
@@ -99,7 +106,7 @@ def _compute_template_hash(block: Any) -> str:
 
 
 def _label_transaction(message: Any) -> str:
-    """Shorten the template's payments, even if a student has wrapped them to add a signature."""
+    """Return a label such as "Payment 3", even if the payment is wrapped to add a signature."""
     payment = re.search(r"payment (\d+) of client", str(message.transaction))
     return f"Payment {payment[1]}" if payment else f"Transaction {message.transaction!r}"
 

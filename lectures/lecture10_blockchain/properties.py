@@ -101,7 +101,7 @@ class MinerProperty(Property):
         self.crashed_devices.add(event.device)
 
     def on_receive(self, event: Event) -> None:
-        """Record a receipt, and forget those that the device had at earlier times."""
+        """Record a receipt, keeping only those from the latest time at which the device had any."""
         receipts = self._latest_receipts.setdefault(event.device, [])
         if receipts and receipts[-1].time != event.time:
             receipts.clear()
@@ -149,7 +149,7 @@ class MinerProperty(Property):
         return self._exemptions
 
     def looked_at(self) -> str:
-        """Return how much was checked, for the report."""
+        """Return a summary of what was checked, such as "3 of 4 chains compared"."""
         return self._coverage
 
     def not_judged(self) -> str:

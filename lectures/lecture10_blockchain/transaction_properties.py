@@ -55,7 +55,10 @@ class NoTransactionLost(MinerProperty):
     events_only = True
 
     def __init__(self, dropped_with_blocks: bool = False) -> None:
-        """With `dropped_with_blocks`, a transaction may vanish once it has been in a sent chain."""
+        """Set whether a transaction may be lost when its block is dropped in a fork.
+
+        If `dropped_with_blocks` is true, any transaction that was in a sent chain may be missing.
+        """
         super().__init__()
         self._may_drop_with_blocks = dropped_with_blocks
         self.droppable_transactions: set[str] = set()
@@ -141,7 +144,10 @@ class NoTransactionLost(MinerProperty):
         return transactions
 
     def _select_honest_sends(self, liars: set[int]) -> dict[str, Event]:
-        """Return the first send of each transaction whose client and miner are honest, sorted."""
+        """Return the first send of each transaction, in the order of the transactions' texts.
+
+        Transactions from a lying client, or to an exempt miner, are left out.
+        """
         return {
             transaction: send
             for transaction, send in sorted(self._first_sends.items())
@@ -151,6 +157,7 @@ class NoTransactionLost(MinerProperty):
     def _report_duplicate(self, transaction: str, send: Event, count: int) -> None:
         """Report a transaction that is in one chain `count` times, more often than it was sent."""
         subjects = []
+        # The first chain that brought the transaction should have removed it from the miner's pool.
         for event in self._list_later_chain_events(send):
             if event.kind == "receive" and _has_transaction(event, transaction):
                 subjects.append(about.ignored(event))
@@ -168,6 +175,7 @@ class NoTransactionLost(MinerProperty):
         )
 
     def _report_loss(self, transaction: str, send: Event) -> None:
+        """Report a transaction that is in no chain and no pool. `send` is the client's message."""
         receipts = self._list_displacing_chains(transaction, send)
         subjects = [about.ignored(receipt) for receipt in receipts[:_MAX_BLAMED_CHAINS]]
         subjects.append(blame_pool(send.envelope.destination))
@@ -181,9 +189,9 @@ class NoTransactionLost(MinerProperty):
     def _list_displacing_chains(self, transaction: str, send: Event) -> list[Event]:
         """Return the receipts of chains that may have made a miner lose a transaction.
 
-        `send` is the client's message with the transaction. A chain is a suspect if it lacks the
-        transaction, and could have replaced the last chain with the transaction that the miner
-        sent.
+        `send` is the client's message with the transaction. A received chain is a suspect if it
+        lacks the transaction. If the miner has sent chains with the transaction, a suspect must
+        also arrive after the last of them, and be at least as long.
         """
         min_length = 0
         receipts: list[Event] = []

@@ -42,6 +42,7 @@ class ValidChains(MinerProperty):
         self._coverage = f"{words.plural(len(found), 'chain')} of up to {max_length} blocks"
 
     def _check_same_genesis(self, chains: dict[int, Chain]) -> None:
+        """Report a violation if the miners' chains begin with different blocks."""
         miner_by_genesis = {chain[0].hash: miner for miner, chain in chains.items() if chain}
         if len(miner_by_genesis) > 1:
             self.violated(
@@ -52,6 +53,7 @@ class ValidChains(MinerProperty):
     def _report_defect(
         self, miner: int, defect: str, subject: about.Subject, *proof: Event
     ) -> None:
+        """Report a miner's invalid chain, which `subject` locates. `proof` has events to show."""
         self.violated(f"the chain of miner {miner} is not valid: {defect}", *proof, about=subject)
 
 

@@ -71,10 +71,10 @@ class ChordProperty(Property):
             self._join_receipts[event.device, class_name] = event
 
     def blame_announcement(self, device: int, class_name: str) -> list[about.Subject]:
-        """Return a list with the message that should have told `device` about the new node.
+        """Return a list with a subject for the message that announces the new node to `device`.
 
-        That is the last message of the class `class_name` that the device has received. If it has
-        received none, the last such message to any device is used. Failing that, the list is empty.
+        That is the last message of the class `class_name` that the device has received, or else the
+        last one that any device has received. The list is empty if there is no such message.
         """
         for receiver in (device, None):
             if receipt := self._join_receipts.get((receiver, class_name)):
@@ -91,9 +91,10 @@ class ChordProperty(Property):
         return run.time - since <= _TIMEOUT_PER_DEVICE * self.number_of_devices
 
     def require_ring(self, run: RunView) -> list[Node]:
-        """Return the ring. Raises `Missing` if the number of addresses is unknown.
+        """Return the nodes of the ring, sorted by chord id.
 
-        Without `address_size`, the default size is assumed if the number of fingers fits it.
+        If the program does not define `address_size`, the default size is assumed. Raises `Missing`
+        if the number of fingers contradicts that assumption.
         """
         ring = read_ring(run)
         if not self._is_size_known:
@@ -103,7 +104,7 @@ class ChordProperty(Property):
         return ring
 
     def looked_at(self) -> str:
-        """Return how much was checked, for the report."""
+        """Return a summary of what was checked, such as "5 nodes with 6 fingers each"."""
         return self._coverage
 
     def not_judged(self) -> str:

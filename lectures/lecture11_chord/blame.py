@@ -62,12 +62,15 @@ def blame_route(ring: list[Node], right: Node, hops: Sequence[Event]) -> list[ab
 
 
 def blame_ownership_test(device: int, hop: Event) -> about.Subject:
-    """Blame the call in which a device decides whether it owns the guid of a request."""
+    """Return a subject for the call in which a device decides whether it owns a request's guid."""
     return about.call(device, "is_request_for_me", hop.envelope.field("guid"))
 
 
 def blame_broken_link(run: RunView | GradedRun) -> list[about.Subject]:
-    """Blame the first chord id, `prev` or successor that is wrong. The list is empty if none is."""
+    """Return the subjects for the first wrong chord id, `prev` or successor in the ring.
+
+    The list is empty if the ring is intact.
+    """
     ring = read_ring(run)
     devices = {index_of(device): device for device in list_members(run)}
     for node in sorted(ring):  # By index, so that the node that has joined comes first.
@@ -89,7 +92,10 @@ def blame_broken_link(run: RunView | GradedRun) -> list[about.Subject]:
 
 
 def blame_join(run: GradedRun) -> list[about.Subject]:
-    """Blame the last message of a JOIN that has stalled, and the first broken link in the ring."""
+    """Return the subjects that show why a JOIN has stalled.
+
+    These are the last message of the JOIN, and the first broken link in the ring, if any.
+    """
     join_events = [
         event
         for event in run.trace.of("receive", "undeliverable")
@@ -167,7 +173,10 @@ def _list_holders(run: RunView | GradedRun, guid: int) -> list[int]:
 
 
 def _find_storage_culprit(ring: list[Node], owner: Node, holders: list[int]) -> int:
-    """Return the device that is most likely at fault if an item's `owner` does not store it."""
+    """Return the device that is most likely at fault if an item's `owner` does not store it.
+
+    `holders` are the devices that store the item instead.
+    """
     if holders:
         return holders[0]
     if owner.device == NEWCOMER:  # Its successor should have handed the item over.

@@ -92,7 +92,11 @@ def _pop_forwarding_send(receipt: Event, sends: list[Event]) -> Event | None:
 
 
 def _explain_hop(turn: Turn, node: _NodeAddresses, key: int, receiver: Any) -> str:
-    """Say why a node passes a key to a device, or return "" if the hop breaks Chord's rules."""
+    """Return a caption that says why `node` passes the request for `key` to device `receiver`.
+
+    The caption is empty if the hop breaks Chord's routing rules, or if the receiver is not a node
+    with readable routing data.
+    """
     if receiver not in range(len(turn.devices)) or node.owns(key):
         return ""
     next_node = _peek_addresses(turn.devices[int(receiver)])
@@ -119,6 +123,7 @@ def _has_served(turn: Turn, receipt: Event, key: int) -> bool:
 
 
 def _describe_arrival(owner: int, key: int, hop_count: int) -> str:
+    """Return the caption for a request that has reached its owner after `hop_count` hops."""
     caption = f"device {owner} owns key {key}: it is the first node at or after {key}"
     if hop_count:
         caption += " (1 hop)" if hop_count == 1 else f" ({hop_count} hops)"

@@ -131,7 +131,8 @@ def _list_sends_to_strangers(run: GradedRun) -> list[Event]:
 def _find_initial_contacts(run: GradedRun, ring: list[Node], node: Node) -> frozenset[int]:
     """Return the devices that a node may know from the start.
 
-    These are itself, its predecessor, its fingers, and a few more if its routing data lists them.
+    These are the node itself, its predecessor and its fingers. Other nodes in its routing data
+    count too, unless it lists more than twice as many nodes as it has fingers.
     """
     bits = read_address_bits(run)
     predecessor, _ = find_neighbors(ring, node)
@@ -239,7 +240,10 @@ def answers_come_from_the_owners(run: GradedRun) -> Answer:
 
 
 def _report_answer(run: GradedRun, send: Event, objection: str) -> Answer:
-    """Return the violation for an answer to a GET that cannot have come from the owner."""
+    """Return the violation for an answer to a GET that cannot have come from the owner.
+
+    `objection` completes the sentence "device 3 answers the GET with this data, but ...".
+    """
     guid = send.envelope.field("guid")
     data = words.format_value(send.envelope.field("data"))
     return run.wrong(
@@ -270,19 +274,22 @@ class JoinsByMessages(Property):
         """The devices that each message in transit can tell its receiver about."""
 
     def on_send(self, event: Event) -> None:
-        """Let a message carry all that its sender knows, unless that is the client."""
+        """Record that a node's message can tell its receiver of all devices that the node knows."""
         if event.device != CLIENT:
             knowledge = self.knowledge_by_node.get(event.device, _NO_DEVICES)
             self.knowledge_by_serial[event.envelope.serial] = knowledge
 
     def on_receive(self, event: Event) -> None:
-        """Let a node learn all that a message can carry."""
+        """Add the devices that a message's sender knew to those that its receiver may know."""
         if event.device in self.knowledge_by_node:
             knowledge = self.knowledge_by_serial.pop(event.envelope.serial, _NO_DEVICES)
             self.knowledge_by_node[event.device] |= knowledge
 
     def on_change(self, event: Event) -> None:
-        """Record what a node knows at the start, or check what it has added since."""
+        """Report a node whose routing data lists a device that it cannot have heard of.
+
+        The first call for a node only records the devices that it knows at the start.
+        """
         node = event.device
         listed_devices = _collect_listed_devices(attribute(self.device[node], "routing_data"))
         if node not in self.knowledge_by_node:

@@ -31,7 +31,11 @@ _USUAL_DEVICES = 10
 
 
 def find_saved_items(device: Any) -> list[Item]:
-    """Return the items in a node's `saved_data`, or else in any dictionary from int to str."""
+    """Return the (guid, data) pairs that a device stores.
+
+    If a node's `saved_data` is empty or missing, the student may have used another attribute. The
+    first dictionary from integers to strings among its attributes is then used instead.
+    """
     items = parse_items(attribute(device, "saved_data"))
     if items or attribute(device, "routing_data") is None:
         return items
@@ -77,6 +81,8 @@ class KeysAtOwners(properties.KeysAtOwners):
                 list_saved_items(node)  # This raises `Missing` if there is no `saved_data` at all.
         super().end(run)
 
+        # The guids may only have been inferred, which hides extra copies. So compare the counts
+        # too.
         has_extra_copies = sum(item_counts.values()) > sum(self.put_counts.values())
         if self._unchecked_reason or not has_extra_copies:
             return
@@ -176,7 +182,10 @@ def adapt_to_client(
 
 
 def _quits_in_first_round(submission: Submission, options: Mapping[str, Any]) -> bool:
-    """Return whether the client stops all nodes at once, so that no request can be passed on."""
+    """Return whether the client stops all nodes in the first round, before they can route.
+
+    Any message other than a PUT is taken to be an order to quit.
+    """
     messages = _list_client_messages(submission, types=("sync",), max_rounds=1, **options)
     if messages is None:
         return False

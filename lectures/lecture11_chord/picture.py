@@ -67,7 +67,7 @@ def _annotate_device(device: object) -> dict[str, Any]:
 
 
 def _annotate_keys(saved_data: object) -> dict[str, Any]:
-    """Show the guids that a node stores, or only a count if it stores data without them."""
+    """Return annotations with the guids that a node stores, or a count if it keeps no guids."""
     from lectures.lecture11_chord.saved_data import parse_items
 
     guids = [guid for guid, _ in parse_items(saved_data)]
@@ -77,7 +77,10 @@ def _annotate_keys(saved_data: object) -> dict[str, Any]:
 
 
 def _format_field(name: str, value: Any) -> str:
-    """Format a message's field. A node, as `RoutingData` or (index, id), is shown by its id."""
+    """Format a field of a message for its label.
+
+    If the field holds a node, as `RoutingData` or as a pair (index, id), only the id is shown.
+    """
     if name in _NODE_FIELDS:
         if hasattr(value, "chord_id"):
             return f"{name} {value.chord_id}"

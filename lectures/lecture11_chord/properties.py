@@ -100,7 +100,7 @@ class KeysAtOwners(ChordProperty):
             owner = find_owner(ring, guid, self._bits)
             holders = holders_by_guid.get(guid, [])
             is_only_at_owner = set(holders) == {owner.device}
-            if is_only_at_owner and len(holders) <= self._count_copies(guid):
+            if is_only_at_owner and len(holders) <= self._count_allowed_copies(guid):
                 continue
             if not holders and self._is_in_transit(run, guid):
                 late_guids.append(guid)
@@ -126,7 +126,7 @@ class KeysAtOwners(ChordProperty):
                 holders_by_guid.setdefault(guid, []).append(index_of(device))
         return holders_by_guid
 
-    def _count_copies(self, guid: int) -> int:
+    def _count_allowed_copies(self, guid: int) -> int:
         """Return how many copies of an item may exist: one per PUT of the client, at least one."""
         return max(1, self.put_counts[guid])
 
@@ -149,7 +149,11 @@ class KeysAtOwners(ChordProperty):
         return f"is at device {holders[0]}"
 
     def _choose_hint(self, guid: int, holders: list[int], owner: int) -> str:
-        """Return the rule that misplaced data points to, or an empty string if that is unclear."""
+        """Return a hint about the rule that misplaced data most likely breaks, or an empty string.
+
+        `holders` are the devices that store the data for `guid`, and `owner` is the one that
+        should.
+        """
         if owner in holders:
             if len(set(holders)) > 1:
                 return "a node that forwards data or hands it over must not keep it"
@@ -168,7 +172,7 @@ class KeysAtOwners(ChordProperty):
 
         `holders` are the devices that store the data. If the owner has just joined, the node that
         should have handed the data over is blamed. If the owner has the data, the extra copy is
-        blamed. Otherwise, the route of the PUT is.
+        blamed. In all other cases, the route of the PUT is blamed.
         """
         owner = find_owner(ring, guid, self._bits)
         wrong_holders = [holder for holder in holders if holder != owner.device]
@@ -192,12 +196,13 @@ class KeysAtOwners(ChordProperty):
     def _is_circling(self, guid: int) -> bool:
         """Return whether a PUT seems to go in a circle.
 
-        That is assumed if its latest receiver has got it more than twice per PUT of the client.
+        That is assumed if the last device on its route has received it more than twice as often as
+        the client has sent it.
         """
         receivers = self._list_receivers(guid)
         if not receivers:
             return False
-        return receivers.count(receivers[-1]) > 2 * self._count_copies(guid)
+        return receivers.count(receivers[-1]) > 2 * self._count_allowed_copies(guid)
 
 
 class RightRing(ChordProperty):

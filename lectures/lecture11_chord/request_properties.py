@@ -55,7 +55,7 @@ class FewHops(ChordProperty):
         return sum(hop_counts) / len(hop_counts) if hop_counts else None
 
     def looked_at(self) -> str:
-        """Return the number of requests and the length of the longest route, for the report."""
+        """Return a summary of what was checked, such as "12 requests, at most 3 of 6 hops"."""
         return f"{self._request_count} requests, at most {self._max_hops} of {self._bits} hops"
 
     def not_judged(self) -> str:
@@ -177,6 +177,7 @@ class DataFound(ChordProperty):
             self._requests[message.required("guid")] = event
 
     def _record_put(self, guid: Any, data: Any) -> None:
+        """Record the data that the client stores under a guid, which a later GET must return."""
         self.stored_data[guid] = data
         if self._is_live:  # An earlier GET for this guid was right to find nothing.
             self.awaited_guids.discard(guid)
@@ -214,6 +215,7 @@ class DataFound(ChordProperty):
             self._unchecked_reason = "the client has not asked for anything that it stored"
 
     def _report_missing_data(self, run: RunView, guid: int) -> None:
+        """Report that the client's GET for a guid has not returned the stored data."""
         route = self._routes.get(guid, ())
         answer = self._answers.get(guid)
         self.violated(
@@ -225,7 +227,10 @@ class DataFound(ChordProperty):
 
 
 def _read_guid(event: Event, class_name: str) -> int | None:
-    """Return the guid of a message, or None unless it has that class and an integer as its guid."""
+    """Return the guid of an event's message, if the message has the class `class_name`.
+
+    The result is None for any other message, and for a guid that is not an integer.
+    """
     if not event.envelope.is_a(class_name):
         return None
     guid = event.envelope.field("guid")

@@ -123,7 +123,7 @@ class RoutingRule(ChordProperty):
         return int((address - start.chord_id) % 2**self._bits)
 
     def looked_at(self) -> str:
-        """Return the number of hops that were checked, for the report."""
+        """Return a summary of what was checked, such as "14 hops"."""
         return words.plural(self._hop_count, "hop")
 
     def not_judged(self) -> str:

@@ -13,7 +13,11 @@ RestingPuts = dict[int, list[Any]]
 
 
 def list_saved_items(device: Any) -> list[Item]:
-    """Return the items that a device stores. Raises `Missing` for a node without `saved_data`."""
+    """Return the (guid, data) pairs that a device stores.
+
+    Raises `Missing` if a node in the ring has no `saved_data`. For a device outside the ring, such
+    as the client, the result is then an empty list.
+    """
     is_in_ring = attribute(device, "routing_data") is not None
     if is_in_ring:
         return parse_items(required(device, "saved_data"))
@@ -21,7 +25,7 @@ def list_saved_items(device: Any) -> list[Item]:
 
 
 def parse_items(stored: Any) -> list[Item]:
-    """Return the `(guid, data)` pairs in the collection `stored`, or none if it is not one."""
+    """Return the (guid, data) pairs in `stored`, or an empty list if it is not a collection."""
     if isinstance(stored, dict):
         return [_parse_item(entry) for entry in stored.items()]
     if isinstance(stored, (list, tuple, set)):
@@ -30,7 +34,12 @@ def parse_items(stored: Any) -> list[Item]:
 
 
 def _parse_item(entry: Any) -> Item:
-    """Return `(guid, data)` for a pair in either order, or for an object such as a message."""
+    """Return the guid and the data of one entry in a student's `saved_data`.
+
+    The entry may be a pair in either order, or an object with the attributes `guid` and `data`,
+    such as a message. A missing attribute gives None, so a bare string gives (None, None). A guid
+    that is a string of digits is converted to an integer.
+    """
     if not isinstance(entry, (tuple, list)) or len(entry) != 2:
         return attribute(entry, "guid"), attribute(entry, "data")
     guid, data = entry
@@ -54,9 +63,10 @@ def track_put(ended: RestingPuts, device: int, guid: Any, *, sent: bool) -> None
 
 
 def list_saved_guids(device: Any, ended: RestingPuts) -> list[Any]:
-    """Return the guids of the data that a device stores. Raises `Missing` if it omits any.
+    """Return the guids of the data that a device stores.
 
-    `ended` is unused. It lets `original.infer_saved_guids` take the place of this function.
+    Raises `Missing` if the device stores some data without its guid. `ended` is not used: it only
+    gives this function the same signature as `original.infer_saved_guids`.
     """
     guids = [guid for guid, _ in list_saved_items(device)]
     if None in guids:

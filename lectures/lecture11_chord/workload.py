@@ -51,7 +51,7 @@ def _suggest_new_key(client: Any) -> list[int]:
 
 
 def _suggest_stored_key(client: Any) -> list[int]:
-    """Return a list with one key to offer for a GET: the latest that was stored, if any."""
+    """Return a list with one key to offer for a GET: the latest stored key, or else a new one."""
     used_keys = _list_used_keys(client)
     return [used_keys[-1]] if used_keys else _suggest_new_key(client)
 
@@ -90,6 +90,7 @@ def _check_join(client: Any) -> str:
 
 
 def _send_to_entry_node(client: Any, class_name: str, *fields: object) -> None:
+    """Send a message of the program's class `class_name` from the client to its entry node."""
     entry_node = _DEFAULT_ENTRY_NODE
     if live.defines(client, "entry_node"):
         entry_node = live.defined(client, "entry_node")
@@ -112,6 +113,7 @@ def _get(client: Any, key: int) -> str:
     expected_data = _ensure_stored_data(client).get(key)
 
     def accept_or_retry(message: Any) -> bool:
+        """Return whether a message is the right answer. After a wrong answer, ask again."""
         if not isinstance(message, response_class) or message.guid != key:
             return False
         if expected_data in (None, message.data):

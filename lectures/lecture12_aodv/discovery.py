@@ -31,7 +31,7 @@ def requests_are_flooded(run: GradedRun) -> Answer:
     """A device that looks for a distant one asks its neighbors, and no other devices."""
     for hop in list_hops(run, "send", REQUEST):
         if _is_out_of_range(run, hop.event):
-            return _describe_out_of_range(run, hop.event, "a request")
+            return _report_out_of_range(run, hop.event, "a request")
     distant_requests = [
         request
         for request in list_original_requests(run)
@@ -44,10 +44,10 @@ def requests_are_flooded(run: GradedRun) -> Answer:
 
 
 def _check_several_neighbors_are_asked(run: GradedRun, requests: list[Hop]) -> Answer:
-    """Return a violation if no device sends its requests to more than one neighbor.
+    """Return a violation if every device sends its `requests` to only one neighbor, or else None.
 
-    That suggests that the devices look the route up instead of flooding. Only devices with several
-    neighbors count, and there must be enough of them to rule out chance.
+    Such devices probably look the route up instead of flooding. Only devices with several neighbors
+    are considered, and there must be enough of them to rule out chance.
     """
     requests_with_choice = [hop for hop in requests if len(get_neighbors(run, hop.first)) > 1]
     receivers_by_asker = defaultdict(set)
@@ -81,7 +81,7 @@ def routes_come_from_messages(run: GradedRun) -> Answer:
         if not envelope.is_a(DATA) or receiver == sender:
             continue
         if _is_out_of_range(run, event):
-            return _describe_out_of_range(run, event, "data")
+            return _report_out_of_range(run, event, "data")
         last = envelope.required("last")
         if receiver == last:  # A device knows its neighbors without asking.
             continue
@@ -134,12 +134,12 @@ def _is_out_of_range(run: GradedRun, send: Event) -> bool:
         return False
     sender_neighbors = get_neighbors(run, sender)
     receiver_neighbors = get_neighbors(run, receiver)
-    if not sender_neighbors or not receiver_neighbors:  # One has left the network since then.
+    if not sender_neighbors or not receiver_neighbors:  # One of them has since gone offline.
         return False
     return receiver not in sender_neighbors and sender not in receiver_neighbors
 
 
-def _describe_out_of_range(run: GradedRun, send: Event, message_name: str) -> Answer:
+def _report_out_of_range(run: GradedRun, send: Event, message_name: str) -> Answer:
     """Return the violation for a message, such as "a request", that does not go to a neighbor."""
     sender = send.envelope.sender
     receiver = send.envelope.destination

@@ -50,9 +50,10 @@ class Hop(NamedTuple):
 
 
 def list_hops(run: GradedRun, kind: str, of: str) -> list[Hop]:
-    """Return the events of one `kind`, "send" or "receive", for the message class named `of`.
+    """Return a hop for each send or receipt of a message of the class named `of`.
 
-    Raises `Missing` if the program lacks that class, or the class lacks `first` or `last`.
+    `kind` is "send" or "receive". Raises `Missing` if the program lacks that class, or if the class
+    lacks the field `first` or `last`.
     """
     events = _list_events(run.trace, kind, of)
     if not events:
@@ -116,7 +117,7 @@ def _list_integer_fields(messages: Sequence[dict[str, Any]]) -> list[str]:
 
 
 def list_original_requests(run: GradedRun) -> list[Hop]:
-    """Return the route requests that devices send for themselves, rather than forward."""
+    """Return the sends of route requests by the devices that started them, not by forwarders."""
     return [hop for hop in list_hops(run, "send", REQUEST) if hop.device == hop.first]
 
 
@@ -151,7 +152,7 @@ def _find_farthest_hop(run: GradedRun, request: Hop) -> Hop:
 
 
 def get_neighbors(run: GradedRun, device: int) -> set[int]:
-    """Return the neighbors that a device has at the end of a run. Raises `Missing`."""
+    """Return a device's final neighbors. Raises `Missing` if it has no attribute `neighbors`."""
     return set(required(run.devices[device], "neighbors") or ())
 
 

@@ -24,7 +24,7 @@ class RouteMoments(KeyMoments):
 
 
 def _describe_new_replies(turn: Turn) -> _Moments:
-    """Say why a device answers a request. Replies that it only forwards are left out."""
+    """Yield a caption for each reply that a device creates itself, saying why it can answer."""
     requested_ends = {_peek_ends(event) for event in turn.received("AodvRreqMessage")}
     forwarded_ends = {_peek_ends(event) for event in turn.received("AodvRrepMessage")}
     for reply in turn.sent("AodvRrepMessage"):
@@ -40,7 +40,10 @@ def _describe_new_replies(turn: Turn) -> _Moments:
 
 
 def _describe_completed_routes(turn: Turn) -> _Moments:
-    """Spell out the route when a reply gives a new next hop to the device that asked for it."""
+    """Yield a caption with the whole route when a reply reaches the device that asked for it.
+
+    There is a caption only if the reply has changed that device's next hop.
+    """
     for reply in turn.received("AodvRrepMessage"):
         first, last = _peek_ends(reply)
         if first != turn.actor or last is None:

@@ -20,7 +20,11 @@ _UNREACHABLE_DISTANCE = 3
 
 
 def place_devices(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
-    """Return a position in the unit square for each device, or nothing for the default layout."""
+    """Return a position in the unit square for each device.
+
+    If the network is too small, too large or unreadable, the result is empty, which selects the
+    default layout.
+    """
     if not _MIN_DEVICES <= len(devices) <= _MAX_DEVICES:
         return ()
     network = []
@@ -79,7 +83,10 @@ def _find_better_point(
 
 
 def _turn_to_landscape(points: Sequence[complex]) -> list[complex]:
-    """Center the points, and rotate them so that their long axis is level, with the first left."""
+    """Center the points on the origin, and rotate them so that their long axis is horizontal.
+
+    Of the two possible rotations, the one that puts the first point on the left is chosen.
+    """
     center = sum(points) / len(points)
     offsets = [point - center for point in points]
     # Squaring doubles the angles, so that offsets on opposite sides add up instead of canceling.
@@ -98,4 +105,5 @@ def _scale_to_unit_interval(coordinates: Sequence[float]) -> list[float]:
     center = (low + high) / 2
     span = max(high - low, 1)
     scaled_coordinates = [0.5 + (coordinate - center) / span for coordinate in coordinates]
-    return [min(1, max(0, coordinate)) for coordinate in scaled_coordinates]  # against rounding
+    # Rounding errors can push a coordinate just outside the interval.
+    return [min(1, max(0, coordinate)) for coordinate in scaled_coordinates]

@@ -47,9 +47,9 @@ def format_data(event: Event) -> str:
 def exempt_offline_devices(run: GradedRun, deaf_to: Collection[str] = MESSAGES) -> set[int]:
     """Mark the devices that seem to be offline as exempt in a run, and return them.
 
-    Such a device has no links, ends early, is avoided by its neighbors, or at some time ignores a
-    message of a class in `deaf_to`. If more than a fifth of the devices have links but seem to be
-    offline, that is a mistake in the program, and they are not exempt.
+    A device without links is always offline. A device also seems offline if it ends early, is
+    avoided by its neighbors, or ignores a message of a class in `deaf_to`. But if that applies to
+    more than a fifth of the devices, the program is probably faulty, and they are not exempt.
     """
     isolated_devices = _find_isolated_devices(run)
     early_quitters = find_early_quitters(run)
@@ -175,6 +175,7 @@ def _list_expected_reactions(run: GradedRun, class_name: str, receipt: Hop) -> l
             return [_Send(device, DATA, last)]
         return [_Send(device, REPLY, last, first)]
 
+    # The message is data, which needs no reaction once its destination has saved it.
     data = format_data(receipt.event)
     saved_data = attribute(run.devices[device], "saved_data") or ()
     if device == last and any(repr(item) == data for item in saved_data):

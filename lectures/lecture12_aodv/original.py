@@ -46,9 +46,10 @@ EARLIER = EarlierTemplates(
 
 
 def choose_sizes(submission: Submission, usual: Collection[int]) -> Collection[int]:
-    """Return the `usual` network sizes, but at least 10 if the program counts on that many devices.
+    """Return the network sizes with which to test a program.
 
-    Such a program may, for example, always send its data to device 9.
+    These are the `usual` sizes, each raised to 10 if the program needs that many devices. Such a
+    program may, for example, always send its data to device 9.
     """
     if submission.needs_devices(_ORIGINAL_SIZE, few=2):
         return {max(size, _ORIGINAL_SIZE) for size in usual}

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 
 def all_data_arrives(run: GradedRun) -> Answer:
     """All data that is sent arrives at the device that it is for."""
+    # Each device has at most one piece of data, so in this case nothing can be missing.
     if _count_distinct_deliveries(run) >= run.config.devices:
         return None
     latest_hops = _trace_data(run)
@@ -64,10 +65,11 @@ def _count_distinct_deliveries(run: GradedRun) -> int:
 
 
 def _trace_data(run: GradedRun) -> list[Hop]:
-    """Return the latest hop of each piece of data, with the device that it came from as `first`.
+    """Follow each piece of data through a run, and return its latest hop.
 
-    A `DataMessage` does not name its origin, and several devices may send equal data. A device that
-    holds several equal pieces is assumed to forward them in the order of their arrival.
+    In each returned hop, `first` is the device at which the data originated. A `DataMessage` does
+    not name its origin, and several devices may send equal data. So a device that holds several
+    equal pieces is assumed to forward them in the order of their arrival.
     """
     latest_hops: dict[tuple[int, Any, str], Hop] = {}  # by origin, destination and data
     # The origins of the pieces that wait at a device, by that device, their destination and data.

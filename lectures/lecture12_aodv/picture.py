@@ -35,9 +35,10 @@ def _describe_sought_routes(device: object) -> str | None:
 
 
 def _label_next_hops(device: object) -> dict[str, int]:
-    """Return the arrows of a device, as next hops by label.
+    """Return the arrows to draw from a device, as a map from label to next hop.
 
-    These are its routes, or else its newest reverse path. All reverse paths would fill the picture.
+    The arrows show the device's routes. A device without routes shows only its newest reverse path,
+    because all reverse paths together would clutter the picture.
     """
     if routes := _list_paths(peek.attribute(device, "forward_path")):
         return {f"to {last}": next_hop for last, next_hop in routes}

@@ -50,7 +50,10 @@ def locate_stalled_data(event: Event, last: object) -> list[about.Subject]:
 
 
 def _locate_hop(event: Event) -> about.Subject:
-    """Return the subject for a message's last event: an ignored receipt, or the chosen address."""
+    """Return the subject to blame if a message gets no further than `event`.
+
+    After a receipt, the receiver has ignored the message. After a send, the address is suspect.
+    """
     if event.kind == "receive":
         return about.ignored(event)
     return about.message(event, "destination")
@@ -69,7 +72,7 @@ class DataArrives(Delivery):
     events_only = True
 
     def __init__(self, patient: bool = False) -> None:
-        """Only a `patient` property excuses a run that is stopped with messages in transit."""
+        """Set whether missing data is excused if the run is stopped with messages in transit."""
         super().__init__()
         self._is_patient = patient
         # A device's first request, or else its first data, shows the destination of its own data.
@@ -206,7 +209,11 @@ class DataArrives(Delivery):
                     self._exemption_reasons[device] = _NO_ROUTE_LEFT
 
     def _report_unsent_data(self, devices: list[int], summary: str) -> None:
-        """Report devices that have never sent their data, and trace the first one's discovery."""
+        """Report the `devices` that have never sent their data.
+
+        The report traces the route discovery of the first of them. `summary` says how much data has
+        arrived.
+        """
         reason = f"the data of {words.devices(devices)} never left ({summary})"
         device = devices[0]
         missing_request = about.missing(device, "AodvRreqMessage")
@@ -229,7 +236,7 @@ class DataArrives(Delivery):
         return self._first_requests[device]
 
     def _report_undelivered_data(self, device: int, summary: str) -> None:
-        """Report where the data that a device has sent was last seen."""
+        """Report where a device's data was last seen. `summary` says how much data has arrived."""
         key = self.data_keys[device]
         last = self.destinations[device]
         data_name = f"the data of device {device} for device {last}"
@@ -294,7 +301,7 @@ class DataArrives(Delivery):
         return "" if self._arrived_count else "no data had a route"
 
     def looked_at(self) -> str:
-        """Return how many pieces of data have arrived."""
+        """Return a summary of what was checked, such as "7 of 8 arrived"."""
         expected_count = self._requested_count or self.number_of_devices
         return f"{self._arrived_count} of {expected_count} arrived"
 
@@ -335,7 +342,7 @@ class SavedOnce(DataArrives):
                 self._report_nothing_saved(last, data)
 
     def _count_senders(self, run: RunView) -> Counter[Any]:
-        """Return how many devices have sent each piece of data, by its destination and data."""
+        """Return how many devices have sent each piece of data, keyed by (destination, data)."""
         if not self._is_live:
             return Counter(self.data_keys.values())
         keys = [piece.key for piece in _list_requested_data(run)]
@@ -358,6 +365,9 @@ class SavedOnce(DataArrives):
 
 
 def _read_saved_data(device: Any) -> list[Hashable]:
-    """Return hashable copies of the items in a device's `saved_data`. Raises `Missing`."""
+    """Return hashable copies of the items in a device's `saved_data`.
+
+    Raises `Missing` if the device lacks that attribute.
+    """
     saved_data = required(device, "saved_data") or ()
     return [frozen(item) for item in saved_data]

@@ -66,7 +66,7 @@ class FloodRule(Property):
             )
 
     def looked_at(self) -> str:
-        """Return how often requests were forwarded."""
+        """Return a summary of what was checked, such as "120 forwarded"."""
         return f"{sum(self.copy_counts.values()):,} forwarded"
 
 
@@ -101,11 +101,17 @@ class NeverACircle(NoLoops):
     # is slow, and it tells tables apart by the order of their entries, which multiplies the states.
 
     def fork(self) -> Property:
-        """Return a copy with tables of its own. Without this override, a search would pickle it."""
+        """Return the default copy of this property, which has its own routing tables.
+
+        A search pickles a property unless it overrides this method, and pickling is slow.
+        """
         return super().fork()
 
     def state(self) -> Hashable:
-        """Return the tables' contents. Without this override, their order would count too."""
+        """Return the default state of this property, which ignores the order of table entries.
+
+        Without this override, a search would compare pickles, in which that order matters.
+        """
         return super().state()
 
     def _check_route(self, start: int, last: int) -> None:

@@ -14,7 +14,7 @@ _SUGGESTED_DATA = ("hello", "ping", "news", "photo", "song", "bye")
 
 
 def _is_original(node: object) -> bool:
-    """Return whether a node is based on the original template, and sends its data to itself."""
+    """Return whether a node is based on the template of the original course."""
     return not (hasattr(node, "send_data") and hasattr(node, "data_arrived"))
 
 
@@ -26,7 +26,7 @@ def _suggest_receivers(node: object) -> list[int]:
     return distant_devices or other_devices
 
 
-def _refuse_data(node: object, receiver: int, data: str) -> str:
+def _check_send_request(node: object, receiver: int, data: str) -> str:
     """Return why a node cannot send data to `receiver`, or an empty string if it can.
 
     Raises `TypeError` if the program's `DataMessage` takes other arguments than the template's.
@@ -80,7 +80,7 @@ _SEND = ClientRequest(
     {"receiver": _suggest_receivers, "data": _SUGGESTED_DATA},
     to=lambda node: hasattr(node, "handle_ingoing"),
     words="send {data} to device {receiver}",
-    refuses=_refuse_data,
+    refuses=_check_send_request,
     only_live=True,
 )
 WORKLOAD = Workload(

@@ -70,11 +70,17 @@ class BankProperty(Property):
         """The number by which a script calls each node, keyed by the index of its device."""
 
     def fork(self) -> Property:
-        """Return the usual copy. Overriding this keeps a search from copying the stored events."""
+        """Return the default copy of this property.
+
+        Without this override, a search would make a deep copy, including all stored events.
+        """
         return super().fork()
 
     def state(self) -> Hashable:
-        """Return the usual state. Overriding this keeps a search from comparing stored events."""
+        """Return the default state of this property.
+
+        Without this override, a search would also compare the events that are stored for reports.
+        """
         return super().state()
 
     def format_node(self, node: int) -> str:

@@ -34,7 +34,7 @@ class Bank(commands.RunRequest):
     )
 
     def __post_init__(self) -> None:
-        """Accept the script as a positional argument, `orders`, and check that the bank exists."""
+        """Use the positional argument `orders` as the script, and check that the bank exists."""
         # The dataclass is frozen, so its fields cannot be assigned in the usual way.
         if not self.script:
             object.__setattr__(self, "script", self.orders)

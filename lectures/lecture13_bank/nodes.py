@@ -153,9 +153,10 @@ class Node(Device):
                 self._report_records()
 
     def _count_what_is_sent(self) -> None:
-        """Count outgoing messages so that the master knows which channels are empty.
+        """Make `medium.send` record the destination of each transfer and token.
 
-        The exercise calls `medium.send` directly, so that method has to be wrapped.
+        The master needs these destinations to know which channels are empty. The exercise calls
+        `medium.send` directly, so that method has to be wrapped.
         """
         send = self.medium.send
 
@@ -201,7 +202,10 @@ class Node(Device):
             self.medium.cut(snapshot)
 
     def _reply(self, command: Command, *values: Any) -> None:
-        """Reply to a command with `values`, and with where messages went since the last reply."""
+        """Reply to a command with `values`.
+
+        The reply also lists the destinations of the transfers and tokens sent since the last reply.
+        """
         destinations = self._sent
         self._sent = []
         self.medium.send(
@@ -213,7 +217,11 @@ class Node(Device):
     def _create(
         self, command: Command, number: int, balance: int, others: list[int], by: list[int]
     ) -> None:
-        """Set up the node. `by` lists the master and the observer if there is a script."""
+        """Execute Create: set the node's number in the script, its balance, and its peers.
+
+        If there is a script, `by` has the indices of the master and the observer, whose commands
+        the node then waits for. Otherwise, it is empty.
+        """
         self._commanders = by
         self._is_created = True
         self.number = number
@@ -247,7 +255,7 @@ class Node(Device):
         self._reply(command)
 
     def _begin_here(self, snapshot: int) -> None:
-        """Let the exercise start a snapshot at this node, and note that it has started."""
+        """Call the exercise's `begin_snapshot`, and record that the snapshot has started here."""
         self.begin_snapshot(snapshot)
         self._note_cuts()
         self._seen.add(snapshot)
@@ -284,7 +292,11 @@ class Node(Device):
     # -- without a script
 
     def _transfer_now_and_then(self) -> None:
-        """Send money to a random node, every other round on average."""
+        """Send money to a random node, every other round on average.
+
+        After the last transfer, tell the master. In a live run the user makes the transfers, so the
+        node reports at once that it is done.
+        """
         if self._is_by_hand:
             self._transfers_left = 0
             self._say_done()
@@ -321,10 +333,14 @@ class Node(Device):
     @property
     def is_in_business(self) -> bool:
         """Whether the master has set up all nodes and told this one to start."""
+        # `_master` is the node's own index until the command Go arrives.
         return self._master != self.index
 
     def take_snapshot(self) -> None:
-        """Start a snapshot with the next number. Another node may choose the same number."""
+        """Start a snapshot whose number is one more than the highest that this node knows.
+
+        Another node may choose the same number at the same time.
+        """
         self._begin_here(1 + max(self._seen | self._cuts, default=0))
         self._report_records()
 
@@ -374,7 +390,10 @@ class Observer(CommandingDevice):
         return {"text": "observer", "shape": "diamond", "name": "observer"}
 
     def _add_up(self, record: Reply) -> None:
-        """Store a node's record. If it completes a snapshot, log the total."""
+        """Store a node's record. If all nodes have now reported that snapshot, log its total.
+
+        The total is also stored in `totals`. It is skipped if any recorded value is not a number.
+        """
         self._records += (record,)
         snapshot, *_ = record.values
         records = {}  # for this snapshot, by node
@@ -400,11 +419,18 @@ class Observer(CommandingDevice):
             )
 
     def _begin(self, snapshot: int, node: int) -> tuple[list[Any], list[int]]:
-        """Tell a node to start a snapshot, and report where the node sent its tokens."""
+        """Tell a node to start a snapshot, and wait until it has.
+
+        The result is the `values` and `sent` of the observer's reply: no values, and the
+        destinations of the node's tokens.
+        """
         return [], self.ask(node, "Begin", snapshot).sent
 
     def _start(self, snapshot: int, node: int) -> tuple[list[Any], list[int]]:
-        """Tell a node to start a snapshot, and return immediately so that snapshots can overlap."""
+        """Tell a node to start a snapshot, without waiting, so that snapshots can overlap.
+
+        The result is the `values` and `sent` of the observer's reply, both of which are empty.
+        """
         self.medium.send(Command(self.index, node, "Begin", [snapshot]))
         return [], []
 
@@ -413,8 +439,9 @@ class Observer(CommandingDevice):
     ) -> tuple[list[Any], list[int]]:
         """Collect every node's record, retrying incomplete ones for up to `rounds_left` rounds.
 
-        The result has a list for each node: its index, whether it has a record, the balance, the
-        channels, and the channels that are still open.
+        The result is the `values` and `sent` of the observer's reply. `values` has a list for each
+        node: its index, whether it has a record, the balance, the channels, and the channels that
+        are still open. `sent` is empty.
         """
         replies = []
         for node in nodes:

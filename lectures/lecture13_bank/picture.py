@@ -54,9 +54,10 @@ def _annotate_device(device: object) -> dict[str, Any]:
 
 
 def _format_totals(totals: Mapping[int, tuple[Any, Any]]) -> dict[str, str]:
-    """Return the money in the nodes and in the channels as a sum, for the latest snapshots.
+    """Return a sum such as "917 + 53 = 970" for each of the latest snapshots, by label.
 
-    The keys are the same as for the records of the nodes, so a table shows each sum with them.
+    `totals` has the money in the nodes and in the channels. The labels match those of the nodes'
+    records, so that a table shows both in the same place.
     """
     latest_totals = list(totals.items())[-_SHOWN_SNAPSHOTS:]
     return {
@@ -82,7 +83,7 @@ def _annotate_node(node: Node) -> dict[str, Any]:
 
 
 def _get_records(node: Node) -> dict[int, Record]:
-    """Return a node's records by snapshot, without anything else that a program stores there."""
+    """Return a node's records by snapshot, skipping any value that is not a `Record`."""
     from lectures.lecture13_bank.nodes import Record
 
     records = peek.attribute(node, "records", dict) or {}
@@ -151,7 +152,10 @@ def _label_reply(reply: Any) -> str:
 def _label_record(
     snapshot: int, exists: bool, balance: Any, channels: Any, open_sources: Any
 ) -> str:
-    """Return the label of a node's record. Each item of `channels` is a source and its amounts."""
+    """Return a label such as "Record 1 (917 + 53 in transit)" for a node's record.
+
+    Each item of `channels` is a list that holds a source, followed by the amounts from it.
+    """
     if not exists:
         return f"No record of snapshot {snapshot}"
     in_transit = sum(sum(amounts) for _source, *amounts in channels)

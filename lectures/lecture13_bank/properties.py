@@ -74,7 +74,7 @@ class ConsistentCut(SnapshotProperty):
         return sum(1 for count in node_counts.values() if count > 1)
 
     def not_judged(self) -> str:
-        """Return why no transfer could have crossed a cut, or an empty string if one could."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if reason := super().not_judged():
             return reason
         if not self._count_shared_snapshots():
@@ -82,7 +82,7 @@ class ConsistentCut(SnapshotProperty):
         return "" if self.sent_amounts else "no Transfer was sent"
 
     def looked_at(self) -> str:
-        """Return how many transfers and cuts there were."""
+        """Return a summary of what was checked, such as "40 transfers, 3 cuts"."""
         transfer_count = sum(len(amounts) for amounts in self.sent_amounts.values())
         cut_count = self._count_shared_snapshots()
         return f"{format_count(transfer_count, 'transfer')}, {format_count(cut_count, 'cut')}"
@@ -164,7 +164,7 @@ class ChannelStates(SnapshotProperty):
         )
 
     def not_judged(self) -> str:
-        """Return why no channel could be checked, or an empty string if one could."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if reason := super().not_judged():
             return reason
         if not any(size.channel_count for size in self._checked_records.values()):
@@ -172,7 +172,7 @@ class ChannelStates(SnapshotProperty):
         return "" if self.sent_amounts else "no Transfer was sent"
 
     def looked_at(self) -> str:
-        """Return how many records were complete, and how many amounts in transit they held."""
+        """Return a summary of what was checked, such as "6 of 6 records, 2 amounts in transit"."""
         amount_count = sum(size.amount_count for size in self._checked_records.values())
         expected_count = sum(len(nodes) for nodes in self.participants.values())
         record_count = max(expected_count, len(self.cuts))
@@ -263,7 +263,10 @@ class Conservation(SnapshotProperty):
         return []
 
     def _locate_wrong_balance(self, snapshot: int, node: int) -> list[about.Subject]:
-        """Return the subjects for a node's recorded balance if it is wrong, and otherwise none."""
+        """Return the subjects that explain a node's wrongly recorded balance.
+
+        The list is empty if the recorded balance is right.
+        """
         recorded_balance = self._records[snapshot, node].balance
         shortfall = self._compute_balance_at_cut(snapshot, node) - recorded_balance
         if shortfall == 0:
@@ -278,7 +281,7 @@ class Conservation(SnapshotProperty):
         return [about.ignored(suspect), balance]
 
     def _compute_balance_at_cut(self, snapshot: int, node: int) -> int:
-        """Return the balance that results from the transfers of a node before its cut."""
+        """Return a node's true balance at its cut, from its opening balance and its transfers."""
         balance = self.opening_balances[node]
         for transfer in self._list_incoming_transfers(snapshot, node):
             balance += transfer.envelope.required("amount")
@@ -299,13 +302,13 @@ class Conservation(SnapshotProperty):
         return sum(1 for snapshot in self.participants if self._is_complete(snapshot))
 
     def not_judged(self) -> str:
-        """Return why no snapshot was added up, or an empty string if one was."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if reason := super().not_judged():
             return reason
         return "" if self._count_complete_snapshots() else "no snapshot is complete"
 
     def looked_at(self) -> str:
-        """Return how many snapshots were complete, and so were added up."""
+        """Return a summary of what was checked, such as "2 of 3 snapshots complete"."""
         snapshots = format_count(len(self.participants), "snapshot")
         return f"{self._count_complete_snapshots()} of {snapshots} complete"
 
@@ -353,13 +356,16 @@ class CompleteRecords(SnapshotProperty):
         if record is None or node not in self.participants.get(record.snapshot, ()):
             return
         defect = self._describe_defect(record)
-        if defect and self.tokens_in_transit:  # One of them may still complete the record.
+        if defect and self.tokens_in_transit:  # A token may still complete the record.
             return
         self.defects[record.snapshot, node] = defect
         self._record_sends[record.snapshot, node] = event
 
     def _describe_defect(self, record: ReportedRecord) -> str:
-        """Return what a node has failed to do for a record, or an empty string if nothing."""
+        """Return why a record is incomplete, or an empty string if it is complete.
+
+        The text is the rest of a sentence that starts with the node, such as "node 2".
+        """
         if record.open_sources:
             return (
                 f"still waits for the token of {self.format_node(record.open_sources[0])}: "
@@ -429,7 +435,7 @@ class CompleteRecords(SnapshotProperty):
         return subjects
 
     def not_judged(self) -> str:
-        """Return why no record could be checked, or an empty string if one could."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if reason := super().not_judged():
             return reason
         return "" if self.defects else "no record was collected in time"

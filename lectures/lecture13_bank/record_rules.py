@@ -38,7 +38,7 @@ class NodeAccounts(NamedTuple):
 
 
 def _read_accounts(node: Any) -> NodeAccounts:
-    """Return the balance of a node, and those of its records that have the provided form."""
+    """Return a copy of a node's balance and records. Unreadable records are left out."""
     records = {}
     for snapshot, record in node.records.items():
         try:
@@ -184,7 +184,10 @@ class RecordRule(MarkerRule):
                 yield key, record
 
     def report_step(self, step: Event, reason: str, hint: str, wrong_value: about.Subject) -> None:
-        """Report that a node has a `wrong_value` after the step that began with `step`."""
+        """Report a node whose state is wrong after the step that began with the event `step`.
+
+        `wrong_value` is the subject that points the report to the faulty attribute.
+        """
         subjects = [wrong_value]
         if step.kind == "receive":
             subjects.append(about.ignored(step))
@@ -216,6 +219,7 @@ class ClosingRule(RecordRule):
         """Report a channel that is closed before its token, or still open after the last token."""
         snapshot, node = key
         awaited_sources = self.find_awaited_sources(key)
+        # A record may close its channels late, as long as all are closed after the last token.
         if awaited_sources:
             wrong_sources = awaited_sources - record.open_sources
             problem = "has closed the channel from {}, whose token has not arrived"
@@ -310,7 +314,7 @@ class MoneyRules(RecordRule):
         return None
 
     def not_judged(self) -> str:
-        """Return why no amount could be checked, or an empty string if one could."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if reason := super().not_judged():
             return reason
         return "" if self.has_transfers else "no Transfer was sent"

@@ -37,7 +37,7 @@ class MarkerRule(BankProperty):
         return self.stop_reason
 
     def looked_at(self) -> str:
-        """Return how many records there were."""
+        """Return a summary of what was checked, such as "6 records"."""
         return format_count(len(self.record_keys), "record")
 
 
@@ -130,9 +130,10 @@ class TokenRules(MarkerRule):
     def _report_omission(
         self, key: RecordKey, omission: str, subject: about.Subject, next_action: Event
     ) -> None:
-        """Report what a node has failed to do for a record before its `next_action`.
+        """Report that a node has skipped a duty for a record, and gone on to `next_action`.
 
-        `omission` says that in words, and `subject` is the missing message or call.
+        `omission` is a phrase such as "does not record its balance", and `subject` is the missing
+        message or call.
         """
         snapshot, node = key
         cause = self._causes[key]

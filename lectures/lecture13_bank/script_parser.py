@@ -93,6 +93,7 @@ def _find_syntax_error(name: str, operands: list[str]) -> str:
 
 
 def _is_whole_number(word: str) -> bool:
+    """Return whether a word consists of ASCII digits, and is not unreasonably long."""
     return word.isascii() and word.isdecimal() and len(word) <= _MAX_DIGITS
 
 

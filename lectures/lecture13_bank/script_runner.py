@@ -47,7 +47,10 @@ class Snapshot:
     tokens: int = 0
 
     def collect(self, replies: list[Any]) -> list[Lack]:
-        """Store every node's record and return the incomplete ones."""
+        """Store the nodes' records from the observer's `replies`, and return the incomplete ones.
+
+        Each incomplete record is a tuple of its node, whether it exists, and its open channels.
+        """
         incomplete_records = []
         for node, exists, balance, channels, still_open in replies:
             if not exists or still_open:
@@ -128,7 +131,10 @@ class Master(CommandingDevice):
             )
 
     def go_by_hand(self) -> None:
-        """Stop taking snapshots, keep the bank open, and discard the script unless it has begun."""
+        """Switch to a live run, in which the user starts the snapshots and the bank stays open.
+
+        A script is discarded, unless it has already begun.
+        """
         self._is_by_hand = True
         if not self._is_started:
             self._script = ""
@@ -160,7 +166,10 @@ class Master(CommandingDevice):
                     return
 
     def _do(self, line: Line) -> None:
-        """Execute a command by calling its method, such as `_create_node` for CreateNode."""
+        """Execute a line of the script, or raise `CommandError` if it is invalid at this point.
+
+        Each command has its own method, such as `_create_node` for CreateNode.
+        """
         if self._is_over:
             raise CommandError(
                 f"{line.name} cannot follow KillAll, which has closed the bank", ends=True
@@ -208,7 +217,10 @@ class Master(CommandingDevice):
         return self._nodes[number]
 
     def _ends(self, sender: int, receiver: int) -> tuple[int, int]:
-        """Return the device indices at both ends of the channel between two numbered nodes."""
+        """Return the device indices of two nodes, given by their numbers in the script.
+
+        Raises `CommandError` if either node does not exist, or if they are the same node.
+        """
         source = self._node(sender)
         destination = self._node(receiver)
         if source == destination:
@@ -254,11 +266,14 @@ class Master(CommandingDevice):
             self._take(*channels[self._draw(len(channels))])
 
     def _full(self) -> list[tuple[int, int]]:
-        """Return the channels that contain messages."""
+        """Return the channels that hold at least one message, as sorted (source, destination)."""
         return sorted(channel for channel, count in self._waiting.items() if count)
 
     def _take(self, source: int, destination: int) -> None:
-        """Tell a node to receive a message from a channel, and print that message."""
+        """Tell `destination` to receive the next message from `source`, and print that message.
+
+        A token is printed only if it is the first one that the node receives for its snapshot.
+        """
         reply = self.ask(destination, "Receive", source)
         self._waiting[source, destination] -= 1
         self._note_sent(destination, reply.sent)
@@ -282,7 +297,10 @@ class Master(CommandingDevice):
         print(f"Started by Node {number}{_format_suffix(len(self._snapshots))}")
 
     def _snapshot(self, number: int | None) -> tuple[int, Snapshot]:
-        """Return the requested snapshot (by default, the latest) together with its number."""
+        """Return the number and the `Snapshot` that a command refers to. None means the latest.
+
+        Raises `CommandError` if there is no such snapshot.
+        """
         if not self._snapshots:
             raise CommandError("no snapshot has been started: use BeginSnapshot first")
         if number is None:
@@ -311,7 +329,10 @@ class Master(CommandingDevice):
         return snapshot.collect(reply.values)
 
     def _lack(self, node: int, exists: bool, still_open: list[int]) -> str:
-        """Describe what an incomplete record is missing."""
+        """Return a sentence that says why a node's record is incomplete.
+
+        Either the record does not exist, or the channels from the nodes `still_open` lack a token.
+        """
         number = self._numbers[node]
         if not exists:
             return f"node {number} has not recorded its balance"
@@ -364,6 +385,7 @@ class Master(CommandingDevice):
             self.medium.send(Command(self.index, self._observer, "Start", arguments))
         self._wait_until_all_are_done()
         for number, snapshot in enumerate(self._snapshots, start=1):
+            # This stores the records in `snapshot`. `print_result` reports incomplete ones.
             self._lacking(number, snapshot, PATIENCE)
 
     def _wait_until_all_are_done(self) -> None:

@@ -56,7 +56,11 @@ class ReportedRecord(NamedTuple):
     """The sources of the channels that are still being recorded."""
 
     def iterate_amounts(self) -> Iterator[tuple[Any, tuple[Any, ...]]]:
-        """Yield the balance and each amount in transit, each with its path in the node's record."""
+        """Yield `(value, path)` for the balance and for each amount in transit.
+
+        The path is the sequence of attributes and keys that leads to the value in the node's
+        record.
+        """
         yield self.balance, ("balance",)
         for source, amounts in self.channels.items():
             for amount in amounts:
@@ -89,7 +93,7 @@ class SnapshotProperty(BankProperty):
         """Check the `values` in a node's complete record. Subclasses may override this."""
 
     def not_judged(self) -> str:
-        """Return why the run had nothing to check, or an empty string if it had."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         return "" if self.cuts else "no node has recorded its state"
 
     # -- events
@@ -189,7 +193,10 @@ class SnapshotProperty(BankProperty):
     def require_numbers(
         self, event: Event, snapshot: int, node: int, values: ReportedRecord
     ) -> bool:
-        """Report a record in which not all `values` are numbers. Return True if they all are."""
+        """Return whether the balance and all amounts in a node's record, `values`, are numbers.
+
+        If one is not, it is reported as a violation.
+        """
         for value, path in values.iterate_amounts():
             if not isinstance(value, Number):
                 type_name = type(value).__name__
@@ -241,9 +248,10 @@ class SnapshotProperty(BankProperty):
     def locate_wrong_channel_state(
         self, snapshot: int, channel: Channel, recorded_amounts: list[int]
     ) -> list[about.Subject]:
-        """Return the subjects that explain a wrong channel state, or no subjects if it is right.
+        """Return the subjects that explain why the amounts recorded for a channel are wrong.
 
-        A missing amount is blamed on its transfer, and a surplus on the token that came before it.
+        A missing amount is blamed on its transfer. An extra amount is blamed on the token, which
+        should have closed the channel. The list is empty if the amounts are right.
         """
         source, node = channel
         channel_state = about.value(node, "records", snapshot, "channels", source)

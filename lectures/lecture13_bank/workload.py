@@ -68,6 +68,7 @@ def _transfer(node: Node, amount: int, receiver: int) -> str:
 
 
 def _take_snapshot(node: Node) -> None:
+    """Start a snapshot at a node, as soon as the master has opened that node."""
     _wait_until_open(node)
     node.take_snapshot()
 

@@ -26,7 +26,7 @@ class MonitorMoments(KeyMoments):
         self._last_task: tuple[int, _MonitorSnapshot] | None = None  # Its device and its result.
 
     def read(self, device: Any) -> _MonitorSnapshot:
-        """Return a device's copy of the state. A `Turn` has that in `before` and `after`."""
+        """Return a snapshot of a device's state, which a `Turn` offers as `before` and `after`."""
         state = peek.attribute(device, "state")
         counter = peek.attribute(state, "value", int) if peek.is_a(state, "Counter") else None
         items = peek.attribute(state, "values", list)
@@ -99,7 +99,10 @@ def _has_false_predicate(turn: Turn) -> bool:
 
 
 def _is_serialization_of(data: object, state: _MonitorSnapshot) -> bool:
-    """Return whether the bytes in a token are a state, serialized as the provided classes do it."""
+    """Return whether the bytes `data` from a token encode `state`.
+
+    The provided classes serialize a counter or a buffer as big-endian 32-bit integers.
+    """
     numbers = (state.counter,) if state.buffer is None else state.buffer
     try:
         return data == struct.pack(f">{len(numbers)}i", *numbers)
@@ -126,7 +129,11 @@ def _explain_false_predicate(turn: Turn) -> str:
 
 
 def _describe_task(turn: Turn, old_state: _MonitorSnapshot, sender: int) -> str:
-    """Return how a task has changed the state from `sender`, or "" if that cannot be told."""
+    """Return a caption that says how a task has changed the shared state.
+
+    `old_state` is the state that came from device `sender`. The caption is empty unless the state
+    is a counter, or a buffer that has gained or lost one item.
+    """
     device = f"device {turn.actor}"
     new_state = turn.after
     if old_state.counter is not None and new_state.counter is not None:

@@ -56,7 +56,11 @@ def _annotate_holder(device: object, token: object) -> dict[str, Any]:
 
 
 def _annotate_without_token(device: object) -> dict[str, Any]:
-    """Show the progress of a device whose attribute `token` is empty, and whether it waits."""
+    """Return the annotations of a device whose attribute `token` is empty or missing.
+
+    They show its progress, and whether it waits. A device that uses the library's protocol may
+    still hold the token, since the library stores it elsewhere.
+    """
     is_waiting = peek.attribute(device, "wanted", bool)
     return {
         "role": "waits" if is_waiting else None,
@@ -82,7 +86,7 @@ def _annotate_taken_items(device: object) -> dict[str, Any]:
 
 
 def _has_token_in_library(device: object) -> bool:
-    """Return whether a device delegates to a protocol of `emulators.monitor` that has the token."""
+    """Return whether a device holds the token through a protocol object of `emulators.monitor`."""
     # Importing the protocol's class to test for it would put the library into students' handouts.
     attributes = peek.variables_of(device).values()
     return any(peek.attribute(value, "holds") is True for value in attributes)
@@ -110,7 +114,10 @@ def _label_token(token: Any) -> str:
 
 
 def _format_state(state: bytes) -> str:
-    """Return the numbers in a serialized counter or short buffer, or else the size of the state."""
+    """Return a short text for a serialized state, such as "3, 4", "empty" or "20 bytes".
+
+    The numbers are shown only if the bytes look like a few small 32-bit integers.
+    """
     count, extra_bytes = divmod(len(state), _BYTES_PER_NUMBER)
     if extra_bytes == 0 and count <= _MAX_NUMBERS_IN_LABEL:
         numbers = struct.unpack(f">{count}i", state)

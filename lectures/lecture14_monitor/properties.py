@@ -49,7 +49,7 @@ class OneToken(Property):
     def _report_second_token(self, send: Event) -> None:
         """Report the sending of a second token, together with the last move of the real one."""
         events = [send]
-        notes = ["has no token"]
+        notes = ["has no token"]  # The report shows each note beside the event at its position.
         if self._last_send is not None:
             events.insert(0, self._last_send)
             notes.insert(0, "")
@@ -63,7 +63,7 @@ class OneToken(Property):
         )
 
     def looked_at(self) -> str:
-        """Return how often the token was sent."""
+        """Return a summary of what was checked, such as "sent 12 times"."""
         return f"sent {_format_times(self._send_count)}"
 
 
@@ -141,6 +141,7 @@ class NoStarvation(Property):
                 self._report_starvation(waiter, entrant)
 
     def _stop_watching(self, device: int) -> None:
+        """Stop counting how often a device is overtaken, because it no longer waits."""
         self.unaware_devices.pop(device, None)
         self.overtakes.pop(device, None)
 
@@ -274,7 +275,7 @@ class StateOfAll(Property):
         self.violated(f"device {send.device} sends the token, and {problem}", send, about=subjects)
 
     def not_judged(self) -> str:
-        """Return why the run had nothing to check, or an empty string if it had."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if not self.executed:
             return "nobody has entered the critical section"
         if self.crashed and self._comparison_count == 0:
@@ -282,7 +283,7 @@ class StateOfAll(Property):
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Return how many states were compared."""
+        """Return a summary of what was checked, such as "compared 12 times"."""
         summary = f"compared {_format_times(self._comparison_count)}"
         if self.crashed:
             summary += ", until a device crashed"
@@ -300,7 +301,10 @@ class AllCounted(StateOfAll):
         return len(state) == _BYTES_PER_NUMBER
 
     def wrong(self, state: bytes) -> str:
-        """Return how a serialized counter differs from the number of tasks, or an empty string."""
+        """Return a complaint unless the counter in `state` equals the number of tasks so far.
+
+        The result is an empty string if the counter is correct.
+        """
         counter = int.from_bytes(state, "big", signed=True)
         task_count = sum(self.executed.values())
         if counter == task_count:
@@ -315,7 +319,7 @@ class AllInBuffer(StateOfAll):
     """
 
     def wrong(self, state: bytes) -> str:
-        """Return how a serialized buffer's length differs from that expected, or an empty string.
+        """Return a complaint if the buffer in `state` has the wrong length, or an empty string.
 
         Each task of the producer puts one item in, and each task of a consumer takes one out.
         """

@@ -37,7 +37,7 @@ class RequestRule(Property):
     def on_send(self, event: Event) -> None:
         """Check the number of a request, and note which devices it has been sent to.
 
-        A request with the next number starts a new broadcast, by when the previous request must
+        A request with the next number starts a new broadcast. By then, the previous request must
         have gone to all other devices. Any other request has to be a copy of the current one.
         """
         device = event.device
@@ -97,12 +97,12 @@ class RequestRule(Property):
             self._report(self._last_sends[device], mistake, field="destination")
 
     def _report(self, send: Event, mistake: str, field: str) -> None:
-        """Report a request with a wrong `field`. `mistake` is a sentence without its subject."""
+        """Report a request with a wrong `field`. `mistake` is the text that follows "device 2"."""
         reason = f"device {send.device} {mistake}"
         self.violated(reason, send, hint=_REQUEST_HINT, about=about.message(send, field))
 
     def looked_at(self) -> str:
-        """Return how many requests there were."""
+        """Return a summary of what was checked, such as "9 requests"."""
         return words.plural(sum(self.request_numbers.values()), "request")
 
 
@@ -138,7 +138,10 @@ class TokenRules(Property):
         self._send_count = 0
 
     def on_send(self, event: Event) -> None:
-        """Record a new request, or check a token. `one_token` reports one from a wrong sender."""
+        """Record a new request, or check a token that its holder sends.
+
+        A token from any other device is left to the property `one_token`.
+        """
         device = event.device
         envelope = event.envelope
         if envelope.is_a("MonitorRequest"):
@@ -227,8 +230,8 @@ class TokenRules(Property):
     def _check_served_number(self, send: Event, device: int, number: Any, is_in_line: bool) -> None:
         """Check that `number`, the token's `ln[device]`, is that device's last served request.
 
-        A device `is_in_line` if it is the token's destination or in its queue. Its open request may
-        then already count as served.
+        `is_in_line` says whether the device is the token's destination or in its queue. If so, its
+        open request may already count as served.
         """
         last_request = self.request_numbers.get(device, 0)
         last_served = last_request - 1 if device in self.open_requests else last_request
@@ -296,5 +299,5 @@ class TokenRules(Property):
         )
 
     def looked_at(self) -> str:
-        """Return how many tokens were checked."""
+        """Return a summary of what was checked, such as "9 tokens sent"."""
         return f"{words.plural(self._send_count, 'token')} sent"

@@ -43,7 +43,10 @@ def _take_item(device: Any) -> str:
 
 
 def _check_item(device: Any, item: int) -> str:
-    """Return why an item is refused, or an empty string if it is valid."""
+    """Return why an item is refused, or an empty string if it is valid.
+
+    `device` is unused, but a `ClientRequest` passes it to every `refuses` function.
+    """
     if 0 <= item <= _MAX_ITEM:
         return ""
     return f"an item must be a number from 0 to {_MAX_ITEM}"

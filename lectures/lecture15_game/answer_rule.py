@@ -112,7 +112,7 @@ class AnswerRule(NodeRule):
         raise NotImplementedError
 
     def looked_at(self) -> str:
-        """Return how many answers were checked."""
+        """Return a summary of what was checked, such as "24 answers"."""
         return f"{self.checked_count:,} answers"
 
     # -- the operations of the clients
@@ -152,7 +152,7 @@ class AnswerRule(NodeRule):
     # -- messages
 
     def on_send(self, event: Event) -> None:
-        """Let a message carry what its sender knows. Note a request, or check an answer."""
+        """Attach the sender's vector clock to a message, and track requests and their answers."""
         sender = event.device
         message = event.envelope
         if sender not in self.device_knowledge:  # It is a client.
@@ -162,13 +162,17 @@ class AnswerRule(NodeRule):
         elif message.destination == GATEWAY:
             self._note_answer(event)
         elif not self.are_values_visible:
+            # Find out whether the nodes send values as plain numbers, which can be followed.
             numbers = extract_numbers(message)
             if numbers is not None and not self.written_values.isdisjoint(numbers):
                 self.are_values_visible = True
         self.message_knowledge[message.serial] = self.device_knowledge[sender]
 
     def _note_request(self, message: Envelope) -> None:
-        """If the gateway's message forwards a read or a write, note it as the latest request."""
+        """If the gateway's message forwards a read or a write, record it as an open request.
+
+        The gateway's own entry in its vector clock advances to the number of that request.
+        """
         number = message.fields.get("number")
         if type(number) is not int or not message.is_a("ClientReadRequest", "ClientWriteRequest"):
             return
@@ -180,7 +184,11 @@ class AnswerRule(NodeRule):
         self.device_knowledge[GATEWAY] = tuple(knowledge)
 
     def _note_answer(self, event: Event) -> None:
-        """If a node's message to the gateway answers an open request, have it checked."""
+        """Check a node's message to the gateway, if it answers an open request.
+
+        Reads are checked only from the first one for which a node has consulted another, and so are
+        writes. Until then, the program may still be at a task that needs no majorities.
+        """
         node = event.device
         number = event.envelope.fields.get("answers")
         if type(number) is not int or number not in self.open_requests:
@@ -232,8 +240,10 @@ class AnswerRule(NodeRule):
         """Report an answer whose value a later majority might not find.
 
         That is the case if, as far as the answering node knew, more than half of the nodes had only
-        older values. An answer that passes is stored, because a later read may prove more values to
-        be older. When such an answer is checked again, `later_events` has that read's response.
+        older values.
+
+        An answer that passes is stored, because a later read may prove that more values are older.
+        The answer is then checked again, with the response to that read in `later_events`.
         """
         value = answer.value
         if not self.are_values_visible:  # The nodes may encode values, so nothing can be said.
@@ -254,10 +264,10 @@ class AnswerRule(NodeRule):
         self.report_answer(answer, reason, self.storage_hint, *later_events)
 
     def _is_stale(self, node: int, answer: NodeAnswer) -> bool:
-        """Return whether `node` had only values older than the answer's, as far as was known.
+        """Return whether, to the answering node, `node` seemed to have only older values.
 
         The answer's vector clock says how many of the values that `node` has received were known to
-        the answering node. Only those values count.
+        the answering node. Only those values are compared with the value of the answer.
         """
         _, value_count = answer.knowledge[node]
         known_values = self.received_values[node][:value_count]

@@ -42,7 +42,11 @@ class LevelResult:
 
     @property
     def tone(self) -> str:
-        """`BAD` if a run went wrong, `GOOD` if a finished program mostly answers, or `OPEN`."""
+        """How the level's result is shown: `BAD`, `OPEN` or `GOOD`.
+
+        It is bad if a run failed or was not linearizable. It is open if the program is unfinished,
+        or was available in too few runs.
+        """
         if self.nonlinearizable_seeds or self.failed_seeds:
             return BAD
         if self.todos or self.mean("is_available") < _MIN_AVAILABLE_SHARE:
@@ -146,7 +150,11 @@ class Game(commands.LectureCommand):
         self.warn_of(("checks", "load"), "in a game")
 
     def _select_levels(self) -> list[LevelResult]:
-        """Return an empty result for each level to play: all, unless `--set level=…` names one."""
+        """Return an empty result for each level to play.
+
+        All levels are played, unless `--set level=…` selects one. Raises `UsageError` if that level
+        does not exist, or if the program defines no levels.
+        """
         titles: dict[int, str] = self.constant("LEVELS")
         if not titles:
             raise UsageError(f"{self.algorithm} has no LEVELS: the game is played in exercise15.py")
@@ -176,7 +184,10 @@ class Game(commands.LectureCommand):
         level.runs[seed] = scores[0].points()
 
     def _build_row(self, level: LevelResult) -> commands.Row:
-        """Return a level's row. It links to the first run that went wrong, or else to the first."""
+        """Return the table row for a level.
+
+        The row links to the level's first run that went wrong, or to its first run if none did.
+        """
         if len(level.runs) > 1:
             linearizability = level.format_linearizable_share()
         else:

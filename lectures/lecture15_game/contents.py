@@ -51,9 +51,10 @@ def extract_numbers(message: Envelope) -> set[float] | None:
 
 
 def extract_stamp(message: Envelope, value: int) -> Hashable:
-    """Return a key that is equal for two messages if they differ only in the `value` they carry.
+    """Return the stamp of a message: a hashable copy of its contents, with `value` blanked out.
 
-    Call it only for a message that `extract_numbers` can read.
+    Two messages have the same stamp if they differ only in the value that they carry. Call this
+    only for a message that `extract_numbers` can read, since it has no limit on the size.
     """
     # Each real process has its own class objects, so only their names can be compared.
     stamp: list[Hashable] = [message.cls.__name__]
@@ -87,7 +88,7 @@ def _choose_reader(cls: type) -> _PartReader | None:
         return _read_dictionary
     for collection in (list, tuple, set, frozenset, deque):
         if issubclass(cls, collection):
-            return collection.__iter__  # A student's subclass may have overridden its own.
+            return collection.__iter__  # This bypasses an override in a student's subclass.
     if issubclass(cls, Device):
         return None
     if cls is SimpleNamespace or peek.is_of_student(cls):

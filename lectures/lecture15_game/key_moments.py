@@ -35,15 +35,20 @@ class RegisterMoments(KeyMoments):
     """Follows each request from its arrival at a node to that node's answer."""
 
     def __init__(self) -> None:
-        self._open_requests: dict[tuple[int, object], _OpenRequest] = {}  # by node and number
+        self._open_requests: dict[tuple[int, object], _OpenRequest] = {}
+        """The unanswered requests from the gateway, keyed by (node, request number)."""
         self._arrival_times: defaultdict[tuple[int, int], dict[int, int]] = defaultdict(dict)
-        """By node and value: when that value has last arrived from each other node."""
-        self._confirmed_writes: dict[object, _WriteInterval] = {}  # by value
+        """Maps (node, value) to the latest arrival time of that value from each other node."""
+        self._confirmed_writes: dict[object, _WriteInterval] = {}
+        """For each value, when its write began and when it was confirmed."""
         self._current_reads: dict[int, Event] = {}
-        """By node: the receipt of its latest read, until that finds a write or is answered."""
+        """For each node, the receipt of the read request that it is serving.
+
+        An entry is removed when the read is answered, or when it discovers a missed write.
+        """
 
     def read(self, device: Any) -> object:
-        """Return the value that a node stores. A `Turn` has that in `before` and `after`."""
+        """Return the value that a node stores, which a `Turn` offers as `before` and `after`."""
         return peek.attribute(device, "value", int)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
@@ -124,7 +129,7 @@ class RegisterMoments(KeyMoments):
         return earlier_write is not None and earlier_write.end < write.start
 
     def _describe_write(self, turn: Turn, value: object, nodes: list[int]) -> str:
-        """Return a caption if a majority stores the value that a node confirms, or else nothing."""
+        """Return a caption if a majority stores the value that a node confirms, or else ""."""
         holders = [node for node in nodes if self.read(turn.devices[node]) == value]
         if 2 * len(holders) <= len(nodes):
             return ""  # This need not be a bug, because a later write may have replaced the value.

@@ -42,7 +42,7 @@ class Majorities(AnswerRule):
             self.require_stored(answer)
 
     def is_quorum(self, nodes: list[int]) -> bool:
-        """Return whether these are more than half of all nodes."""
+        """Return whether `nodes` are more than half of all nodes."""
         return 2 * len(nodes) > len(self.nodes)
 
 
@@ -56,7 +56,7 @@ class HalfOrMore(Majorities):
     name = "half_or_more"
 
     def is_quorum(self, nodes: list[int]) -> bool:
-        """Return whether these are at least half of all nodes."""
+        """Return whether `nodes` are at least half of all nodes."""
         return 2 * len(nodes) >= len(self.nodes)
 
 

@@ -77,7 +77,10 @@ def _place_on_arc(fraction: float, node_count: int) -> tuple[float, float]:
 
 
 def _list_partners(device: object) -> list[int] | None:
-    """Return the devices to which a device is linked: a client to the gateway, others to nodes."""
+    """Return the devices to which a device is linked in the picture, or None if unknown.
+
+    A client is linked to the gateway. The gateway and the nodes are linked to the nodes.
+    """
     if peek.is_a(device, "Client"):
         return [_GATEWAY]
     nodes: list[int] | None = peek.attribute(device, "nodes", list)
@@ -96,13 +99,18 @@ def _annotate_device(device: object) -> dict[str, Any]:
         return {"role": "gateway", "points": arrows}
     if peek.is_a(device, "Client"):
         operation = str(attributes.get("last", ""))
+        # The provided client ends `last` with "…" while it waits for a response.
         is_waiting = operation.endswith("…")
         return {"role": operation.rstrip("… "), "bold": is_waiting}
     return _annotate_node(device)
 
 
 def _annotate_node(node: object) -> dict[str, Any]:
-    """Show a node's name and the value that it stores, unless there is no way to find that."""
+    """Return annotations with a node's name and the value that it stores.
+
+    The value is found in the attribute `value`, or by searching for values that the gateway's score
+    has seen written. If neither exists, there are no annotations.
+    """
     from lectures.lecture15_game.stored_value import describe_stored_value
 
     score = _find_score(_get_all_devices(node))
@@ -114,7 +122,7 @@ def _annotate_node(node: object) -> dict[str, Any]:
 
 
 def _get_all_devices(device: object) -> Sequence[object]:
-    """Return all devices in the run of a device, or none if it is not part of a simulation."""
+    """Return all devices in the same run as `device`, or () if it is not in a simulation."""
     medium = getattr(device, "_medium", None)
     simulation = getattr(medium, "_emulator", None)
     return getattr(simulation, "devices", ())

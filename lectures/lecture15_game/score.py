@@ -85,7 +85,7 @@ class Score(textbook.History):
             self._messages += 1
 
     def points(self) -> GameResult:
-        """Compute the result of the run so far."""
+        """Return the `GameResult` of the run so far: its points, latencies and any conflict."""
         operations = self.operations
         # An operation that was refused counts as one without an answer.
         refusals = [operation._replace(end=None) for operation in self.refused]
@@ -120,7 +120,7 @@ class Score(textbook.History):
         return [operation.argument for operation in self.operations if operation.name == "write"]
 
     def lines(self) -> Iterator[str]:
-        """Return the score as lines of text."""
+        """Yield the lines of text that present the score at the end of a run."""
         result = self.points()
         if not result.operations:
             yield "Score: unknown, as no operation was seen (a real process sees only its own)"

@@ -66,16 +66,16 @@ class OwnStamps(NodeRule):
     def __init__(self, clients: int) -> None:
         super().__init__(clients)
         self.pending_requests: dict[tuple[int, int, int], _PendingRequest] = {}
-        """By receiver, sender and request number."""
+        """The unanswered requests between nodes, keyed by (receiver, sender, request number)."""
         self.confirmed_values: dict[tuple[int, Hashable], set[int]] = {}
-        """By node and stamp, the values in the requests to which the node has replied."""
+        """Maps (node, stamp) to the values in the requests to which the node has replied."""
         self.ties: dict[int, tuple[StampTie, ...]] = {}  # by node
         self.deciders: dict[tuple[Hashable, int, int], set[int]] = {}
-        """By stamp, winning value and losing value, the nodes that have broken a tie that way."""
+        """Maps (stamp, winning value, losing value) to the nodes that broke a tie that way."""
         self._first_replies: dict[tuple[Hashable, int, int], Event] = {}
-        """By stamp, winning value and node, the first reply that shows the node's choice."""
+        """Maps (stamp, winning value, node) to the first reply that shows the node's choice."""
         self._first_receipts: dict[tuple[frozenset[float], int], Event] = {}
-        """By the numbers in a stamp and a value, the first request with them that has arrived."""
+        """Maps (numbers in a stamp, value) to the first receipt of a request with both."""
 
     def on_receive(self, event: Event) -> None:
         """Store a request from another node until it is answered.
@@ -115,7 +115,10 @@ class OwnStamps(NodeRule):
             self._note_confirmation(node, request.contents)
 
     def _read_stamped_value(self, message: Envelope) -> StampedValue | None:
-        """Return a message's value and stamp, if it has one written value and other numbers."""
+        """Return the value and the stamp in a message, or None if it does not have both.
+
+        The message must contain exactly one written value, and at least one other number.
+        """
         numbers = extract_numbers(message)
         if numbers is None:
             return None
@@ -160,9 +163,10 @@ class OwnStamps(NodeRule):
                 self._check_winner(event, reply, tie)
 
     def _check_winner(self, event: Event, reply: StampedValue, tie: StampTie) -> None:
-        """Store which value of a tie a node has kept, and report if another node kept the other.
+        """Record which of two tied values a node has kept, and compare it with the other nodes.
 
-        The winner is the value in `reply`, which the node sends in `event`.
+        The kept value is the one in `reply`, which the node sends in `event`. It is a violation if
+        another node has kept the other value.
         """
         node = event.device
         if reply.value == tie.first_value:
@@ -196,6 +200,6 @@ class OwnStamps(NodeRule):
         )
 
     def looked_at(self) -> str:
-        """Return how many stamps were compared."""
+        """Return a summary of what was checked, such as "18 stamps"."""
         stamps = {stamp for _node, stamp in self.confirmed_values}
         return f"{len(stamps):,} stamps"

@@ -22,13 +22,14 @@ def describe_stored_value(
     """Return a short text for the value that a node stores, such as "301" or "301 or 302".
 
     `written` holds the values that clients have written. The template's attribute `value` is
-    searched for them first, and then all attributes except those named in `left_out`.
+    searched for them first, and then all attributes except those named in `left_out`. If none is
+    found, the text is "None", or "?" if the node is too large to search completely.
     """
     attributes = peek.own_attributes(node)
-    usual_value = attributes.get("value")
-    if type(usual_value) in _SCALAR_TYPES:
-        return str(usual_value)
-    if text := _describe_written_values(_collect_parts([usual_value]), written):
+    template_value = attributes.get("value")
+    if type(template_value) in _SCALAR_TYPES:
+        return str(template_value)
+    if text := _describe_written_values(_collect_parts([template_value]), written):
         return text
 
     parts = _collect_parts([value for name, value in attributes.items() if name not in left_out])
@@ -39,7 +40,10 @@ def describe_stored_value(
 
 
 def _describe_written_values(parts: list[object], written_values: Sequence[object]) -> str:
-    """Return which of the written values are among `parts`, or an empty string if none is."""
+    """Return a text such as "301 or 302" for the written values that are among `parts`.
+
+    Too many values are only counted, as in "one of 5". If there is none, the text is empty.
+    """
     scalars = {part for part in parts if type(part) in _SCALAR_TYPES}
     matches = [str(value) for value in written_values if value in scalars]
     if len(matches) > _MAX_LISTED_VALUES:

@@ -36,7 +36,10 @@ def _check_client_is_idle(client: Any) -> str:
 
 
 def _stop_automatic_work(device: object) -> None:
-    """Make a client's working thread block at its next action, by shadowing the methods for it."""
+    """Keep a client from starting operations of its own, so that the user can direct it.
+
+    Its action methods are shadowed on the instance, which blocks its thread at the next action.
+    """
     if _is_client(device):
         for name in _CLIENT_ACTIONS:
             setattr(device, name, _block_forever)
@@ -53,6 +56,7 @@ def _call_class_method(client: Any, name: str) -> None:
 
 
 def _read(client: Any) -> None:
+    """Make a client read the register."""
     _call_class_method(client, "read")
 
 

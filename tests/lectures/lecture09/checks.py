@@ -78,7 +78,10 @@ def each_partition_has_a_reducer(run):
 
 
 def locate_field(run, message_class, field):
-    """Return a subject for a field of the last message of a class, or for the lack of one."""
+    """Return a subject for a field of the last sent message of a class.
+
+    If no such message was sent, the subject is the missing message.
+    """
     sends = [event for event, _ in run.messages(of=message_class)]
     if not sends:
         return about.missing(None, message_class)
@@ -107,7 +110,7 @@ def every_word_has_one_partition(run):
             totals[word] += entry.occurrences
         first_entry = first_entry_by_word.setdefault(entry.word, entry)
         if entry.partition != first_entry.partition:
-            return describe_partition_conflict(run, first_entry, entry)
+            return build_partition_conflict_violation(run, first_entry, entry)
     return check_stored_totals(run, totals)
 
 
@@ -133,7 +136,7 @@ def require_partitions(mapper_device):
         raise Missing(type(mapper_device).__name__, "M_stored_results", description)
 
 
-def describe_partition_conflict(run, first_entry, second_entry):
+def build_partition_conflict_violation(run, first_entry, second_entry):
     """Return the violation for two `StoredCount`s that put one word into different partitions."""
     return run.wrong(
         f"mapper {first_entry.mapper} has {second_entry.word!r} in partition "
@@ -190,14 +193,14 @@ def every_reducer_visits_every_mapper(run):
     for reducer in reducers:
         for mapper in mappers:
             if (reducer, mapper) not in routes:
-                return describe_missing_visit(run, reducer, mapper)
+                return build_missing_visit_violation(run, reducer, mapper)
             visit_position = routes.index((reducer, mapper))
             if (mapper, reducer) not in routes[visit_position:]:
-                return describe_unanswered_visit(run, reducer, mapper)
+                return build_unanswered_visit_violation(run, reducer, mapper)
     return None
 
 
-def describe_missing_visit(run, reducer, mapper):
+def build_missing_visit_violation(run, reducer, mapper):
     """Return the violation for a reducer that never sends anything to a mapper."""
     # These events should have told the reducer that the mapper is done.
     events = []
@@ -206,6 +209,7 @@ def describe_missing_visit(run, reducer, mapper):
     events += list_receipts(run, MASTER, reducer)
 
     subjects = []
+    # The last of them that names the mapper is the one that was not acted on.
     if notices := [event for event in events if event.envelope.field("mapper") == mapper]:
         subjects.append(about.ignored(notices[-1]))
     if events:
@@ -224,7 +228,10 @@ def describe_missing_visit(run, reducer, mapper):
 
 
 def suggest_why_not_visited(run, reducer, mapper):
-    """Return a clause to append to "reducer 4 never visits mapper 2", or an empty string."""
+    """Return the likely reason why a reducer never visits a mapper, or an empty string.
+
+    The text is a clause to append to "reducer 4 never visits mapper 2".
+    """
     routes = list_routes(run)
     if (mapper, reducer) in routes:
         return ", which sends to it without being asked"
@@ -235,7 +242,7 @@ def suggest_why_not_visited(run, reducer, mapper):
     return ""
 
 
-def describe_unanswered_visit(run, reducer, mapper):
+def build_unanswered_visit_violation(run, reducer, mapper):
     """Return the violation for a mapper that sends a reducer nothing after its visit."""
     reason = f"mapper {mapper} does not answer the visit of reducer {reducer}"
     hint = "rule 4: a mapper replies to every visit, even if it has no counts"
@@ -268,7 +275,10 @@ def words_come_by_visits(run):
 
 
 def check_answer_sizes(run, words):
-    """Return a violation if the reducers get too few bytes from other workers for these words."""
+    """Return a violation if the reducers receive too few bytes to have been sent all `words`.
+
+    Messages from the master and from the reducer itself do not count.
+    """
     reducers = find_reducers(run)
     answers = [
         event
@@ -303,8 +313,8 @@ def results_come_from_the_mappers(run):
         return violation
 
     nonempty_files = [counts for counts in counts_by_file if counts]
-    is_work_for_one = len(counts_by_file) > 1 and len(nonempty_files) == 1
-    if is_work_for_one and len(words) > MAX_WORDS_FOR_ONE_REDUCER:
+    has_one_reducer_done_all = len(counts_by_file) > 1 and len(nonempty_files) == 1
+    if has_one_reducer_done_all and len(words) > MAX_WORDS_FOR_ONE_REDUCER:
         return run.wrong(
             f"one reducer has all {len(words)} words, and the other result files are empty",
             hint="mapper_partition_function tells where each word belongs",
@@ -372,8 +382,8 @@ def create_lenient_check(lenient_counts):
     """Return a check for a program that already miscounts in ordinary jobs.
 
     The check passes as long as the program makes no additional mistakes. It remembers earlier runs,
-    so each case needs its own. `lenient_counts` is a `WordCounts` that accepts any count for a
-    word.
+    so every case must create a new check. `lenient_counts` is a `WordCounts` that accepts any count
+    for a word.
     """
     # A reducer may skip mappers, as long as it skips the same number of them in every run.
     skipped_mapper_counts = set()
@@ -385,8 +395,8 @@ def create_lenient_check(lenient_counts):
             visited_mappers = find_visited_mappers(run, reducer)
             skipped_mapper_counts.add(mapper_count - len(visited_mappers))
             is_consistent = len(skipped_mapper_counts) == 1
-            if not is_consistent or not reports_after_answers(partners, visited_mappers):
-                return describe_untimely_report(run, reducer)
+            if not is_consistent or not has_reported_after_answers(partners, visited_mappers):
+                return build_untimely_report_violation(run, reducer)
         return check_no_further_words_lost(run, lenient_counts.fork())
 
     return judgement
@@ -421,7 +431,7 @@ def find_visited_mappers(run, reducer):
     ]
 
 
-def reports_after_answers(partners, mappers):
+def has_reported_after_answers(partners, mappers):
     """Return whether a reducer got exactly one answer from each mapper, and then reported once.
 
     `partners` is the reducer's list from `list_partners_by_reducer`, in which `MASTER` stands for a
@@ -433,7 +443,7 @@ def reports_after_answers(partners, mappers):
     return last_partner == MASTER and sorted(earlier_partners) == mappers
 
 
-def describe_untimely_report(run, reducer):
+def build_untimely_report_violation(run, reducer):
     """Return the violation for a reducer that reports too early, too often, or not at all."""
     reason = f"reducer {reducer} does not report after one answer from each mapper"
     for report in list_reports(run):

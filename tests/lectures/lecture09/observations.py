@@ -86,7 +86,10 @@ class StoredCount(NamedTuple):
 
 
 def read_partitions(mapper_device):
-    """Return a mapper's `M_stored_results`, or no partitions unless it has the template's form."""
+    """Return a mapper's word counts by partition, from its `M_stored_results`.
+
+    The result is empty if that attribute is missing, or does not have the template's form.
+    """
     partitions = attribute(mapper_device, "M_stored_results")
     if isinstance(partitions, dict) and all(map(is_count_table, partitions.values())):
         return partitions
@@ -172,7 +175,7 @@ def get_results_folder(run):
 
 
 def find_result_files(run):
-    """Return the names of the result files, from the first device that knows any: the client."""
+    """Return the client's `result_files`, or an empty list if no device has any."""
     for device in run.devices:
         files = attribute(device, "result_files")
         if files and isinstance(files, Iterable):
@@ -181,7 +184,10 @@ def find_result_files(run):
 
 
 def read_results(run):
-    """Return the word counts in each result file, or an empty list if one cannot be read."""
+    """Return a list with the word counts of each result file.
+
+    The list is empty if any of the files cannot be read.
+    """
     reader = WordCounts(results=get_results_folder(run))
     try:
         texts = reader.read_result_texts(find_result_files(run))

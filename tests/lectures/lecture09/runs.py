@@ -69,16 +69,19 @@ class Job:
         return runs.with_checks(remove_results)
 
     def count_devices(self, mapper_count):
-        """Return the size of the smallest network that has at least this many mappers."""
+        """Return the size of the smallest network that has at least `mapper_count` mappers."""
         return max(MIN_DEVICES, NON_WORKER_COUNT + self.reducer_count + mapper_count)
 
     def list_smaller_runs(self, allow_corner_case):
-        """Return the options of runs with few mappers, to show in place of a long failing run."""
+        """Return the options of runs with few mappers, to show in place of a long failing run.
+
+        With `allow_corner_case`, they include a job with only one book.
+        """
         sizes = {self.count_devices(mapper_count) for mapper_count in (1, 2, 3)}
-        forms = [{"devices": sizes, "seeds": 5}]
+        run_options = [{"devices": sizes, "seeds": 5}]
         if allow_corner_case:
-            forms.append({"devices": sizes, "mix": ("short_backlog",)})
-        return forms
+            run_options.append({"devices": sizes, "mix": ("short_backlog",)})
+        return run_options
 
 
 @contextmanager
@@ -100,9 +103,10 @@ def prepare_job(submission, **constants):
 
 
 def create_original_job(submission):
-    """Return the only `Job` that a file of the original course can do, since it has no constants.
+    """Return the `Job` for a file of the original course, which has no constants to set.
 
-    Each mapper must get a book, because such a mapper does not report otherwise.
+    Its size is measured in a pilot run. There may be no more mappers than books, because in that
+    template a mapper without a book never reports.
     """
     books_folder(REAL_BOOKS)  # This unpacks the books.
     submission = original.limit_seeds(submission)
@@ -111,7 +115,10 @@ def create_original_job(submission):
 
 
 def require_constants(submission, names):
-    """Raise `Missing` if the program lacks one of the constants, although it can be loaded."""
+    """Raise `Missing` if the program lacks one of the constants in `names`.
+
+    If the program cannot be loaded at all, that error is raised instead.
+    """
     first_round = submission.runs(types=("sync",), devices=(9,), seeds=1, max_rounds=1)
     for name in names:
         if not submission.has_constant(name):
@@ -188,7 +195,10 @@ def was_stopped_while_busy(run):
 
 
 def require_own_work(submission):
-    """Give no points for the unchanged template of the original course, which has the shuffle."""
+    """Raise `NotYetImplemented` if the file is the original course's template, unchanged.
+
+    That template already contains the shuffle, which must not earn any points.
+    """
     if submission.is_original:
         original.require_some_work(submission)
 
@@ -266,7 +276,7 @@ def require_any_size(submission, reducer_counts, devices):
 
 
 def require_backup_tasks(submission):
-    """Require correct counts from three mappers: first as they are, then with one being slow."""
+    """Require correct counts from three mappers, first in ordinary runs, then with one paused."""
     with prepare_job(submission) as job:
         # The first ordinary run is collected to learn which devices are the mappers.
         finished_runs = []
@@ -278,10 +288,11 @@ def require_backup_tasks(submission):
 
 
 def create_slow_mapper_scenario(run):
-    """Return a scenario function that pauses one of a run's mappers, chosen by the seed.
+    """Return a function that builds a scenario in which one of a run's mappers is paused.
 
-    Each mapper is paused for two consecutive seeds. With the odd seed, the mapper never resumes.
-    With the even seed, it resumes after a while.
+    The function takes the number of devices, which it ignores, and the seed, which selects the
+    mapper. With an odd seed the mapper never resumes, and with an even seed it resumes after a
+    while. If the run has no mappers, the master is paused instead.
     """
     mappers = sorted(find_mappers(run))
     if not mappers:

@@ -108,7 +108,11 @@ def iter_held_chains(run, final_chains):
 
 
 def report_bad_chain(run, miner, chain, defect, received_lies):
-    """Return the violation for a miner's bad chain, and blame the lie that is most similar."""
+    """Return the violation for a miner that holds an invalid `chain`.
+
+    `received_lies` are the miner's receipts of forged chains. The one that is most similar to
+    `chain` is blamed.
+    """
     if not received_lies:
         reason = f"miner {miner} has a chain that is not valid: {defect}"
         return run.wrong(reason, about=blame_chain(miner))
@@ -185,6 +189,7 @@ def collect_mined_leaves(run):
 def transactions_are_signed(run):
     """Every transaction of a client carries a signature."""
     for event, message in run.messages(of="TransactionMessage"):
+        # A transaction whose parts cannot be read is measured by its own text.
         leaves = collect_leaves(message.transaction) or {message.transaction}
         total_length = sum(len(str(leaf)) for leaf in leaves)
         if total_length < SIGNATURE_BYTES:
@@ -232,15 +237,18 @@ def no_forged_transaction_is_taken(run):
 
 
 def iter_forgeries(run):
-    """Yield the send event of each forged transaction, with the leaves that the true one lacks.
+    """Yield `(send, leaves)` for each forged transaction.
 
-    This relies on the scenario, in which every client sends a forgery before each transaction.
+    The leaves are the strings, numbers and bytes that only the forgery has. This relies on the
+    scenario, in which every client sends a forgery right before each true transaction.
     """
     sends_by_client = defaultdict(list)
     for event, message in run.messages(of="TransactionMessage"):
         sends_by_client[event.device].append((event, message.transaction))
     for sends in sends_by_client.values():
-        for (event, forgery), (_, original) in zip(sends[::2], sends[1::2], strict=False):
+        forged_sends = sends[::2]
+        true_sends = sends[1::2]
+        for (event, forgery), (_, original) in zip(forged_sends, true_sends, strict=False):
             yield event, collect_leaves(forgery) - collect_leaves(original)
 
 

@@ -39,10 +39,11 @@ class HonestMiners:
         self._forks = ForkEvidence()
 
     def build_runs(self, *, devices, attackers_by_size=None, starts_late=False, **options):
-        """Return runs with honest miners. `options` are those of `Submission.runs`.
+        """Return runs in which only the honest miners are checked.
 
-        `attackers_by_size` replaces `devices`, and has the marks of the attackers for each size.
-        With `starts_late`, miner 0 is paused at first.
+        `options` are those of `Submission.runs`. If `attackers_by_size` is given, its keys are used
+        instead of `devices`, and its values map each attacker to the class that marks it as exempt.
+        With `starts_late`, miner 0 is paused for the first few rounds.
         """
         submission = self._submission
         is_original = submission.is_original
@@ -53,8 +54,8 @@ class HonestMiners:
                 behaviors = dict.fromkeys(range(1, size, 2), self._numbering_liar)
             if attackers_by_size:
                 behaviors |= attackers_by_size.get(size, {})
-            tables = [{"device": index, "class": cls} for index, cls in behaviors.items()]
-            scenario = {"byzantine": tables}
+            entries = [{"device": index, "class": cls} for index, cls in behaviors.items()]
+            scenario = {"byzantine": entries}
             if starts_late:
                 delay = 1 + (seed - 1) % MAX_START_DELAY
                 scenario["pause"] = [{"device": 0, "from": "0r", "to": f"{delay}r"}]
@@ -80,17 +81,20 @@ class HonestMiners:
                 satisfy_with_work(self.build_runs(**options), *checks, on_run=self._forks.add_run)
                 return
             except Failed:
-                if not self._submission.is_original:
-                    raise
-                sizes = options["devices"]
-                self._attackers_by_size = find_attackers_by_size(self._submission, sizes)
+                self._attackers_by_size = self._find_attackers(options["devices"])
                 if not self._attackers_by_size:
                     raise
         marked_runs = self.build_runs(attackers_by_size=self._attackers_by_size, **options)
         satisfy_with_work(marked_runs, *checks, on_run=self._forks.add_run)
 
+    def _find_attackers(self, sizes):
+        """Return the attackers by network size. Only a file of the original course may have any."""
+        if not self._submission.is_original:
+            return {}
+        return find_attackers_by_size(self._submission, sizes)
+
     def satisfy_in_forks(self, *checks):
-        """Require the checks of runs in which blocks are easy to find and chains arrive late."""
+        """Require that the checks hold in runs with many forks: easy blocks and late chains."""
         if self._submission.is_original:  # The adversary cannot number the transactions.
             self.satisfy(*checks, devices=(6, 10), seeds=6, settings=EASY_BLOCKS)
             self.satisfy(*checks, devices=(4, 6), seeds=15, **DEEP_FORKS)
@@ -99,7 +103,10 @@ class HonestMiners:
             self._submission.stress(runs=20, devices=sizes, faults=("delay",)).satisfy(*checks)
 
     def satisfy_in_rare_forks(self, *checks):
-        """Require the checks of enough runs that a miner drops two of its own blocks at once."""
+        """Require that the checks hold in runs with forks that are several blocks deep.
+
+        Files of the original course are not tested in this way.
+        """
         if self._submission.is_original:
             return
         self.satisfy(*checks, devices=(4, 6), seeds=12, **DEEP_FORKS)
@@ -124,7 +131,10 @@ class HonestMiners:
             )
 
     def skip_unless_transactions_are_accepted(self):
-        """End the case as *not asked* for the first original template, whose miners accept none."""
+        """Raise `NotAsked` if the miners accept no transactions at all.
+
+        That is how the first edition of the original course's template works.
+        """
         if not self._submission.is_original:
             return
         runs = self.build_runs(types=("sync",), devices=(2,), seeds=1)

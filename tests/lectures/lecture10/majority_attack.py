@@ -89,7 +89,10 @@ def require_rewritten_history(runs, *checks, min_blocks):
 
 
 def count_dropped_blocks(run):
-    """Return the most blocks that an honest miner has dropped from one chain to its next."""
+    """Return the largest number of blocks that any honest miner has dropped at once.
+
+    Each chain that a miner sends is compared with its next one, and the last with its final chain.
+    """
     max_dropped = 0
     for miner, final_chain in read_honest_chains(run).items():
         sends = [send for send in list_chain_events(run) if send.device == miner]

@@ -41,10 +41,11 @@ def inspect_roles(submission, devices):
 
 
 def choose_sizes(submission, sizes):
-    """Return the network sizes to use in place of `sizes`, so that two miners are honest.
+    """Return the network sizes to test with, so that each network has two honest miners.
 
-    The sizes change only if the program has attackers. Sizes that are too small are then dropped,
-    or replaced by a larger size if none is left. Sizes that include 2, a lone miner, are kept.
+    `sizes` is returned unchanged if the program has no attackers, or if it includes 2, which tests
+    a lone miner. Otherwise, sizes that are too small are dropped. If none is left, the result is a
+    single larger size.
     """
     try:
         if min(sizes) == 2 or not inspect_roles(submission, min(sizes)).attackers:
@@ -74,7 +75,10 @@ def find_attackers_among_ten(submission):
 
 @contextmanager
 def excusing_a_lone_attacker(submission):
-    """Turn a failure in the block into *not asked* if miner 0, the only one, is an attacker."""
+    """Turn a failure in the `with` block into `NotAsked` if miner 0 is an attacker.
+
+    The block tests a network with only that miner, so there is no honest miner to check.
+    """
     try:
         yield
     except (Failed, CouldNotRun):
@@ -97,13 +101,13 @@ def choose_edge_case(submission):
 
 
 def choose_tie_options(submission):
-    """Return options with which each miner finds its only block before it hears of another."""
+    """Return run options that force a tie: each miner finds one block before any chain arrives."""
     settings = submission.known_settings(difficulty=2, TRANSACTIONS_PER_CLIENT=1)
     return {"types": ("async",), "latency": (1.5, 1.5), "settings": settings}
 
 
 def build_runs_with_liar(submission, liar_class, seeds):
-    """Return runs in which one miner behaves as `liar_class` says."""
+    """Return runs in which one miner is Byzantine, with `liar_class` as its behavior."""
 
     def build_scenario(devices, seed):
         # Attackers have the lowest indices, so take the last miner but one, though never miner 0.
@@ -132,7 +136,10 @@ def build_forging_clients(devices, seed):
 
 
 def list_transaction_checks(submission):
-    """Return the checks on transactions. In the original course, one may be lost with its block."""
+    """Return the names of the properties that check what becomes of transactions.
+
+    The original course lets a transaction vanish with its block, so `mining_ends` does not apply.
+    """
     if submission.is_original:
         return ["no_transaction_lost"]
     return ["no_transaction_lost", "mining_ends"]

@@ -23,7 +23,10 @@ MAX_SHOWN_HOPS = 6
 
 
 def list_request_events(run, kind, class_name, guid, since=BEFORE_START):
-    """Return the events of one kind, such as "send", of the requests for a guid from a time on."""
+    """Return the events for the messages of a class that are about one guid.
+
+    `kind` is the kind of event, such as "send". Events before the time `since` are left out.
+    """
     return [
         event
         for event, request in run.messages(kind, of=class_name)
@@ -97,7 +100,10 @@ def report_lost_put(run, last_hop, put):
 
 
 def describe_destination(run, last_hop, put):
-    """Say where the last hop of a lost PUT goes, and what is odd about that."""
+    """Return a phrase for the destination of a lost PUT, such as "device 4, in a circle".
+
+    `last_hop` is the event in which the message `put` was sent or found undeliverable.
+    """
     if put.destination == last_hop.device:
         return "itself"
     destination = f"device {put.destination}"
@@ -145,7 +151,10 @@ def puts_come_near(run):
 
 
 def list_routing_rules(submission):
-    """Return the rules for single hops. The original course does not say which finger to take."""
+    """Return the names of the rules that check single hops.
+
+    There are none for the original course, which does not say which finger to take.
+    """
     return () if submission.is_original else ("routing_rule",)
 
 
@@ -153,7 +162,7 @@ def list_routing_rules(submission):
 
 
 def list_get_checks(submission):
-    """Return the checks on GETs, which the original course does not ask for."""
+    """Return the checks on GETs. There are none for the original course, which has no GET task."""
     return [] if submission.is_original else ["data_found", the_client_gets_answers]
 
 
@@ -200,7 +209,7 @@ def report_missing_answer(run, guid, data, join_time):
 
 
 def find_last_answer(run, guid, since):
-    """Return the last send of an answer to a GET for a guid from a time on, or None."""
+    """Return the last send of a `GetRspMessage` for a guid at or after `since`, or None."""
     last_answer = None
     for send in run.trace.of("send"):
         is_answer = send.envelope.is_a("GetRspMessage") and send.envelope.field("guid") == guid
@@ -213,7 +222,10 @@ def find_last_answer(run, guid, since):
 
 
 def list_join_checks(submission):
-    """Return the checks that device 1 has joined. The original client is not told about that."""
+    """Return the checks that device 1 has joined the ring.
+
+    The original course's client is never told of the join, so its files get a more lenient check.
+    """
     if submission.is_original:
         return [original.device_1_joins]
     return ["data_found", device_1_joins]

@@ -22,7 +22,10 @@ FEW_PUTS = ("short_backlog",)
 
 
 def build_runs(submission, devices, **options):
-    """Return runs that suit the program's client and its circle. `options` are those of `runs`."""
+    """Return runs with the given numbers of `devices`, adapted to the student's program.
+
+    No run has more devices than the circle has addresses. `options` are those of `Submission.runs`.
+    """
     options["devices"] = devices
     if submission.is_original:
         trial_options = {"network": NO_JOIN, "limits": LIMITS}
@@ -34,7 +37,10 @@ def build_runs(submission, devices, **options):
 
 
 def list_smaller_runs(sizes):
-    """Return the options of short runs to show in place of a failing run with one of `sizes`."""
+    """Return the options of short runs, which a report may show in place of a long failing run.
+
+    They have few PUTs, and 4 devices or the smallest of `sizes`, but no more than 10.
+    """
     modest_size = min(*sizes, 10)
     return [
         {"devices": (size,), "seeds": 8, "settings": {"number_of_puts": put_count}}

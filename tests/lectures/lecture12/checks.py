@@ -48,9 +48,10 @@ def requests_arrive(run):
     if not lost_requests:
         return None
     if not run.is_original:
-        return describe_lost_request(run, lost_requests[0])
+        return build_lost_request_violation(run, lost_requests[0])
+    # The original course lets a device go offline, which excuses the requests that it blocks.
     if unexcused_requests := drop_excused_hops(run, lost_requests, deaf_to=[REQUEST]):
-        return describe_lost_request(run, unexcused_requests[0])
+        return build_lost_request_violation(run, unexcused_requests[0])
     if lost_requests == list_original_requests(run):
         return run.nothing_to_judge("no request had a route")
     return None
@@ -63,7 +64,10 @@ def no_request_is_lost(run):
 
 
 def list_lost_requests(run):
-    """Return the requests that neither reach their destination nor get an informed reply."""
+    """Return the requests that neither reach their destination nor are answered on its behalf.
+
+    An answer counts only if its sender can really know a route to the destination.
+    """
     receipts = list_hops(run, "receive", REQUEST)
     arrived_ends = {hop.ends for hop in receipts if hop.device == hop.last}
     stopped_requests = [hop for hop in list_original_requests(run) if hop.ends not in arrived_ends]
@@ -73,7 +77,7 @@ def list_lost_requests(run):
     return [request for request in stopped_requests if request.ends not in answered_ends]
 
 
-def describe_lost_request(run, request):
+def build_lost_request_violation(run, request):
     """Return the violation for a request that does not arrive, with its likeliest cause."""
     event, first, last = request
     reason = f"the request of {first} for {last} does not reach device {last}"

@@ -69,7 +69,7 @@ class Discoveries:
         return neighbors
 
     def is_planned_request(self, message):
-        """Return whether a message is one of the requests, on a link that it is meant to take."""
+        """Return whether a message is a request for device 0 on a link of its asker's path."""
         if classify_message(message) != REQUEST or attribute(message, "last") != DESTINATION:
             return False
         asker = attribute(message, "first")
@@ -171,7 +171,10 @@ def require_no_loops(submission, discoveries):
 
 
 def find_draws(submission, discoveries):
-    """Return the random numbers with which a program sets up `discoveries`, or None if none do."""
+    """Return a list of random numbers that makes a program set up `discoveries`.
+
+    The result is None if none of the candidate lists has that effect.
+    """
     for draws in generate_candidate_draws(discoveries):
         if is_set_up(run_first_rounds(submission, discoveries.size, draws), discoveries):
             return draws
@@ -214,7 +217,7 @@ def list_link_draws(discoveries):
 
 
 def interleave(first_items, second_items):
-    """Return the items of two equally long lists in turn."""
+    """Return the items of two equally long lists alternately, starting with the first list."""
     items = []
     for pair in zip(first_items, second_items, strict=True):
         items.extend(pair)
@@ -222,7 +225,10 @@ def interleave(first_items, second_items):
 
 
 def run_first_rounds(submission, size, draws):
-    """Return the first rounds of a run with the random numbers `draws`. Reports ignore it."""
+    """Return a short trial run in which the program gets `draws` as its random numbers.
+
+    The run does not appear in reports.
+    """
     probe = submission.aside().with_seeds(None)
     runs = probe.runs(
         types=("sync",),
@@ -236,7 +242,7 @@ def run_first_rounds(submission, size, draws):
 
 
 def is_set_up(run, discoveries):
-    """Return whether a run has the network of `discoveries`, and the same devices ask in it."""
+    """Return whether a run has the network of `discoveries`, and all its askers send requests."""
     for device in range(discoveries.size):
         if get_neighbors(run, device) != discoveries.find_neighbors(device):
             return False

@@ -47,9 +47,9 @@ def contain_floods(submission, message_filter):
 def build_runs(
     submission, devices, *, network=None, limits=USUAL_LIMITS, smaller=FEW_DEVICES, **options
 ):
-    """Return runs as `Submission.runs` does, but short ones if the program does not end by itself.
+    """Return runs as `Submission.runs` does, with shorter limits if a pilot run does not end.
 
-    A file from the original course may rightly not end, because it takes a device offline.
+    Not ending need not be a mistake: a file from the original course may take a device offline.
     """
     if submission.is_original:
         devices = original.choose_sizes(submission, devices)
@@ -108,10 +108,10 @@ def build_slow_runs(submission, devices, seeds):
 
 
 def build_reordering_runs(submission, runs):
-    """Return a number of `runs` against the adversary, which delays messages as it likes.
+    """Return runs in which messages are delayed and reordered. `runs` is their number.
 
-    The original course asks for less. A file from that course gets ordinary runs with long delays
-    instead, with `runs` seeds.
+    The adversary normally chooses the delays. The original course asks for less, so its files get
+    ordinary runs with long delays instead, with `runs` seeds.
     """
     if submission.is_original:
         return build_slow_runs(submission, devices=(12, 16), seeds=runs)

@@ -31,8 +31,7 @@ def check_requests(submission, check, devices, network=None):
     """
     requests = []
 
-    # Reports show the name and the docstring of a check, so the wrapper takes over those of
-    # `check`.
+    # `wraps` is needed because reports show the name and the docstring of a check.
     @wraps(check)
     def collect_and_check(run):
         requests.extend(list_original_requests(run))
@@ -83,7 +82,11 @@ def excuse_exceptions(run):
 
 
 def require_neighbors_only(runs):
-    """Require that messages go only to neighbors. Without replies or data, that proves nothing."""
+    """Require that messages go only to neighbors.
+
+    Raises `CouldNotRun` if no device sends a reply or data to another, since the runs then prove
+    nothing.
+    """
     routed_hops = []
 
     # This is passed as a check so that it sees every run. It only collects hops, and never fails.

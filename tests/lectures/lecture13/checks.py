@@ -34,7 +34,7 @@ def is_transfer(event):
 
 
 def list_commands(run, name):
-    """Return the event and the arguments of each command `name` that a node has received."""
+    """Return `(receipt, arguments)` for each command called `name` that a node has received."""
     node_count = run.config.devices - 2  # The last two devices are the observer and the master.
     return [
         (event, command.arguments)
@@ -99,9 +99,10 @@ def no_money_separates_record_and_token(run):
 
 
 def find_transfer_between_record_and_token(run, node, snapshot):
-    """Return a node's first transfer between its cut and its token on that channel, or None.
+    """Return the first transfer that a node sends between its cut and its token, or None.
 
-    The cut and the token may come in either order.
+    The token is the one for `snapshot` on the channel that the transfer takes. The cut and the
+    token may come in either order.
     """
     has_recorded = False
     token_receivers = set()

@@ -10,7 +10,10 @@ LONG = Limits(rounds=2000, time=200, messages=20_000)
 
 
 def build_hostile_runs(submission, runs, **options):
-    """Return this many runs with two to four nodes, in which the adversary delays messages."""
+    """Return runs with 2 to 4 nodes, in which the adversary delays messages.
+
+    `runs` is their number, and `options` are those of `Submission.stress`.
+    """
     return submission.stress(runs=runs, devices=(4, 5, 6), **options)
 
 

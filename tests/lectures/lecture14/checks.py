@@ -182,7 +182,10 @@ def build_consumption_check(submission):
 
 
 def build_consumption_violation(run, lost_items, repeated_items):
-    """Return the violation for consumers that have not taken exactly the items produced."""
+    """Return the violation for consumers that have not taken exactly the items produced.
+
+    If no item is lost or repeated, the consumers must have taken items that were never produced.
+    """
     problems = []
     if lost_items:
         problems.append(f"nobody consumes the items {lost_items}")

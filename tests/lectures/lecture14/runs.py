@@ -39,10 +39,10 @@ def build_runs_with_idle_holder(submission, devices):
 
 
 def require_demand_driven_token(submission, *checks):
-    """Fail a token that circulates by itself, or that a central server lends out.
+    """Fail a program whose token circulates by itself, or is lent out by a central server.
 
-    Such a token passes all other checks. One device is muted in this run, and `checks` apply to it
-    as well.
+    Such a program would pass all other checks. To expose it, all messages of one device are lost in
+    this run. The further `checks` must hold in the same run.
     """
     runs = submission.runs(
         types=ASYNC,
@@ -70,10 +70,10 @@ def require_concurrent_readers(runs):
 
 
 def require_message_driven_turns(submission):
-    """Fail devices that take turns by the clock, and so are just as fast without any messages.
+    """Fail a program whose devices take turns by the clock instead of passing a token.
 
-    When nothing arrives, the devices of a real monitor wait for a timeout, or get in each other's
-    way. Both are allowed here.
+    A run in which all messages are lost is compared with a normal run. A real monitor must then be
+    slower, get stuck or fail, and any of those is accepted here.
     """
     size = 3
     submission = submission.with_seeds(1).with_defaults(

@@ -28,7 +28,10 @@ def list_sends(run, class_name):
 
 
 def find_last_event(run, kind, class_name, device=None):
-    """Return the last "send" or "receive" of a message class at a device, or at any, or None."""
+    """Return the last event for a message of the class `class_name`, or None if there is none.
+
+    `kind` is "send" or "receive". If `device` is given, only the events at that device count.
+    """
     events = [event for event in run.trace.of(kind) if event.envelope.is_a(class_name)]
     if device is not None:
         events = [event for event in events if event.device == device]
@@ -52,7 +55,7 @@ def find_unused_token(run):
 
 
 def locate_last_request(run, device):
-    """Return a subject for the last request that a device has sent, or for the lack of any."""
+    """Return a subject for a device's last request, or for the missing request if it sent none."""
     send = find_last_event(run, "send", "MonitorRequest", device)
     if send is None:
         return about.missing(device, "MonitorRequest")
@@ -69,8 +72,9 @@ def locate_last_receipt(run, class_name, device=None):
 
 
 def locate_stuck_token(run):
-    """Return subjects that ask why the last holder of the token has not passed it on."""
+    """Return the subjects that show why the last holder of the token has not passed it on."""
     token_receipt = find_last_event(run, "receive", "MonitorToken")
+    # Device 0 starts with the token.
     holder = 0 if token_receipt is None else token_receipt.device
     return [
         about.missing(holder, "MonitorToken"),

@@ -22,7 +22,7 @@ from tests.lectures.lecture15.operations import (
 
 
 def list_gateway_requests(run, kind):
-    """Return the events of a kind, "send" or "receive", for reads and writes at the gateway."""
+    """Return the gateway's events for read and write requests. `kind` is "send" or "receive"."""
     return [
         event
         for event in run.trace.of(kind)
@@ -43,6 +43,7 @@ def every_request_goes_to_a_node(run):
         return run.wrong("no client sends a request", about=about.device(CLIENTS[0]))
     if len(sends) != len(receipts):
         reason = f"the gateway receives {len(receipts)} requests but forwards {len(sends)}"
+        # Show one read and one write, since the gateway may drop only one of the two kinds.
         last_by_class = {receipt.envelope.cls: receipt for receipt in receipts}
         subjects = [about.ignored(receipt) for receipt in last_by_class.values()]
         return run.wrong(reason, about=subjects)
@@ -53,9 +54,9 @@ def every_request_goes_to_a_node(run):
 
 
 def answers_at_least(share, since=0):
-    """Return a check that this share of the reads and of the writes is answered.
+    """Return a check that at least `share` of the reads, and of the writes, are answered.
 
-    Only the operations that begin in the round `since` or later count.
+    `share` is a fraction. Only the operations that begin in the round `since` or later count.
     """
 
     def enough(run):
@@ -69,7 +70,11 @@ def answers_at_least(share, since=0):
 
 
 def check_answered_share(run, name, min_share, since):
-    """Return a violation if too few operations `name` from round `since` on are answered."""
+    """Return a violation unless at least `min_share` of some operations are answered.
+
+    `name` is "read" or "write". Only the operations that begin in the round `since` or later count,
+    and there must be at least one.
+    """
     operations = [
         operation
         for operation in list_operations(run)
@@ -130,7 +135,7 @@ def nothing_stale_is_read(run):
 
 
 def check_value_was_written(run, read, source):
-    """Return a violation if nobody has begun to write the value of a read before its response.
+    """Return a violation if a read returns a value that nobody had begun to write by then.
 
     `source` is the write of that value, or None if there is none.
     """
@@ -143,13 +148,14 @@ def check_value_was_written(run, read, source):
     return run.wrong(reason, read.response, about=locate_read(run, read))
 
 
-def find_missed_write(read, source, writes):
-    """Return the first of the `writes` that lies entirely between `source` and a read, or None.
+def find_missed_write(read, source_write, writes):
+    """Return the first of `writes` that a read should have seen but has missed, or None.
 
-    `source` is the write whose value was read, or None for the initial value.
+    Such a write began after `source_write` had ended, and ended before the read began.
+    `source_write` is the write whose value was read, or None for the initial value.
     """
     for write in writes:
-        is_newer = source is None or source.precedes(write)
+        is_newer = source_write is None or source_write.precedes(write)
         if is_newer and write.precedes(read):
             return write
     return None
@@ -210,6 +216,7 @@ def one_node_gets_all(run):
         subjects = [about.missing(GATEWAY, class_name) for class_name in REQUEST_CLASSES.values()]
         return run.wrong("the gateway forwards no request", about=subjects)
 
+    # The first requests may go elsewhere, because the election takes some time.
     second_half = requests[len(requests) // 2 :]
     receivers = list(dict.fromkeys(request.envelope.destination for request in second_half))
     if len(receivers) > 1:

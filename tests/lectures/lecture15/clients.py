@@ -52,7 +52,10 @@ class ClientDriver:
         return [other for other in self.nodes if other != node]
 
     def is_idle(self, client):
-        """Return whether a client waits for no response. While it does, `last` ends with "…"."""
+        """Return whether a client is free to begin an operation.
+
+        While the provided client waits for a response, its attribute `last` ends with "…".
+        """
         return not str(self.story.device(client).last).endswith("…")
 
     def list_idle_clients(self):
@@ -104,7 +107,10 @@ class ClientDriver:
         self.wait_for_all()
 
     def require_answer(self, operation, nodes):
-        """Repeat an operation at some nodes in turn. Fail the case if no attempt is answered."""
+        """Fail the case unless an operation is answered within `ATTEMPTS` attempts.
+
+        The attempts go to each of the `nodes` in turn.
+        """
         story = self.story
         start_time = story.now
         for node in islice(cycle(nodes), ATTEMPTS):
@@ -121,7 +127,7 @@ class ClientDriver:
         )
 
     def _is_answered(self, request):
-        """Return whether the send event `request` is a client's, and the gateway has responded."""
+        """Return whether `request` is a client's send to which the gateway has since responded."""
         if request.device not in CLIENTS:
             return False
         # The gateway sends a client nothing but responses.

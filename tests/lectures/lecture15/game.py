@@ -24,7 +24,7 @@ def is_between_nodes(message):
 
 
 def spreads_value(message, values=FIRST_VALUES):
-    """Return whether a message takes one of these values, at any depth, to another node."""
+    """Return whether a message between two nodes contains one of `values`, at any depth."""
     if not is_between_nodes(message):
         return False
     # The server counts requests in `number` and `answers`, which may equal a value by chance.

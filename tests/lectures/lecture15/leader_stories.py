@@ -58,7 +58,7 @@ def wait_for_leader(story):
     situation = "a node says that it leads"
     if not story.reach(lambda _devices: story.sent(is_claim), ELECTION_SECONDS, situation):
         return None
-    story.wait(2)
+    story.wait(2)  # Give rival claims time to settle.
     latest_claim = story.sent(is_claim)[-1]
     return latest_claim.device
 
@@ -88,11 +88,11 @@ def hold_claims(story, node):
 
 
 def bring_back_leader(clients, old_leader, held_claims, isolation):
-    """Let the old leader win back the gateway, and serve operations before and after it rejoins.
+    """Let the old leader win back the gateway, and have it serve operations.
 
-    `held_claims` is the story's rule that holds back the old leader's messages to the gateway.
-    `isolation` is the rule that cuts the old leader off from the other nodes. Both are ended here,
-    in that order.
+    It first serves a read while it is still cut off, and then further operations after it has
+    rejoined. `held_claims` is the story's rule that holds back its messages to the gateway, and
+    `isolation` is the rule that cuts it off from the other nodes. Both rules are ended here.
     """
     story = clients.story
     story.lose(

@@ -70,9 +70,10 @@ def format_round(event):
 
 
 def locate_unanswered_request(run, class_name, since):
-    """Return the subject that explains why requests of a class go unanswered from round `since` on.
+    """Return the subject that explains why requests of a class go unanswered.
 
-    That is the first such request that a node has received and not answered, if there is one.
+    Only requests from the round `since` on count. The subject is the first one that a node has
+    received and not answered. If there is none, it is a message that seems to be missing.
     """
     answered_numbers = {
         event.envelope.field("answers")
@@ -114,7 +115,10 @@ def find_node_answer(run, operation):
 
 
 def may_answer(receipt, operation):
-    """Return whether the class, the time and the value of a receipt fit an answered operation."""
+    """Return whether a received message could be the response to an answered `operation`.
+
+    It must have the right class, arrive in time, and, for a read, carry the value that was read.
+    """
     if not receipt.envelope.is_a(RESPONSE_CLASSES[operation.name]):
         return False
     if receipt.time > operation.response.time:
@@ -150,7 +154,7 @@ def locate_stale_read(run, read, missed_write):
 
 
 def list_receipts_before(run, envelope, value):
-    """Return the events in which the sender of `envelope` received `value` before sending it."""
+    """Return the receipts that brought `value` to a node before the node sent `envelope`."""
     return [
         event
         for event in run.trace.of("receive")

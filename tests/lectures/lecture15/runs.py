@@ -30,7 +30,10 @@ CRASH_ROUND = 40
 
 
 def build_occasional_delay(rounds, probability):
-    """Return a latency of this many rounds with this probability, and otherwise of one round."""
+    """Return a latency model for a scenario, in which some messages are late.
+
+    A message takes `rounds` rounds with the given `probability`, and otherwise one round.
+    """
     return {
         "model": "sometimes",
         "delay": f"{rounds}r",
@@ -115,6 +118,7 @@ def generate_crash_games(submission, settings=()):
     small_run_options = build_story_options(
         partial(a_write_and_a_read, start_round=TAKEOVER_ROUNDS)
     )
+    # Two of the games are asynchronous, and two are synchronous.
     for node, types in enumerate((ASYNC, SYNC, SYNC, ASYNC), start=FIRST_NODE):
         yield build_runs(
             submission,
@@ -137,7 +141,7 @@ def select_small_runs(small_runs, settings):
 
 
 def build_hostile_runs(submission, **options):
-    """Return runs against the adversary, with limits that keep a flood of messages cheap."""
+    """Return runs against the adversary, with limits that cut a flood of messages short."""
     small_runs = []
     if submission.algorithm == "ReplicationNetwork":  # The small runs do not suit a leader.
         small_runs = [
@@ -173,7 +177,10 @@ def check_story(
 
 
 def require_answers(submission):
-    """Fail a program that is never wrong only because it answers nobody."""
+    """Fail a program that answers fewer than half of the operations on the easiest level.
+
+    Otherwise, a program that never answers would pass every safety check.
+    """
     build_short_games(submission, level=1, devices=(8,), mix=()).satisfy(answers_at_least(0.5))
 
 

@@ -40,7 +40,11 @@ def values_travel_in_messages(story):
 
 
 def require_no_shared_memory(story, since):
-    """Fail if a node has read a value that was written at another node while they were cut off."""
+    """Fail the case if a node has read a value that was written at another node.
+
+    The caller has cut the nodes off from each other at the time `since`, so only shared memory
+    could have carried the value.
+    """
     writes = list_sends(story, "ClientWriteRequest", since)
     answers = list_sends(story, "ClientReadResponse", since)
     for write, answer in product(writes, answers):
@@ -209,7 +213,10 @@ def hold_values_between(story, writer, reader):
 
 
 def hold_replies_to(story, reader, writers):
-    """Hold back all that nodes send to `reader`, except the `writers`' values. Return the rule."""
+    """Hold back the messages from other nodes to `reader`, and return the rule.
+
+    Messages that bring a written value from one of the `writers` are let through.
+    """
 
     def is_reply(message):
         is_for_reader = is_between_nodes(message) and message.destination == reader
@@ -219,7 +226,10 @@ def hold_replies_to(story, reader, writers):
 
 
 def release_in_order(story, first_rule, second_rule):
-    """After a second, end two rules that hold back messages, one round apart."""
+    """Wait a second, end `first_rule`, and end `second_rule` one round later.
+
+    Both are rules of the story that hold back messages, so ending them releases those messages.
+    """
     story.wait(1)
     first_rule.end()
     story.wait(0.1)
@@ -283,7 +293,7 @@ def hold_messages_to(story, node):
 
 
 def hold_messages_from(story, node, except_to):
-    """Hold back all that a node sends to other nodes than `except_to`, and return the rule."""
+    """Hold back a node's messages to all other nodes but `except_to`, and return the rule."""
 
     def is_held(message):
         is_from_node = is_between_nodes(message) and message.source == node
@@ -339,7 +349,10 @@ def a_write_is_lost(story):
 
 
 def perform_first_write(clients):
-    """Write at a random node, or at the leader. Return the serving node and the value."""
+    """Perform a write at a random node, and return `(node, value)`.
+
+    If the nodes have a leader, the gateway sends the write there, and the leader is returned.
+    """
     story = clients.story
     clients.perform("write", story.random.choice(clients.nodes))
     for request in list_sends(story, "ClientWriteRequest"):
