@@ -20,7 +20,11 @@ def _load_properties() -> Sequence[Declared]:
 
 
 def _annotate_device(device: object) -> dict[str, Any]:
-    """Show how many pongs the sender of the pings has received, or how many pings another has."""
+    """Return what the picture shows on a device: a count of its pongs or of its pings.
+
+    The device that sends the pings shows how many pongs have come back. Any other device shows how
+    many pings it has received.
+    """
     if type(device).__name__ == "PingPong" and peek.attribute(device, "is_ping", bool):
         pongs = peek.whole(peek.attribute(device, "rec_pong"))
         if pongs is not None:

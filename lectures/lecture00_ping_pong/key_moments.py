@@ -46,6 +46,7 @@ class PingMoments(KeyMoments):
                 yield event, caption
 
     def _note_sent_ping(self, device: int, ping: Envelope) -> None:
+        """Record that `device` now awaits a pong, and how many hops its ping will have made."""
         self._ping_targets[device].add(ping.destination)
         self._awaited_targets[device].add(ping.destination)
         # A device that has received a ping forwards it. Any other device starts a new one.
@@ -53,7 +54,10 @@ class PingMoments(KeyMoments):
         self._route_by_serial[ping.serial] = _PingRoute(route.origin, route.hops + 1)
 
     def _receive_ping(self, device: int, ping: Envelope) -> str:
-        """Note that a ping has arrived. Return a caption if it has gone around the ring."""
+        """Record that a ping has arrived at `device`, and return a caption or an empty string.
+
+        There is a caption only if the ping has gone around the ring, back to where it started.
+        """
         self._delivered_links.add((ping.sender, device))
         route = self._route_by_serial.pop(ping.serial, None)
         if route is None:
@@ -66,7 +70,10 @@ class PingMoments(KeyMoments):
         return ""
 
     def _receive_pong(self, device: int, pong: Envelope) -> str:
-        """Note that a pong has arrived. Return a caption if it answers the last open ping."""
+        """Record that a pong has arrived at `device`, and return a caption or an empty string.
+
+        There is a caption only if this is the last pong that the device was waiting for.
+        """
         awaited_targets = self._awaited_targets[device]
         has_ping_arrived = (device, pong.sender) in self._delivered_links
         if pong.sender not in awaited_targets or not has_ping_arrived:

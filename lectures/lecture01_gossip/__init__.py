@@ -20,7 +20,10 @@ def _load_properties() -> Sequence[Declared]:
     from lectures.lecture02_routing.properties import NeighborsOnly
 
     def create_budget(constants: Mapping[str, Any], most: int | None = None) -> Property:
-        """Create the property for a limit of `most` messages, or else for the optimum."""
+        """Create the message budget. `most` is the user's limit, and defaults to the optimum.
+
+        `PropertyFactory` also passes the program's `constants`, which are not needed here.
+        """
         return textbook.MessageBudget(_count_necessary_messages if most is None else most)
 
     return (

@@ -55,7 +55,10 @@ class GossipMoments(KeyMoments):
                     yield event, caption
 
     def _describe_progress(self, device: int, size: int) -> str:
-        """Return a caption if `device` is the first or the last of `size` devices to know all."""
+        """Return a caption for a device that has just learned all `size` secrets.
+
+        The caption is empty unless this is the first or the last device to do so.
+        """
         messages = words.plural(self._message_count, "message")
         if len(self._informed_devices) == size:
             return f"device {device} is the last to learn all {size} secrets, after {messages}"

@@ -22,7 +22,11 @@ def _load_properties() -> Sequence[Declared]:
     from lectures.lecture01_gossip.original_properties import EveryoneKnowsOrHasHeard
 
     def create_budget(constants: object, most: int | None = None) -> textbook.MessageBudget:
-        """Create the property for a limit of `most` messages, or else for the fewest calls."""
+        """Create the message budget. `most` is the user's limit on the number of messages.
+
+        By default, the limit is two messages for each necessary call. `PropertyFactory` also passes
+        the program's `constants`, which are not needed here.
+        """
         if most is not None:
             return textbook.MessageBudget(most)
         return textbook.MessageBudget(lambda devices: 2 * _count_necessary_calls(devices))
@@ -61,10 +65,10 @@ def find_kept_secrets(run: GradedRun, index: int, secrets: set[Hashable]) -> set
 
 
 def may_hold_all_secrets(run: GradedRun, index: int) -> bool:
-    """Return whether a device may hold all secrets, judging only by how many it has.
+    """Return whether device `index` holds at least as many secrets as there are devices.
 
-    This is for programs whose messages do not show the secrets. A device without the attribute
-    `_secrets` cannot be checked, and gets the benefit of the doubt.
+    This is for programs whose messages do not show the secrets, so that secrets can only be
+    counted. A device without the attribute `_secrets` cannot be checked, and gives True.
     """
     from lectures.lecture01_gossip.original_properties import find_held_secrets
 
@@ -79,7 +83,10 @@ def _count_necessary_calls(devices: int) -> int:
 
 
 def has_fewest_calls(run: GradedRun) -> bool:
-    """Return whether all messages are calls and their answers, and no more than are needed."""
+    """Return whether a run consists of calls only, and has no more calls than the optimum.
+
+    A call is a message together with the answer that its receiver sends back.
+    """
     open_calls: set[tuple[int | None, int | None]] = set()  # the caller and the callee
     answered_count = 0
     for event, message in run.messages():

@@ -32,7 +32,10 @@ class EveryoneKnowsOrHasHeard(EveryoneKnowsAll):
     on_receive = on_send
 
     def known_by(self, device: Any) -> set[Hashable]:
-        """Return the secrets that a device holds, or else those that it has sent or received."""
+        """Return the secrets that a device stores.
+
+        If the device has no attribute `_secrets`, return the secrets that it has sent or received.
+        """
         seen_secrets = self.seen_secrets.get(index_of(device), set())
         held_secrets = find_held_secrets(device, seen_secrets)
         return seen_secrets if held_secrets is None else held_secrets

@@ -11,7 +11,10 @@ _RING_ALGORITHMS = ("RingGossip", "ImprovedRingGossip")
 
 
 def _annotate_device(device: object) -> dict[str, Any]:
-    """Show a dot for each secret that a device knows, or only a count if they are not indices."""
+    """Return the annotations of a device: a dot for each secret that the device knows.
+
+    A dot stands for a device index. Any other kind of secret can only be shown as a count.
+    """
     secrets = peek_secrets(device)
     if secrets is None:
         return {}

@@ -64,11 +64,11 @@ class EveryoneKnowsAll(Property):
         self._was_stopped_early = False
 
     def on_crash(self, event: Event) -> None:
-        """Leave a crashed device out."""
+        """Record a crash. A crashed device need not know any secrets."""
         self.crashed.add(event.device)
 
     def on_restart(self, event: Event) -> None:
-        """Include a restarted device again."""
+        """Record a restart, after which the device has to learn all secrets like any other."""
         self.crashed.discard(event.device)
 
     def known_by(self, device: Any) -> set[Hashable]:
@@ -76,7 +76,10 @@ class EveryoneKnowsAll(Property):
         return set(self._read_secrets(device) or ())
 
     def end(self, run: RunView) -> None:
-        """Report a device that does not know all secrets, unless they may be on their way."""
+        """Report the first live device that does not know all secrets when the run ends.
+
+        Nothing is reported if a limit has stopped the run while messages were still in transit.
+        """
         live_devices = set(run.ids) - self.crashed
         secrets_by_device = {index_of(device): self.known_by(device) for device in run.devices}
         # Unless the secrets are the indices of the devices, they can only be counted.
@@ -123,7 +126,7 @@ class EveryoneKnowsAll(Property):
         return f"{live_count:,} devices know {live_count:,} secrets"
 
     def exempt(self) -> dict[int, str]:
-        """Return the crashed devices."""
+        """Return the crashed devices, each with the reason why it is not checked."""
         return dict.fromkeys(self.crashed, "it has crashed")
 
 
@@ -164,7 +167,7 @@ class NothingInvented(Property):
             self.received_secrets.setdefault(event.device, set()).update(secrets)
 
     def on_send(self, event: Event) -> None:
-        """Report a secret that the device has not received and that is not its own."""
+        """Report a device that sends a secret which it has neither received nor started with."""
         device = event.device
         secrets = read_message_secrets(event)
         if not secrets or device in self.opaque_receivers:
@@ -192,16 +195,19 @@ class NothingInvented(Property):
         return words.plural(self._messages, "message")
 
     def exempt(self) -> dict[int, str]:
-        """Return the devices of which the check cannot tell what they know."""
+        """Return the devices that are not checked, each with the reason.
+
+        These devices have received a message that the check cannot read, so they may know anything.
+        """
         reason = "it has received a message of the program's own design"
         return dict.fromkeys(self.opaque_receivers, reason)
 
 
 def read_message_secrets(event: Event) -> set[Hashable] | None:
-    """Return the secrets in the message of an event, or None if the message is opaque.
+    """Return the secrets in the message of an event, or None if the message cannot be read.
 
-    Only the template's format is read: a `GossipMessage` whose `secrets` is a flat collection. What
-    the fields of any other message mean is known only to the program, unless it has no fields.
+    Only the template's format can be read: a `GossipMessage` whose `secrets` is a flat collection.
+    A message of any class that has no fields besides its addresses gives the empty set.
     """
     envelope = event.envelope
     payload_fields = envelope.fields.keys() - _ADDRESS_FIELDS
@@ -219,16 +225,17 @@ def read_message_secrets(event: Event) -> set[Hashable] | None:
 
 
 def get_visible_secrets(event: Event) -> set[Hashable]:
-    """Return the secrets that the message of an event is known to contain: none if it is opaque."""
+    """Return the secrets in the message of an event, or the empty set if it cannot be read."""
     secrets = read_message_secrets(event)
     return set() if secrets is None else secrets
 
 
 def parse_secrets(found: Any) -> set[Hashable]:
-    """Return the secrets in the value `found`: a collection, a string or a single secret.
+    """Return the set of secrets in `found`, the value in which a program stores its secrets.
 
-    A list or a dictionary may have a slot for each device. The slot holds a placeholder until the
-    secret is known, and then either the secret or True.
+    Students use many forms: a set, a string that lists the secrets, or a single secret. They also
+    use a list or a dictionary with a slot for each device. Such a slot holds a placeholder until
+    the secret is known, and then either the secret or True.
     """
     if isinstance(found, (set, frozenset)) and _is_flat(found):
         return set(found).difference(_PLACEHOLDERS)
@@ -246,6 +253,7 @@ def parse_secrets(found: Any) -> set[Hashable]:
 
 
 def _is_flat(values: Collection[Any]) -> bool:
+    """Return whether all values are scalars, such as numbers and strings."""
     return _SCALAR_TYPES.issuperset(map(type, values))
 
 

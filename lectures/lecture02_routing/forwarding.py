@@ -81,8 +81,8 @@ class Delivery(Property):
     def on_send(self, event: Event) -> None:
         """Count a routed message that starts its route, or that a device forwards.
 
-        This also updates the dead ends of the message: the events after which it may have got no
-        further. If the message never arrives, the report shows the last of them.
+        This also updates the message's dead ends, which are the events at which it may have got
+        stuck. If the message never arrives, the report shows the last dead end.
         """
         key = self._identify(event.envelope)
         if key is None:
@@ -135,7 +135,10 @@ class Delivery(Property):
         self._dead_ends.setdefault(key, []).append(send_event)
 
     def _count_copies(self, event: Event, key: Hashable, change: int) -> None:
-        """Add `change` to the copies of a message in transit. Subclasses may record `event`."""
+        """Add `change` to the number of copies in transit of the message with this `key`.
+
+        `event` is the cause of the change. It is unused here, but subclasses record it.
+        """
         self.copies_in_transit[key] = self.copies_in_transit.get(key, 0) + change
 
     def end(self, run: RunView) -> None:
@@ -145,7 +148,7 @@ class Delivery(Property):
                 self._report_dead_end(self._dead_ends[key][-1])
 
     def _report_dead_end(self, event: Event) -> None:
-        """Report a message that has got no further than this send or receive event."""
+        """Report a message that never arrives. `event` is its last send or receipt."""
         subject = about.ignored(event) if event.kind == "receive" else about.message(event)
         self.violated(
             f"a message for device {self._get_destination(event.envelope)} never arrives: "
@@ -179,7 +182,8 @@ def read_forward_path(device: Any) -> Mapping[int, Any]:
 def read_next_hops(device: Any) -> Mapping[int, Any]:
     """Return the next hop of a RIP device for each destination.
 
-    The result is empty unless the rows begin with a neighbor, as they do in the template.
+    In the template, each row of the table begins with the next hop, which is a neighbor. If a row
+    begins with anything else, the program has a format of its own, and the result is empty.
     """
     rows = table(device, "routing_table")
     neighbors = required(device, "neighbors") or ()
@@ -212,8 +216,10 @@ class NoLoops(Property):
         key: KeyFunction = identify_routed_message,
         paths: Callable[[Any], Mapping[int, Any]] = read_forward_path,
     ) -> None:
-        """`key` identifies a routed message. `paths` returns a device's next hop for each
-        destination. A next hop that is not an integer is not followed.
+        """Create the property from two functions that read the program's messages and tables.
+
+        `key` identifies a routed message. `paths` returns a device's next hop for each destination.
+        A next hop that is not an integer is not followed.
         """
         super().__init__()
         self._identify = key
@@ -293,10 +299,10 @@ class NoLoops(Property):
     def _follow_route(
         self, next_hops: dict[int, dict[int, int]], start: int, destination: int
     ) -> None:
-        """Report a loop on the route from `start` to `destination`.
+        """Follow the next hops from `start` toward `destination`, and report a loop on the way.
 
-        `next_hops` has the table of each device. A route without a loop is removed from it, so
-        that no entry is followed twice.
+        `next_hops` maps each device to its next hop for each destination. If there is no loop, the
+        entries on this route are deleted from `next_hops`, so that later calls skip them.
         """
         path = []
         device = start
@@ -311,7 +317,7 @@ class NoLoops(Property):
             del next_hops[device][destination]
 
     def _report_loop(self, loop: list[int], destination: int) -> None:
-        """Report a loop, which is given as a list of devices that ends with its first one."""
+        """Report a loop. `loop` lists its devices, and repeats the first device at the end."""
         members = loop[:-1]
         circle = " - ".join(str(device) for device in loop)
         attribute = "routing_table" if self._read_next_hops is read_next_hops else "forward_path"
@@ -323,7 +329,11 @@ class NoLoops(Property):
 
 
 def _locate_aodv_routes(envelope: Envelope) -> list[about.Subject]:
-    """Return the routes for a `DataMessage` at both ends of its link, as subjects of a report."""
+    """Return the routing entries that a report about a looping `DataMessage` should point at.
+
+    These are the entries for the message's final destination at its sender and at its receiver. For
+    any other kind of message, the list is empty.
+    """
     if not envelope.is_a("DataMessage"):
         return []
     destination = envelope.field("last")

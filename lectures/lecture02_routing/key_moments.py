@@ -35,10 +35,10 @@ class RoutingMoments(KeyMoments):
             yield from _describe_route_changes(turn)
 
     def _describe_arrivals(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield a caption for each packet that reaches its last node in a turn, with its hops.
+        """Yield a caption for each packet that reaches its destination in this turn.
 
-        Each hop is a new message. So a packet that the device sends takes over the hop count of the
-        packet with the same first and last node that it has received in this turn.
+        The caption says how many hops the packet has made. Each hop is a separate message, so a
+        sent packet inherits the hop count of the received packet with the same first and last node.
         """
         # The hops of the packets that were received in this turn, by their first and last node.
         hops_by_route: dict[tuple[object, object], int] = {}
@@ -77,7 +77,8 @@ def _parse_routes(table: object) -> _Routes:
 def _describe_route_changes(turn: Turn) -> Iterator[tuple[Event, str]]:
     """Yield a caption for each merge in a turn that changes the distance of a route.
 
-    A turn may contain several merges. The tables that the device sends show its routes in between.
+    A device may merge several tables in one turn. Its routes between two merges are visible only in
+    the tables that it sends, so each sent table is compared with the routes before it.
     """
     routes = turn.before
     last_receipts: dict[int, Event] = {}
@@ -86,7 +87,8 @@ def _describe_route_changes(turn: Turn) -> Iterator[tuple[Event, str]]:
         if event.kind == "receive":
             last_receipts[envelope.sender] = event
         elif last_receipts:
-            # A device may tell the next hop of a route that it is infinite ("poisoned reverse").
+            # Skip the routes that lead through the receiver, because a device may advertise those
+            # with an infinite distance ("poisoned reverse").
             sent_routes = {
                 destination: route
                 for destination, route in _parse_routes(envelope.field("table")).items()

@@ -35,8 +35,8 @@ EARLIER = EarlierTemplates(
 def choose_ring_sizes(submission: Submission, usual: Collection[int]) -> Collection[int]:
     """Return the ring sizes on which to test a file from the original course.
 
-    These are the `usual` sizes, unless the file refers to a device that a small ring lacks. It then
-    gets the ring size from that course's text.
+    `usual` has the sizes that the suite normally uses. If the file refers to a device that a small
+    ring lacks, it is tested only with 10 devices, as in the text of that course.
     """
     if submission.needs_devices(_ORIGINAL_RING_SIZE, few=4):
         return (_ORIGINAL_RING_SIZE,)

@@ -48,7 +48,7 @@ def _annotate_message(message: object) -> Marks:
 
 
 def _label_table(message: Any) -> str:
-    """Label a `RipMessage` with the size of its table and its distance to device 0."""
+    """Return the label of a `RipMessage`: the size of its table, and its distance to device 0."""
     count = len(message.table)
     routes = "1 route" if count == 1 else f"{count} routes"
     try:

@@ -47,10 +47,10 @@ _SHORT_ROUTE_HINT = "a route is one link longer than the route that its next hop
 
 
 def read_working_links(run: RunView) -> dict[int, list[int]]:
-    """Return the neighbors of each device in task 8, where one link fails at some time.
+    """Return the neighbors of each device at the end of a run in which a link may have failed.
 
-    That link joins the first and the last device. It counts as working as long as both of them
-    have the other one at distance 1.
+    In task 8, the program itself breaks the link between the first and the last device. The link is
+    taken to have failed unless the tables of these two devices list each other at distance 1.
     """
     network = read_network(run)
     first = run.ids[0]
@@ -93,8 +93,10 @@ class ShortestRoutes(Property):
     def __init__(
         self, network: Callable[[RunView], Network] = read_network, patient: bool = False
     ) -> None:
-        """`network` returns the neighbors of each device at the end of a run. If `patient` is
-        True, the tables are not checked in a run that stops while new tables are in transit.
+        """Create the property. `network` returns the neighbors of each device at the end of a run.
+
+        If `patient` is true, wrong tables are tolerated in a run that a limit has stopped while
+        updates were still in transit.
         """
         super().__init__()
         self._read_network = network
@@ -107,7 +109,11 @@ class ShortestRoutes(Property):
         self._was_stopped_early = False
 
     def hears(self, kind: str) -> bool:
-        """Return False, so that a search compares the tables alone and not the events."""
+        """Return whether a search has to pass events of this `kind` to the property.
+
+        This is never so. The verdict depends only on the final tables, and events merely improve
+        the report.
+        """
         return False
 
     def on_send(self, event: Event) -> None:
@@ -171,7 +177,10 @@ class ShortestRoutes(Property):
     def _find_wrong_rows(
         self, network: Network, tables: Tables
     ) -> Iterator[tuple[str, _Diagnosis]]:
-        """Yield a description and a diagnosis of each wrong or missing row, and count routes."""
+        """Yield a description and a diagnosis for each wrong or missing row in the `tables`.
+
+        As a side effect, this adds the routes that it compares to `self._route_count`.
+        """
         distances_from = cache(partial(compute_distances, network))
         for device, rows in tables.items():
             if device in self._crashed_devices:
@@ -181,7 +190,9 @@ class ShortestRoutes(Property):
             for destination in reachable_devices:
                 if destination == device:
                     continue
-                if reason := _check_row(distances_from, device, destination, rows.get(destination)):
+                if reason := _describe_row_error(
+                    distances_from, device, destination, rows.get(destination)
+                ):
                     yield reason, self._diagnose(network, tables, device, destination)
             for destination, row in rows.items():
                 if destination not in reachable_devices and not self._is_infinite(row):
@@ -202,7 +213,11 @@ class ShortestRoutes(Property):
     def _diagnose(
         self, network: Network, tables: Tables, device: int, destination: int
     ) -> _Diagnosis:
-        """Find out why a device has a wrong row for a destination that it can reach."""
+        """Return a hint and the likely cause for the wrong row of `device` for `destination`.
+
+        The destination must be reachable. If the device has only inherited the mistake from a
+        neighbor, the diagnosis follows that neighbor toward the destination.
+        """
         shortest_distance = compute_distances(network, device)[destination]
         row = tables[device].get(destination)
         distance = get_distance(row)
@@ -226,10 +241,11 @@ class ShortestRoutes(Property):
     def _diagnose_offer(
         self, tables: Tables, link: _Link, destination: int, best_offer: int
     ) -> _Diagnosis | None:
-        """Explain why a device lacks a route that its neighbor has: it was ignored or never sent.
+        """Explain why a device lacks the shortest route that one of its neighbors has.
 
-        `link` is the pair (neighbor, device), and `best_offer` is the distance to `destination`
-        from a neighbor on a shortest path. Returns None if this neighbor has no such route.
+        Either the device has ignored the neighbor's table, or the neighbor has not sent it. `link`
+        is the pair (neighbor, device), and `best_offer` is the distance to `destination` from a
+        neighbor on a shortest path. Returns None if this neighbor has no route of that length.
         """
         neighbor, device = link
         wrong_row = _locate_row(device, destination)
@@ -255,10 +271,10 @@ class ShortestRoutes(Property):
     def _diagnose_next_hop(
         self, neighbors: Collection[int], device: int, destination: int, row: Any
     ) -> _Diagnosis:
-        """Explain why `row` is wrong, although its distance is not too large.
+        """Explain a wrong `row` whose distance is correct or too small.
 
-        Either the next hop is not one of the `neighbors`, or the row does not follow from the last
-        table that the next hop has sent, or that table was wrong already.
+        There are three possible causes. The next hop is not one of the device's `neighbors`. Or the
+        row does not match the last table from that next hop. Or that table was already wrong.
         """
         wrong_row = _locate_row(device, destination)
         if not isinstance(row, (list, tuple)):
@@ -277,11 +293,11 @@ class ShortestRoutes(Property):
 
 
 def _locate_row(device: int, destination: Hashable) -> about.Subject:
-    """Return the subject that makes a report trace a row of a routing table to the program."""
+    """Return a reference to a row of a device's routing table, for a report to point at."""
     return about.value(device, "routing_table", destination)
 
 
-def _check_row(
+def _describe_row_error(
     distances_from: Callable[[int], dict[int, int]], device: int, destination: int, row: Any
 ) -> str:
     """Describe what is wrong with a device's row for a destination, or return an empty string.
@@ -363,7 +379,7 @@ class NeighborsOnly(Property):
         self._first_sends: dict[_Link, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Remember the first message from each device to each other one."""
+        """Remember the first message that is sent over each link, in each direction."""
         sender = event.device
         receiver = event.envelope.destination
         link = (sender, receiver)
@@ -374,7 +390,7 @@ class NeighborsOnly(Property):
     on_undeliverable = on_send
 
     def end(self, run: RunView) -> None:
-        """Report a message between two devices of which neither has the other as a neighbor."""
+        """Report a message between two devices that are not neighbors in either direction."""
         network = self._read_network(run)
         for (sender, receiver), event in self._first_sends.items():
             neighbors = network.get(sender, ())
@@ -394,5 +410,8 @@ class NeighborsOnly(Property):
 
 
 def counted(number: int, thing: str) -> str:
-    """Return `1 link` or `2 links`. Suites of earlier releases call this for `words.plural`."""
+    """Return a count with its noun, such as "1 link" or "2 links".
+
+    This is the same as `words.plural`. It exists only because released suites import it.
+    """
     return words.plural(number, thing)

@@ -53,10 +53,10 @@ class OfferRule(Property):
             offers[neighbor, destination] = min(distance, previous_offer)
 
     def on_send(self, event: Event) -> None:
-        """Report a row that no offer explains in a table that a device sends.
+        """Check that each row of a sent table follows from an offer that the sender has received.
 
-        A table that the device sends before it has received any offer is not checked. It shows
-        instead whether the program uses the template's format.
+        A table that a device sends before it has received any offer cannot be checked. Such a table
+        is used to detect whether the program has the template's format.
         """
         rows = {
             destination: row
@@ -74,9 +74,10 @@ class OfferRule(Property):
                     self._check_row(event, destination, next_hop, distance)
 
     def _read_rows(self, event: Event) -> _Rows:
-        """Return the table in the message of an event, or no rows if it has another format.
+        """Return the routing table in the message of an event, or {} if there is none to check.
 
-        A message in an unknown format may carry offers too, so it turns the check off.
+        A message in an unknown format may carry offers that the check cannot see. Such a message
+        therefore sets `has_template_format` to False, which turns the check off.
         """
         if self.has_template_format is False:
             return {}
@@ -95,13 +96,15 @@ class OfferRule(Property):
         """
         if any(tuple(row) != (neighbor, 1) for neighbor, row in first_rows.items()):
             self.has_template_format = False
-        elif any(neighbor != 1 for neighbor in first_rows):  # (1, 1) would fit either order.
+        elif any(neighbor != 1 for neighbor in first_rows):
+            # The row (1, 1) alone proves nothing: it also fits the order (distance, next hop).
             self.has_template_format = True
 
     def _check_row(self, event: Event, destination: int, next_hop: int, distance: int) -> None:
-        """Report a row in a sent table unless its next hop has offered a shorter distance."""
+        """Report a row of a sent table unless it is longer than the best offer of its next hop."""
         offer = self.best_offers[event.device].get((next_hop, destination))
-        if offer == distance + 1:  # The link costs -1, as in task 7.
+        if offer == distance + 1:
+            # The program gives this link the cost -1, as task 7 asks, so the rule does not apply.
             self.has_template_format = False
         elif offer is None or distance <= offer:
             offer_text = "made no such offer" if offer is None else f"offered {offer} at best"
@@ -166,7 +169,11 @@ class WholeMerge(Property):
         self._open_merges.pop(event.device, None)
 
     def _read_current_rows(self, device: int) -> _Rows:
-        """Return a device's table, or no rows unless it has the template's format on a ring."""
+        """Return the current routing table of a device, or {} if the rule does not apply to it.
+
+        The rule applies only if the table has the template's row (neighbor, 1) for both of the
+        device's neighbors on the ring.
+        """
         rows = _parse_rows(table(self.device[device], "routing_table"))
         neighbors = [(device + step) % self.number_of_devices for step in (-1, 1)]
         if all(rows.get(neighbor) == (neighbor, 1) for neighbor in neighbors):

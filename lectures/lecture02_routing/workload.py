@@ -6,11 +6,13 @@ from typing import Any
 from emulators.api.lectures import ClientRequest, Workload, index_of, live, table
 
 
-def _check_send_request(router: Any, receiver: int, text: str) -> str:
-    """Return why a router cannot send a text to `receiver` now, or an empty string if it can."""
+def _explain_send_refusal(router: Any, receiver: int, text: str) -> str:
+    """Return why a router cannot send a text to `receiver` now, or an empty string if it can.
+
+    Raises `TypeError` if the program's `RoutableMessage` takes other arguments than the template's.
+    """
     index = index_of(router)
-    # This raises `TypeError` if the program's message class takes other arguments. It does not run
-    # the constructor, which could have side effects.
+    # Only bind the arguments, because running the constructor could have side effects.
     message_class = live.defined(router, "RoutableMessage")
     signature(message_class).bind(index, index, index, receiver, text)
     if reason := live.not_another(router, receiver):
@@ -24,6 +26,7 @@ def _send(router: Any, receiver: int, text: str) -> None:
     """Make a router start a `RoutableMessage` with a text on its way to `receiver`."""
     index = index_of(router)
     message_class = live.defined(router, "RoutableMessage")
+    # The router is the source and the first node. It is also the addressee until it routes this.
     message = message_class(index, index, index, receiver, text)
     if hasattr(router, "use_network") and hasattr(router, "route"):
         router.route(message)
@@ -40,7 +43,7 @@ _SEND = ClientRequest(
     _send,
     {"receiver": live.others, "text": ("hello", "ping", "news", "bye")},
     words="send {text} to device {receiver}",
-    refuses=_check_send_request,
+    refuses=_explain_send_refusal,
 )
 ROUTER_WORKLOAD = Workload({"send": _SEND}, stop=_disable_test_messages)
 # A router that terminates counts the messages that arrive, so further ones would confuse it.

@@ -44,7 +44,10 @@ def _load_clock_workload() -> Workload:
 
 
 def _build_network(constant: Constant) -> dict[str, Any]:
-    """Return a network in which only device 0 has the true time, and device 1 is always behind."""
+    """Return a network in which only device 0 has the true time, and device 1 is always behind.
+
+    The framework passes `constant` to look up the program's constants, which are not needed here.
+    """
     clocks = [  # The entry for a single device replaces the one for all devices.
         {"offset": [-3, 3], "drift": [-DRIFT, DRIFT]},
         {"device": 0},

@@ -25,9 +25,10 @@ def _describe_event(event_id: _EventId) -> str:
 
 
 def locate_stamp(event: Event) -> about.Subject:
-    """Return the subject that makes a report trace the stamp of an event to the program.
+    """Return where the stamp of a send or a receipt comes from, for a report to point at.
 
-    That is the message's field for a send, and the call of `stamp_receive` for a receipt.
+    For a send, that is the field `stamp` of the message. For a receipt, it is the call of
+    `stamp_receive`.
     """
     if event.kind == "send":
         return about.message(event, "stamp")
@@ -81,7 +82,10 @@ class _StampProperty(Property):
                 self.check_stamp(event_id)
 
     def check_stamp(self, name: _EventId) -> None:
-        """Check the new stamp of the event `name`. Subclasses override this."""
+        """Check the stamp that an event has just been given. Subclasses override this.
+
+        `name` is the event's ID: its device and its number.
+        """
 
     def looked_at(self) -> str:
         """Return how many stamps were checked."""
@@ -97,7 +101,11 @@ class _StampProperty(Property):
         return [other for other in candidates if other != event_id and other in self.stamps]
 
     def _find_chain(self, first: _EventId, last: _EventId) -> list[_EventId]:
-        """Return a causal chain that begins with `first` and ends with `last`, or an empty list."""
+        """Return a chain of events that leads from `first` to `last`, including both.
+
+        Each event is a direct cause of the next. The list is empty unless `first` happened before
+        `last`.
+        """
         if first not in self.all_causes[last]:
             return []
         direct_causes = self.direct_causes[last]
@@ -150,7 +158,7 @@ class _StampProperty(Property):
         self.violated(reason, *events, hint=hint, notes=notes, about=subjects)
 
     def _report_wrong_order(self, cause: _EventId, effect: _EventId) -> None:
-        """Report an event whose stamp is not larger than that of one of its causes."""
+        """Report that the stamp of `effect` is not larger than the stamp of its `cause`."""
         if self._events[effect].kind == "receive":
             action = "a receipt"
             hint = "a receipt has two causes: is its stamp larger than both?"
@@ -179,10 +187,14 @@ class ClockCondition(_StampProperty):
     """If an event happened before another, it has the smaller stamp."""
 
     def check_stamp(self, name: _EventId) -> None:
-        """Compare the new stamp of the event `name` with the stamps of its causes."""
+        """Report a new stamp that is not larger than the stamps of all its event's causes.
+
+        `name` is the event's ID. A stamp that does not support `<` is reported too.
+        """
         stamp = self.stamps[name]
         try:
-            # Even an event without causes needs a stamp that can be compared.
+            # This raises `TypeError` for a stamp that cannot be ordered, even if there is no cause
+            # to compare it with.
             stamp < stamp  # noqa: B015
             for other in self._list_other_events(name):
                 if other in self.all_causes[name] and not self.stamps[other] < stamp:
@@ -199,7 +211,7 @@ class StrongClockCondition(_StampProperty):
         self.vectors: dict[_EventId, dict[int, int]] = {}
 
     def check_stamp(self, name: _EventId) -> None:
-        """Compare the new vector of the event `name` with the vectors of all other events."""
+        """Compare a new vector stamp with those of all other events. `name` is its event's ID."""
         self.vectors[name] = self._parse_vector(self.stamps[name])
         if not self.vectors[name]:
             self._report_wrong_type(name, f"a list of {self.number_of_devices} numbers")
@@ -210,7 +222,11 @@ class StrongClockCondition(_StampProperty):
                 return
 
     def _compare_vectors(self, old_id: _EventId, new_id: _EventId) -> None:
-        """Report two events whose vectors are not ordered in the same way as the events are."""
+        """Report two events if the order of their vectors differs from their causal order.
+
+        `new_id` has just been stamped, and `old_id` was stamped earlier. A cause must have the
+        smaller vector, and concurrent events must have incomparable vectors.
+        """
         old_vector = self.vectors[old_id]
         new_vector = self.vectors[new_id]
         if old_id in self.all_causes[new_id]:
@@ -223,7 +239,10 @@ class StrongClockCondition(_StampProperty):
                 self._report_concurrent(new_id, old_id)
 
     def _parse_vector(self, stamp: object) -> dict[int, int]:
-        """Return the entries of a list or a dictionary by device, or {} if it is not a vector."""
+        """Return a vector stamp as a dictionary from device to entry, or {} if it is malformed.
+
+        A stamp may be a sequence with a number for each device, or a mapping that omits zeros.
+        """
         devices = range(self.number_of_devices)
         if isinstance(stamp, Mapping) and all(key in devices for key in stamp):
             stamp = [stamp.get(device, 0) for device in devices]
@@ -233,7 +252,10 @@ class StrongClockCondition(_StampProperty):
         return dict(enumerate(stamp)) if is_vector else {}
 
     def _report_concurrent(self, smaller: _EventId, larger: _EventId) -> None:
-        """Report two concurrent events, of which the first has a smaller or an equal vector."""
+        """Report two concurrent events whose vectors are ordered, although they should not be.
+
+        The vector of the event `smaller` is less than or equal to that of the event `larger`.
+        """
         smaller_device, _ = smaller
         larger_device, _ = larger
         comparison = f"{written(self.stamps[smaller])} ≤ {written(self.stamps[larger])}"
@@ -257,7 +279,10 @@ class Comparison(_StampProperty):
         self.answer_counts: dict[int, int] = {}
 
     def on_change(self, event: Event) -> None:
-        """Check what a device's `happened_before` has returned for each pair of events."""
+        """Check what a device's `happened_before` has returned for each pair of events.
+
+        The provided code stores these answers in the device's dictionary `earlier`.
+        """
         super().on_change(event)
         answers = required(self.device[event.device], "earlier")
         if answers:

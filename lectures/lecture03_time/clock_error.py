@@ -131,7 +131,10 @@ class BoundedError(Property):
         self._errors: list[float] = []
 
     def on_send(self, event: Event) -> None:
-        """Remember a request, or match an answer with the oldest request that has its number."""
+        """Record a client's request, or a server's answer together with its request.
+
+        An answer belongs to the oldest unanswered request with the same client and number.
+        """
         envelope = event.envelope
         if envelope.is_a("Request"):
             self._requests_by_client[event.device].append(event)
@@ -144,7 +147,10 @@ class BoundedError(Property):
                 self._sent_answers[envelope.original] = (request, arrival, event)
 
     def on_receive(self, event: Event) -> None:
-        """Remember that a request has reached the server, or complete an answer's exchange."""
+        """Record that a request has reached the server, or that an answer has reached its client.
+
+        The arrival of the answer completes an `Exchange`.
+        """
         envelope = event.envelope
         if envelope.original in self._sent_requests:
             request = self._sent_requests[envelope.original]
@@ -157,6 +163,7 @@ class BoundedError(Property):
 
     def on_respond(self, reading: Event) -> None:
         """Compare a reading of a corrected clock with the true time."""
+        # In a network with rounds, time passes the current round only if a device has blocked it.
         if self.present_round and reading.time > self.present_round * ROUND:
             raise CannotTell(
                 "a device has held up the rounds, and with them all clocks",
@@ -182,7 +189,10 @@ class BoundedError(Property):
         return f"{len(self._errors)} readings, at most {max(self._errors, default=0):.3f} s off"
 
     def _get_true_time(self, event: Event) -> float:
-        """Return what a perfect clock shows at an event. Within a round, all clocks stand still."""
+        """Return the time, in seconds, that a perfect clock shows at an event.
+
+        In a network with rounds, clocks stand still during a round, so that is the round's start.
+        """
         if self.present_round:
             return seconds(event.time - event.time % ROUND)
         return event.seconds
@@ -254,7 +264,11 @@ class BoundedError(Property):
         self.violated("\n  ".join(lines), *events, hint=hint, notes=notes, about=subjects)
 
     def _diagnose(self, reading: Event, error: float) -> tuple[str, Exchange | None]:
-        """Return a hint about the likely cause of a clock's error, and the exchange to show."""
+        """Return a hint about the likely cause of a clock's error, and the exchange that shows it.
+
+        `error` is how many seconds the clock is ahead. The exchange is None if the client has not
+        received any answer yet.
+        """
         exchanges = self._exchanges_by_client[reading.device]
         if not exchanges:
             return "it has no answer yet: does it ask right away, and again after a timeout?", None
@@ -277,7 +291,11 @@ class BoundedError(Property):
         return hint, recent_exchanges[0]
 
     def _diagnose_correction(self, reading: Event, error: float, last_exchange: Exchange) -> str:
-        """Return a hint for a missing, stale, negated or doubled correction, or an empty string."""
+        """Return a hint if the error points to a simple mistake, and otherwise an empty string.
+
+        The client may have left its correction unset, or not have updated it for long. Or the
+        correction may have the wrong sign, or be twice as large as it should be.
+        """
         uncorrected_error = self.clock_of(reading.device).at(reading.seconds) - reading.seconds
         if abs(error - uncorrected_error) < _HINT_TOLERANCE:
             return "that is the error of its own clock: when is self.correction set?"

@@ -86,7 +86,11 @@ def _describe_receipt(
 ) -> str:
     """Return a caption for a receipt that moves a clock, or an empty string if it is ordinary.
 
-    `is_concurrent` says whether the message is concurrent with the event that has `old_stamp`.
+    `old_stamp` is the stamp of the device's previous event, and `new_stamp` is that of the receipt.
+    `is_concurrent` says whether the message is concurrent with that previous event.
+
+    A scalar clock gets a caption if it jumps, or fails to pass the message's stamp. A vector clock
+    gets a caption if it merges concurrent stamps.
     """
     from lectures.lecture03_time.chat import written
 
@@ -129,7 +133,10 @@ class _CorrectionNarrator:
         self._round_trips: defaultdict[int, list[float]] = defaultdict(list)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield a caption for the last answer in a turn that changes the client's correction."""
+        """Measure a client's round trips, and yield a caption if its correction has changed.
+
+        The caption is attached to the last answer that the client has received in this turn.
+        """
         answers = turn.received("Answer")
         for answer in answers:
             request_time = self._request_times.pop(_identify_exchange(answer), None)

@@ -32,7 +32,7 @@ class NewNumbers(Property):
         self._request_count = 0
 
     def on_send(self, event: Event) -> None:
-        """Report a request that has the number of a recent, unanswered one."""
+        """Report a request that reuses the number of a recent request that is still unanswered."""
         if not event.envelope.is_a("Request"):
             return
         self._request_count += 1

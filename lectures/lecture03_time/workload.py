@@ -16,13 +16,13 @@ _SYNCHRONIZE_TIMEOUT = 5.0
 
 
 def _send_chat(chatter: Chatter, receiver: int) -> None:
-    """Send a stamped message, and compare the stamps again."""
+    """Send a stamped message, and update the device's comparisons of all the stamps it knows."""
     chatter._send(receiver)
     chatter._compare()
 
 
 def _receive_chat(chatter: Chatter) -> None:
-    """Wait for one message, stamp its receipt, and compare the stamps again."""
+    """Wait for one message, stamp its receipt, and update the device's comparisons of stamps."""
     chat = chatter.medium.wait_for_message()
     if chat is not None:
         chatter._receive(chat)
@@ -69,7 +69,11 @@ def _pause_until_asked(client: Any, seconds: float) -> None:
 
 
 def _synchronize(client: Any) -> str:
-    """End the client's current or next pause. Return a note for the user if it never pauses."""
+    """Make a client synchronize its clock now, by cutting short its current or next pause.
+
+    Returns an empty string on success, and a note for the user if the client does not pause in
+    time.
+    """
     deadline = client.medium.now + _SYNCHRONIZE_TIMEOUT
     client.is_asked = True
     # The client removes the attribute when it ends its pause, in `_pause_until_asked`.

@@ -25,7 +25,7 @@ class _MutexState(NamedTuple):
 
 
 def _copy_indices(value: object) -> list[int]:
-    """Return a copy of a list of device indices, or an empty list if the value is not one."""
+    """Return a copy of `value` if it is a list of device indices, and otherwise an empty list."""
     if isinstance(value, list) and all(isinstance(index, int) for index in value):
         return list(value)
     return []
@@ -90,9 +90,10 @@ class _SuzukiKasamiNarrator:
         self._captions: dict[int, str] = {}  # by the serial number of a token in transit
 
     def describe(self, turn: Turn) -> Moments:
-        """Yield a caption if the token arrives, and prepare the next one if it is passed on.
+        """Track the requests and the token in a turn, and yield a caption if the token arrives.
 
-        A caption waits for the arrival, because the picture shows the queue only at the holder.
+        The caption is written when the token is sent. It is shown only on arrival, because the
+        picture draws the token's queue at the device that holds the token.
         """
         entries = turn.of_kind("enter")
         for receipt in turn.received("SKToken"):
@@ -146,7 +147,10 @@ class _MaekawaNarrator:
         self._has_reported_cycle = False  # since the last entry or crash
 
     def describe(self, turn: Turn) -> Moments:
-        """Yield a caption for an entry, or for a message that closes a cycle of waiting devices."""
+        """Track the votes in a turn, and yield a caption for an entry or for a cycle of waiting.
+
+        A cycle can form when a voter grants its vote, or when it queues a request.
+        """
         device = turn.actor
         self._queues[device] = turn.after.waiting
         grants = _filter_by_type(turn.sent(), "GRANT")
@@ -163,13 +167,20 @@ class _MaekawaNarrator:
             yield from self._describe_cycle(device, requests[-1])
 
     def _forget_holder(self, device: int) -> None:
-        """Forget the votes that a device holds, because it no longer waits for any others."""
+        """Stop tracking the votes that `device` holds.
+
+        It has entered or crashed, so it waits for no vote, and cannot be part of a cycle.
+        """
         self._holders = {
             voter: holder for voter, holder in self._holders.items() if holder != device
         }
 
     def _describe_cycle(self, voter: int, event: Event) -> Moments:
-        """Yield a caption for `event` if the vote of `voter` is part of a new cycle of waiting."""
+        """Yield a caption for `event` if devices now wait for each other's votes in a cycle.
+
+        Only a cycle that involves the vote of `voter` counts. After one such caption, there is no
+        other until a device enters or crashes.
+        """
         if self._has_reported_cycle or voter not in self._holders:
             return
         if cycle := self._find_cycle(voter):
@@ -244,9 +255,10 @@ def _explain_entry(turn: Turn) -> str:
 
 
 def _explain_stamp_order(turn: Turn) -> str:
-    """Say why a `RicartAgrawala` device enters before the next one that it has deferred.
+    """Return a caption that says why a `RicartAgrawala` device enters before a rival.
 
-    Returns an empty string if it has deferred none, or if the timestamps do not explain the order.
+    The rival is the device with the oldest request that the entering device has deferred. The
+    caption is empty if there is no rival, or if the timestamps do not explain the order.
     """
     requests = []
     for index in (turn.actor, *turn.after.waiting):
@@ -291,7 +303,11 @@ class _BullyNarrator:
         self._outranked_devices: set[int] = set()  # They have heard from a larger device.
 
     def describe(self, turn: Turn) -> Moments:
-        """Yield a caption if a device becomes the leader, unless a larger one has answered it."""
+        """Yield a caption that says why a device becomes the leader in this turn.
+
+        There is no caption if the device has heard from a larger device, and so should not have
+        won.
+        """
         device = turn.actor
         if any(receipt.envelope.sender > device for receipt in turn.received()):
             self._outranked_devices.add(device)

@@ -29,10 +29,10 @@ def _load_properties() -> Sequence[Declared]:
 
 
 def satisfy_in_one_type(runs: Callable[..., Runs], *judgements: Judgement) -> None:
-    """Require the checks to hold in the synchronous or the asynchronous network.
+    """Require that the checks hold in at least one type of network, synchronous or asynchronous.
 
-    If they fail in both, the synchronous failure is raised. `runs` is a function that takes the
-    keyword `types`, and returns the runs to check.
+    `runs` is a function that takes the keyword `types`, and returns the runs to check. If the
+    checks fail in both types, the failure in the synchronous network is raised.
     """
     from emulators.api.suites import Failed
 
@@ -59,7 +59,11 @@ def stages_late_join(runs: Callable[..., Runs]) -> bool:
 
 
 def _has_late_joiner(run: GradedRun) -> bool:
-    """Return whether a device is silent at first while others enter, and enters later itself."""
+    """Return whether some device joins the run late, and then enters the critical section.
+
+    A device joins late if it sends its first message only after the run's first entry, and after
+    more than `_MIN_SILENT_SECONDS`.
+    """
     entries = list(run.trace.of("enter"))
     if not entries:
         return False

@@ -24,7 +24,10 @@ _RING_ALGORITHMS = ("Pinger", "TokenRing", "ChangRoberts")
 
 
 def _annotate_queue(owner: object, attribute_name: str = "waiting") -> Marks:
-    """Show the queue of a device or a token as cells, if it is a non-empty one of indices."""
+    """Return an annotation that draws the queue of a device or a token as a row of cells.
+
+    The result is empty if the queue is empty, or holds anything other than device indices.
+    """
     queue = peek.attribute(owner, attribute_name, peek.COLLECTIONS)
     if queue and all(peek.whole(index) is not None for index in queue):
         return {"cells": {"queue": queue}}
@@ -46,13 +49,17 @@ def _annotate_grants(device: object, label: str, needed_count: int) -> Marks:
 
 
 def _annotate_pinger(device: object) -> Marks:
-    """Show a `Pinger`'s list `heard`: how many pings it has found each time that it has looked."""
+    """Return an annotation that shows how many pings a `Pinger` has read at each check."""
     ping_counts = peek.attribute(device, "heard", list) or []
     return {"cells": {"heard": ping_counts}}
 
 
 def _annotate_centralised(device: object) -> Marks:
-    """Show a coordinator's queue and who has its grant, or whether a requester has the grant."""
+    """Return the annotations of a device in the centralized algorithm.
+
+    The coordinator shows its queue, and points at the device that has the grant. A requester shows
+    whether it has the grant.
+    """
     granted = peek.attribute(device, "granted")  # an index at the coordinator, and else a Boolean
     is_coordinator = peek.has(device, "waiting")
     if is_coordinator:
@@ -175,9 +182,10 @@ def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]
 
 
 def explain_request_order(device: int, left: object, right: object) -> str | None:
-    """Say which of two requests goes first, or return None unless they are different requests.
+    """Return in words which of two requests goes first, from the point of view of `device`.
 
-    `left` and `right` are the (timestamp, index) pairs that `device` has compared.
+    `left` and `right` are the (timestamp, index) pairs that the device has compared. The result is
+    None if they are equal, or are not such pairs.
     """
     match (left, right):
         case ((int(), int()) as left_pair, (int(), int()) as right_pair) if left != right:
@@ -194,9 +202,10 @@ def explain_request_order(device: int, left: object, right: object) -> str | Non
 
 
 def _describe_grant_holder(device: int, granted: object, _: object) -> str | None:
-    """Say whether a requester has the grant, or to whom the coordinator has given it.
+    """Return in words who has the grant, or None if `granted` has an unexpected type.
 
-    `granted` is a Boolean at a requester, and an index or None at the coordinator.
+    `granted` is a Boolean at a requester, and an index or None at the coordinator. The other two
+    parameters are unused, but every callback in `Picture.reasons` receives them.
     """
     if isinstance(granted, bool):
         return "it has the grant" if granted else "it does not have the grant"
@@ -206,7 +215,11 @@ def _describe_grant_holder(device: int, granted: object, _: object) -> str | Non
 
 
 def describe_known_leader(device: int, leader: object, _: object) -> str | None:
-    """Say which leader a device knows, or return None if `leader` is neither an index nor None."""
+    """Return in words which leader `device` knows, or None if `leader` has an unexpected type.
+
+    This is a callback for `Picture.reasons`, which passes both sides of a condition that the device
+    has tested. Only the left side, `leader`, is needed.
+    """
     if leader is None:
         return "it knows no leader"
     if type(leader) is not int:

@@ -48,7 +48,10 @@ class CarriesOn(Property):
         self._open_requests.pop(event.device, None)
 
     def on_crash(self, event: Event) -> None:
-        """Note that a device leaves the ring or joins it, which restarts the time for a repair."""
+        """Record that the ring has changed, which restarts the time allowed for a repair.
+
+        This also handles a device that ends or restarts.
+        """
         self._last_ring_change = event
         self._open_requests.pop(event.device, None)
 

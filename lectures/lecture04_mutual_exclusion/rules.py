@@ -6,7 +6,10 @@ from emulators.api.lectures import Envelope, Event, Property, about
 
 
 def _describe_permission(envelope: Envelope) -> str:
-    """Name the permission to enter that a message gives away, or return an empty string."""
+    """Return "the token", "a GRANT" or "a RELEASE" for a message that lets another device enter.
+
+    For any other message, the result is an empty string.
+    """
     if envelope.is_a("SKToken"):
         return "the token"
     if envelope.is_a("MutexMessage"):

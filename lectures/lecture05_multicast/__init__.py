@@ -69,14 +69,15 @@ def _measure_messages_per_content(run: MeasuredRun) -> float | None:
 
     if not isinstance(run.judge, multicast.Multicast):
         return None
-    payload_count = run.judge.times.total()
+    payload_count = run.judge.times.total()  # `times` counts how often each payload was multicast.
     return run.statistics.sent / payload_count if payload_count else None
 
 
 def _declare_cost(formula: str) -> dict[str, str]:
-    """Return the growth rate of the messages per payload, given a formula in n such as "2n".
+    """Return the `laws` of an algorithm that sends `formula` messages per payload, such as "2n".
 
-    It is only approximate, because payloads that are still in transit at the end have cost less.
+    The law is only approximate, because payloads that are still in transit at the end of a run have
+    cost fewer messages.
     """
     return {"messages_per_content": f"about {formula}"}
 

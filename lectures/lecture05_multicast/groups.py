@@ -28,8 +28,12 @@ class GroupProperty(multicast.Multicast):
     """
 
     def members(self, run: RunView, content: Hashable) -> Collection[int]:
-        """Return the devices that have to deliver a payload."""
-        deliverers = set(self.given.get(content, ()))
+        """Return the devices that have to deliver the payload `content`.
+
+        If the devices that have delivered it are exactly one of the provided groups, that group is
+        the answer. Otherwise, the base class infers the group from the messages.
+        """
+        deliverers = set(self.given.get(content, ()))  # `given` has the deliverers by payload.
         if deliverers in list_provided_groups(self.number_of_devices):
             return deliverers
         return super().members(run, content)

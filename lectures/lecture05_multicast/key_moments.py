@@ -90,7 +90,11 @@ class MulticastMoments(KeyMoments):
         return _DeliveryProgress(len(history), tuple(held_back))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield a caption for a turn's first notable delivery, or else for a payload that waits."""
+        """Record the sends and deliveries of a turn, and yield at most one caption.
+
+        The caption explains the turn's first notable delivery. If there is none, it explains why a
+        payload is held back.
+        """
         history = peek_history(turn.device) or []
         captions = []
         for entry in history[turn.before.history_length :]:
@@ -122,7 +126,10 @@ class MulticastMoments(KeyMoments):
         self._next_causes[device].append(payload)
 
     def _find_missing_cause(self, device: int, payload: str) -> str:
-        """Return a payload's direct cause that a device has yet to deliver, or an empty string."""
+        """Return a direct cause of `payload` that `device` has not delivered yet.
+
+        The result is an empty string if all direct causes have been delivered.
+        """
         for cause in self._causes.get(payload, ()):
             if cause not in self._delivered_payloads[device]:
                 return cause
@@ -155,7 +162,7 @@ class MulticastMoments(KeyMoments):
         return f"{overtaking} and had to wait"
 
     def _find_overtaken_payload(self, turn: Turn, payload: str) -> str:
-        """Return a payload that arrived before this one and is still held back, if any."""
+        """Return a payload that arrived before `payload` and still waits, or an empty string."""
         for earlier_payload in turn.before.held_back:
             if earlier_payload == payload:
                 break
@@ -166,8 +173,8 @@ class MulticastMoments(KeyMoments):
     def _explain_detour(self, turn: Turn, payload: str) -> str:
         """Return a caption for a delivered payload that was resent or relayed, or an empty string.
 
-        The caption is given only if the turn has a single receipt and the device has no hold-back
-        queue, because only then that receipt is known to have caused the delivery.
+        The caption needs to know which message has caused the delivery. That is certain only if the
+        device has received a single message in this turn, and has no hold-back queue.
         """
         receipts = turn.received()
         if len(receipts) != 1 or peek_hold_back_queue(turn.device) is not None:
@@ -184,7 +191,10 @@ class MulticastMoments(KeyMoments):
         return ""
 
     def _explain_waiting(self, turn: Turn) -> str:
-        """Say which cause a newly held-back payload waits for, or return an empty string."""
+        """Return a caption for a payload that causal order has just held back, or an empty string.
+
+        The caption names the cause for which the payload waits.
+        """
         if not _has_causal_order(turn.device):
             return ""
         for payload in turn.after.held_back:

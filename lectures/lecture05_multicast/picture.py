@@ -107,7 +107,10 @@ def _annotate_device(device: object) -> Marks:
 
 
 def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    """Return positions in a column, so that the deliveries line up, or none for many devices."""
+    """Return positions in a column, so that the lists of deliveries line up.
+
+    For many devices, the result is empty, which selects the default layout.
+    """
     from emulators.api.lectures import layout
 
     return layout.column(devices) if len(devices) <= _MAX_DEVICES_IN_COLUMN else ()
@@ -117,7 +120,10 @@ def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]
 
 
 def _format_id(message_id: Any) -> str:
-    """Return the ID `(2, 1)` as `2#1`, which is how the application names its payloads."""
+    """Return the ID `(2, 1)` as `2#1`, which is how the application names its payloads.
+
+    An ID that is not a pair of integers raises an exception.
+    """
     sender, number = message_id
     if type(sender) is not int or type(number) is not int:
         raise TypeError("not the id of a message")
@@ -130,11 +136,15 @@ def _format_vector(vector: Any) -> str:
 
 
 def _format_content(content: Any) -> str:
-    """Return a payload with what the provided multicasts wrap around it: an ID, vector or group."""
+    """Return the content of a multicast message as text for its label.
+
+    The content is a plain payload, or a tuple in which a provided algorithm has added an ID, a
+    vector timestamp or a group to the payload. Any other content is formatted with `str`.
+    """
     if isinstance(content, str):  # Its letters must not be taken for the parts of a tuple.
         return content
     with suppress(LookupError, TypeError):  # A student's content may have any other form.
-        # A label gets only a view of a tuple, which a pattern would not match.
+        # Labels get a read-only view instead of the tuple. `match` needs a real sequence.
         parts = [content[position] for position in range(len(content))]
         match parts:
             case (message_id, str() as payload):

@@ -91,9 +91,9 @@ class RisingProposals(Property):
             )
 
     def on_call(self, event: Event) -> None:
-        """Note a delivered payload if its number is the highest that its device has delivered.
+        """Keep track of the highest-numbered payload that each device has delivered.
 
-        The largest number that was proposed for a payload stands in for its agreed number.
+        The check cannot see the agreed number of a payload, so it uses the largest proposed number.
         """
         observation = multicast.seen_among(multicast.CONTENTS, event, self.message_ids)
         if observation is None:

@@ -10,7 +10,11 @@ def _can_multicast(device: object) -> bool:
 
 
 def _multicast_next_payload(device: Any) -> None:
-    """Send a payload just as the provided application does, whose summary parses its numbers."""
+    """Make a device multicast its next payload, which is named "sender#number".
+
+    This imitates the provided application exactly, because the application parses these names when
+    it prints its summary.
+    """
     application = attribute(device, "application")
     application._mid = getattr(application, "_mid", 0) + 1  # its count of sent payloads
     payload = f"{index_of(device)}#{application._mid}"

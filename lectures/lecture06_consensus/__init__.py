@@ -71,7 +71,11 @@ def _load_paxos_workload() -> Workload:
 
 
 def _list_possible_traitors(devices: int, constant: Constant) -> Sequence[int]:
-    """Return the devices that the adversary may corrupt: the program's `TRAITOR`, or else any."""
+    """Return the devices that the adversary may corrupt, in a network of size `devices`.
+
+    If the program's constant `TRAITOR` names a device, only that device may be corrupted.
+    `constant` looks up a constant of the program, with a default.
+    """
     traitor = constant("TRAITOR", -1)
     return [traitor] if traitor in range(devices) else range(devices)
 

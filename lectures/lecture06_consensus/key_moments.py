@@ -105,7 +105,11 @@ class ConsensusMoments(KeyMoments):
                 return
 
     def _describe_choice(self, turn: Turn) -> Moments:
-        """If an acceptor completes the first majority for a value, say that the value is chosen."""
+        """Record the proposals that a device accepts, and yield a caption if a value is chosen.
+
+        A value is chosen when a majority has accepted it under the same number. Each value gets
+        this caption only once.
+        """
         device_count = len(turn.devices)
         answers = {_peek_number(event): event for event in turn.sent("AcceptMessage")}
         requests = {_peek_number(event): event for event in turn.received("RequestAcceptMessage")}
@@ -121,7 +125,7 @@ class ConsensusMoments(KeyMoments):
 
 
 def _describe_rejections(turn: Turn) -> Moments:
-    """Say which requests an acceptor leaves unanswered because it has promised a larger number."""
+    """Yield a caption for each request that an acceptor ignores because of an earlier promise."""
     # The promise may rise during the turn, so it is followed from one receipt to the next.
     promised_number = turn.before.promised_number
     final_number = turn.after.promised_number
@@ -143,9 +147,10 @@ def _describe_rejections(turn: Turn) -> Moments:
 
 
 def _explain_decision(turn: Turn) -> str:
-    """Return a caption that says why a device decides its value, or else how many devices agree.
+    """Return a caption for a device that has just decided.
 
-    The caption is empty if the reason is unknown and no other device has decided that value.
+    The caption gives the reason for the decision, if that is known. Otherwise, it says how many
+    devices agree, or is empty if no other device has decided that value.
     """
     decision = turn.after.decision
     action = f"device {turn.actor} decides {decision}"

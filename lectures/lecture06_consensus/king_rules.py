@@ -54,7 +54,10 @@ class KingRules(Property):
     calls = ("consensus_reached",)
 
     def __init__(self, faulty: Collection[int] = (), values: int = 10) -> None:
-        """`faulty` are the Byzantine devices, and proposals range from 0 to `values` - 1."""
+        """Create the property. `faulty` has the Byzantine devices, which are not checked.
+
+        `values` is the number of possible proposals, which are counted from 0.
+        """
         super().__init__()
         self.faulty = set(faulty)
         self._valid_values = range(values)
@@ -77,18 +80,24 @@ class KingRules(Property):
         return self._max_liars + 1
 
     def on_receive(self, event: Event) -> None:
-        """Store a message under the round at whose end it has arrived."""
+        """Store a received message by its receiver, its round and its sender."""
         envelope = event.envelope
+        # A message that arrives exactly between two rounds belongs to the earlier round.
         round_number = (envelope.arrives - 1) // ROUND
         receipts_by_sender = self._receipts.setdefault((event.device, round_number), {})
         receipts_by_sender.setdefault(envelope.sender, []).append(event)
 
     def on_send(self, event: Event) -> None:
-        """Check the first message that a correct device sends in a round."""
+        """Record the first message that a device sends in a round, and check it against the rules.
+
+        The messages of a faulty device are not checked. If a message shows that the program uses
+        its rounds differently from the lecture, all checking stops.
+        """
         device = event.device
         round_number = event.time // ROUND
         if device in self.faulty:
-            if event.envelope.destination == device:  # Even a liar tells itself the truth.
+            # A liar's message to itself is genuine, so it shows the format of a true message.
+            if event.envelope.destination == device:
                 self._sends[device, round_number] = event
             return
         is_past_last_phase = round_number >= _to_voting_round(self._phase_count)
@@ -143,7 +152,10 @@ class KingRules(Property):
         return ""
 
     def _check_king_message(self, send: Event, phase: int) -> None:
-        """Report the king of a phase if the value that it sends cannot have had the most votes."""
+        """Report a king that sends another value than the one with the most votes in its phase.
+
+        Uncertain votes count in the king's favor.
+        """
         value = _get_value(send)
         tally = self._count_votes(send.device, phase)
         self._checked_count += 1
@@ -235,7 +247,7 @@ class KingRules(Property):
         return receipts_by_sender.get(sender, [])
 
     def _find_king_receipt(self, device: int, phase: int) -> Event | None:
-        """Return the event in which a device has first received the king's value in a phase."""
+        """Return a device's first receipt of the king's value in a phase, or None."""
         king = phase
         receipts = self._list_receipts(device, king, _to_king_round(phase))
         return receipts[0] if receipts else None
@@ -258,7 +270,7 @@ class KingRules(Property):
         return Tally(vote_counts, uncertain_count=self.number_of_devices - len(votes))
 
     def _is_credible(self, sender: int, receiver: int, last_round: int) -> bool:
-        """Return whether `receiver` has had no reason to doubt `sender` in any round so far."""
+        """Return whether `sender` has seemed honest to `receiver` in all rounds to `last_round`."""
         return all(
             self._seems_honest(sender, receiver, round_number)
             for round_number in range(last_round + 1)
@@ -331,7 +343,7 @@ def _get_value(event: Event) -> Any:
 
 
 def _extract_format(event: Event) -> Hashable:
-    """Return the class name of a vote, and all that it carries besides its value and addresses."""
+    """Return a key that is equal for two votes if they differ only in value and addresses."""
     envelope = event.envelope
     other_fields = {
         name: value

@@ -73,14 +73,14 @@ class ObservedConsensus(consensus.Consensus):
         self._is_paxos = False
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind matter to a search.
+        """Return whether a search has to pass events of this `kind` to the property.
 
-        Sends do not, because a search has no rounds in which votes could be compared.
+        Sends are not needed, because a search has no rounds in which votes could be compared.
         """
         return kind != "send" and super().hears(kind)
 
     def on_call(self, event: Event) -> None:
-        """Record a proposal or a decision."""
+        """Record a proposal or a decision, and note if the program reports decisions at all."""
         method, _ = event.subject
         if method == "consensus_reached":
             self._has_reported_decision = True
@@ -112,7 +112,11 @@ class ObservedConsensus(consensus.Consensus):
             self.proposals[send.device] = vote
 
     def end(self, run: RunView) -> None:
-        """Exempt the program's own liars, read any printed decisions, and check the run."""
+        """Check the finished run, after inferring what the program does not report.
+
+        Devices that the student has programmed to lie are exempt. If no device has reported a
+        decision, the decisions may be read from what the devices print.
+        """
         self._exempt_liars()
         if self._reads_output and not self._has_reported_decision:
             self._read_printed_decisions(run)
@@ -125,7 +129,10 @@ class ObservedConsensus(consensus.Consensus):
             self.violation = replace(self.violation, hint=hint)
 
     def deciding(self, *deciders: int) -> list[about.Subject]:
-        """Return the calls in which these devices report their decisions, or else print them."""
+        """Return the calls that a report about the decisions of these devices should point at.
+
+        These are their calls of `consensus_reached`, or of `print_result` if there are none.
+        """
         if calls := super().deciding(*deciders):
             return calls
         return [about.call(device, "print_result") for device in deciders]
@@ -139,11 +146,11 @@ class ObservedConsensus(consensus.Consensus):
         }
 
     def _exempt_liars(self) -> None:
-        """Exempt the devices that the program itself makes lie.
+        """Exempt from the check those devices that the student has programmed to lie.
 
-        If there are more of them than King tolerates, the program is simply wrong, and no device is
-        exempt. If they are too many only together with the run's faulty devices, King promises
-        nothing, and all devices are exempt.
+        King tolerates f liars. If the student's liars alone are more than f, the program is simply
+        wrong, and no device is exempt. If they are more than f only together with the run's faulty
+        devices, King promises nothing, and all devices are exempt.
         """
         liars = self._known_liars | self._find_equivocators()
         max_liars = count_tolerated_liars(self.number_of_devices)
@@ -197,10 +204,11 @@ def _find_logged_decisions(index: int) -> list[str]:
 
 
 def _parse_decisions(text: str, index: int, votes: Mapping[str, Hashable]) -> list[Hashable]:
-    """Return the values that a text printed by device `index` may name as its decision.
+    """Return up to two guesses at the decision in a `text` that device `index` has printed.
 
-    The first candidate is the number that the text reports as a result. The second is the value of
-    its last word that names a vote; `votes` maps such words to their values.
+    The first guess is the number that the text reports as a result. The second is for votes that
+    are words, such as "attack": it is the last such word in the text. `votes` maps the text of each
+    vote in the run to its value.
     """
     from emulators.api.suites import result_in
 
@@ -232,7 +240,11 @@ class Validity(ObservedConsensus, consensus.Validity):
         self._or_default = True
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind matter to a search. Sends show whether this is Paxos."""
+        """Return whether a search has to pass events of this `kind` to the property.
+
+        Unlike the base class, this property needs the sends, which show whether the program is
+        Paxos.
+        """
         return kind == "send" or super().hears(kind)
 
     def on_send(self, event: Event) -> None:
@@ -247,7 +259,10 @@ class Decision(ObservedConsensus, consensus.Decision):
     _are_decisions_unknown = False
 
     def end(self, run: RunView) -> None:
-        """Report the devices that have not decided. A commander only has to give the order."""
+        """Report the devices that have not decided, provided that decisions can be observed.
+
+        A commander is exempt, because it only has to give the order.
+        """
         if self._has_commander() and self.decisions and _COMMANDER not in self.decisions:
             self.leave_out(_COMMANDER, "it only gives the order")
         can_see_decisions = self._has_reported_decision or self._reads_output
@@ -320,11 +335,14 @@ LENIENT_PROPERTIES = (
 
 
 def find_liars(run: GradedRun) -> set[int]:
-    """Return the devices that the program itself makes lie in a run of King with equal proposals.
+    """Return the devices that the student has programmed to lie.
 
-    If all but f devices vote for one value in the first round, no honest device ever sends another.
-    A device that does, or that skips the first round, is a liar. If there would be more than f
-    liars, the program is simply wrong, and the result is empty.
+    `run` must be a run of King in which all devices propose the same value. If at least n - f
+    devices vote for one value in the first round, honest devices never send another value. So a
+    device is a liar if it later sends another value, or if it skips the first round.
+
+    The result is empty if the first round has no such majority. It is also empty if there would be
+    more than f liars, because the program is then simply wrong.
     """
     sends = [event for event in run.trace.of("send") if _read_vote(event) is not None]
     if not sends:

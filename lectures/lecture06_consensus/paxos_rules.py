@@ -38,7 +38,7 @@ def get_number(event: Event) -> Any:
 
 
 def _get_attempt(event: Event) -> Attempt:
-    """Return the attempt to which a message belongs, given the event at its proposer."""
+    """Return the attempt that a message belongs to. `event` must happen at the proposer."""
     return Attempt(event.device, frozen(get_number(event)))
 
 
@@ -167,7 +167,11 @@ class ProposerRules(Property):
         self._latest_prepares[proposer] = prepare
 
     def _check_accept_request(self, request: Event) -> None:
-        """Check an attempt's first accept request. Any later one must have the same value."""
+        """Check a proposer's request to accept a value.
+
+        The first request of an attempt needs a majority of promises, and a value that these
+        promises allow. Every later request of that attempt must repeat the same value.
+        """
         attempt = _get_attempt(request)
         number, value = _get_proposal(request)
         if attempt not in self.proposed_values:
@@ -210,13 +214,17 @@ class ProposerRules(Property):
             )
 
     def _check_value(self, request: Event, promises: Sequence[Event]) -> None:
-        """Report an accept request for a value that no majority of the promises so far allows."""
+        """Report an accept request whose value the `promises` do not allow.
+
+        If the promises report accepted values, the proposer must choose the newest value.
+        """
         number, value = _get_proposal(request)
         for reports in self._list_possible_reports(request, promises):
             if _is_justified(value, reports, self._majority):
                 return
         if len(promises) < self._majority:
-            return  # Its majority, if it has one, includes a promise that no message shows.
+            # Any majority must then include the proposer's own acceptor, whose promise is unseen.
+            return
 
         reporting_promises = [promise for promise in promises if _get_report(promise) is not None]
         newest = max(reporting_promises, key=lambda promise: promise.envelope.required("prev_uid"))
@@ -236,10 +244,11 @@ class ProposerRules(Property):
     def _list_possible_reports(
         self, request: Event, promises: Sequence[Event]
     ) -> list[list[Report]]:
-        """Return each list of reports that a proposer may have had when it sent its request.
+        """Return the alternatives for what a proposer knew when it sent its accept `request`.
 
-        The `promises` that it has received give one list. A proposer that sends itself no
-        `PrepareMessage` may also have read the state of its own acceptor, which adds a report.
+        Each alternative is a list of reports, in which an acceptor says what it has last accepted.
+        Normally, there is one list, taken from the `promises`. A proposer that sends itself no
+        `PrepareMessage` may instead have read its own acceptor directly, at one of two times.
         """
         reports = [_get_report(promise) for promise in promises]
         if not self.is_strict or request.device in self.self_asking_proposers:
@@ -284,9 +293,10 @@ class AcceptorRules(Property):
             self._check_promise(event)
 
     def _check_number(self, answer: Event, verb: str, rule: int) -> None:
-        """Report an acceptor that answers a number below the largest one that it has answered.
+        """Report an acceptor that answers a smaller proposal number than it has answered before.
 
-        `verb` is "promises" or "accepts", and `rule` is the lecture's rule for that kind of answer.
+        A larger number is recorded as the acceptor's new maximum. `verb` is "promises" or
+        "accepts", and `rule` is the number of the lecture's rule for that kind of answer.
         """
         acceptor = answer.device
         number = get_number(answer)
@@ -313,7 +323,7 @@ class AcceptorRules(Property):
             )
 
     def _check_acceptance(self, acceptance: Event) -> None:
-        """Record an acceptance, and report it if only other values were proposed for its number."""
+        """Record an acceptance, and report it if its value was never proposed under its number."""
         acceptor = acceptance.device
         number, value = _get_proposal(acceptance)
         self.accepted_proposals[acceptor] = frozen((number, value))

@@ -35,7 +35,8 @@ class SafeProposals(Property):
             return
         device = event.device
         number = get_number(event)
-        # This includes a proposer, which may get the promise of its own acceptor without a message.
+        # An accept request counts as a promise too, because a proposer may have obtained the
+        # promise of its own acceptor without a message.
         self._largest_numbers[device] = max(number, self._largest_numbers.get(device, number))
         if envelope.is_a("AcceptMessage"):
             self._acceptances.add((device, number))
@@ -46,7 +47,10 @@ class SafeProposals(Property):
                 self._requests[proposal] = event
 
     def _check_proposal(self, request: Event, proposal: Proposal) -> None:
-        """Report a new proposal if it and an earlier one for another value can both be chosen."""
+        """Report a new proposal that conflicts with an earlier proposal for another value.
+
+        They conflict if they have the same number, or if the smaller number can still be chosen.
+        """
         for rival, rival_request in self._requests.items():
             if rival.value == proposal.value:
                 continue

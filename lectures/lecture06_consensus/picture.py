@@ -50,7 +50,10 @@ def _format_accepted_proposal(acceptor: object) -> str | None:
 
 
 def _annotate_paxos_device(device: object) -> Marks:
-    """Show the acceptor and the decision of a device, and its proposer until it has decided."""
+    """Return annotations that show what a Paxos device has promised, accepted and decided.
+
+    Until the device has decided, they also show the current attempt of its proposer.
+    """
     acceptor = peek.attribute(device, "acceptor")
     values: Marks = {}
     if peek.has(acceptor, "promised_id"):
@@ -67,7 +70,7 @@ def _annotate_paxos_device(device: object) -> Marks:
 
 
 def _annotate_proposer(proposer: object, device_count: int) -> Marks:
-    """Show what a proposer is trying as its role, and how many promises it has for that."""
+    """Return annotations that show a proposer's current attempt, and its promises so far."""
     number = _format_number(proposer, "proposed_id")
     promises = peek.attribute(proposer, "promises", peek.COLLECTIONS)
     has_proposed = peek.attribute(proposer, "has_proposed", bool)
@@ -90,7 +93,10 @@ def _describe_attempt(number: str | None, preference: object) -> str:
 
 
 def _annotate_general(device: object) -> Marks:
-    """Show the role and the decision of a Byzantine general, and the orders of a lieutenant."""
+    """Return annotations that show the role and the decision of a Byzantine general.
+
+    A lieutenant also shows the orders that it has heard.
+    """
     index = peek.index(device)
     traitor = peek.constant(device, "b_multicast", "TRAITOR")
     is_traitor = traitor is not None and traitor == index
@@ -115,7 +121,7 @@ def _annotate_general(device: object) -> Marks:
 
 
 def _annotate_by_algorithm(device: object) -> Marks:
-    """Return the annotations for the algorithm of a device, which its attributes give away."""
+    """Return the annotations of a device, whose algorithm is recognized by its attributes."""
     if peek.has(device, "acceptor"):
         return _annotate_paxos_device(device)
     if peek.has(device, "consensus") and peek.has(device, "heard"):
@@ -163,7 +169,10 @@ def _label_promise(promise: Any) -> str:
 
 
 def _compare_with_promise(_device: int, number: object, promised_number: object) -> str:
-    """Say why an acceptor answers a request whose number is not below the one it has promised."""
+    """Return in words why an acceptor's earlier promise lets it answer the request `number`.
+
+    This is a callback for `Picture.reasons`, for a `number` that is at least `promised_number`.
+    """
     if promised_number == _NO_NUMBER:
         return "it had promised nothing"
     if number == promised_number:

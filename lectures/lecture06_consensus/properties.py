@@ -106,7 +106,11 @@ class DecisionOfAMajority(consensus.Decision):
         super().on_crash(event)
 
     def end(self, run: RunView) -> None:
-        """Report the devices that have not decided, unless a crash has left them too few."""
+        """Report the devices that have not decided, unless a crash has made that impossible.
+
+        An acceptor that crashes in mid-broadcast lets only some devices decide and end. If the
+        devices that still run are then no majority, they are exempt.
+        """
         running_devices = run.standing.keys()
         has_majority = 2 * len(running_devices) > self.number_of_devices
         if self._was_acceptor_interrupted and not has_majority:

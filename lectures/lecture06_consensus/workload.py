@@ -26,7 +26,7 @@ def _set_proposal(device: object, value: int) -> Any:
 
 
 def _can_change_proposal(device: object) -> bool:
-    """Return whether a device can be constructed again, with another value in its application."""
+    """Return whether a device's proposal can be changed by calling its `__init__` again."""
     return _has_proposal(device) and "application" in signature(type(device).__init__).parameters
 
 
@@ -72,13 +72,16 @@ def _has_proposer(device: Any) -> bool:
 
 
 def _suggest_values(device: object) -> Sequence[int]:
-    """Suggest the value that the picture shows as the device's preference, or else a few others."""
+    """Return the values to offer to the user: the device's preference or else some defaults."""
     preference = peek.attribute(attribute(device, "proposer"), "preference")
     return (preference,) if type(preference) is int else _SUGGESTED_VALUES
 
 
-def _refuse_second_proposal(device: object) -> str:
-    """Return why a device cannot propose, or an empty string if its proposer is still muted."""
+def _explain_proposal_refusal(device: object) -> str:
+    """Return why a device cannot propose a value now, or an empty string if it can.
+
+    Each device can propose only once. Until then, its proposer is muted.
+    """
     # Muting hides the method `check_prepare` behind an instance attribute of the same name.
     is_muted = "check_prepare" in vars(attribute(device, "proposer"))
     if is_muted:
@@ -87,11 +90,11 @@ def _refuse_second_proposal(device: object) -> str:
 
 
 def _start_proposer(device: object, value: int) -> None:
-    """Construct the muted proposer of a device again with `value`, and let it make attempts."""
+    """Make a device propose `value`: initialize its muted proposer again, and unmute it."""
     proposer = attribute(device, "proposer")
     application = _set_proposal(device, value)
     type(proposer).__init__(proposer, proposer._network, application)
-    del proposer.check_prepare  # This attribute has been hiding the method.
+    del proposer.check_prepare  # Muting has hidden the method behind this instance attribute.
 
 
 def _mute_proposer(device: object) -> None:
@@ -104,7 +107,7 @@ _START_PROPOSER = ClientRequest(
     _start_proposer,
     {"value": _suggest_values},
     to=_has_proposer,
-    unavailable=_refuse_second_proposal,
+    unavailable=_explain_proposal_refusal,
     only_live=True,
 )
 PAXOS_WORKLOAD = Workload({"propose": _START_PROPOSER}, stop=_mute_proposer, from_start=True)

@@ -31,14 +31,17 @@ def _load_workload() -> Workload:
 
 
 def _label_vote(vote: Any) -> str:
-    """Label a `Vote` with its meaning, which depends on whether it goes to a larger device."""
+    """Return the label of a `Vote`, which uses the textbook's name for that kind of message.
+
+    An undecided vote is an election message if it goes to a larger device, and otherwise an answer.
+    """
     if vote.decided:
         return f"Coordinator {vote.vote}"
     return "Election" if vote.source < vote.destination else "Answer"
 
 
 def _annotate_device(device: object) -> dict[str, Any]:
-    """Show a device as failed if the constant `FAILED` names it, or else as in any election."""
+    """Return the annotations of a device: "failed" if `FAILED` names it, or its election role."""
     failed_index = peek.constant(device, "run", "FAILED")
     if failed_index is not None and failed_index == peek.index(device):
         return {"role": "failed"}

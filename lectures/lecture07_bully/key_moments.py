@@ -17,7 +17,11 @@ class BullyMoments(KeyMoments):
         self._leaders: set[int] = set()
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield a caption for the last message of a repeated election, or of an announcement."""
+        """Track the votes of a turn, and yield captions for a retried election and a new leader.
+
+        A vote that is `decided` announces a leader. An undecided vote is a question if it goes to a
+        larger device, and an answer if it comes from a larger device.
+        """
         device = turn.actor
         if turn.of_kind("crash"):
             self._leaders.discard(device)

@@ -72,7 +72,11 @@ class ElectionEnds(Property):
         self._last_crash_time = event.time
 
     def end(self, run: RunView) -> None:
-        """Report a message in the second half of the time since the last crash or the start."""
+        """Report devices that keep sending long after the election should have ended.
+
+        The run must be quiet in the second half of the time since the last crash, or since the
+        start if no device has crashed.
+        """
         running_devices = run.standing
         if not running_devices or self._last_send is None:
             return
@@ -86,7 +90,7 @@ class ElectionEnds(Property):
 
 
 def _exempt_failed_device(property_class: type[election.Election | ElectionRules]) -> Declared:
-    """Declare a property that expects nothing of the device that the constant `FAILED` names."""
+    """Return a factory for a property that exempts the device named by the constant `FAILED`."""
 
     def create_property(constants: Mapping[str, Any]) -> Property:
         return property_class(failed=[constants.get("FAILED", _NO_DEVICE)])

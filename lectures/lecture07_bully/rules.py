@@ -90,11 +90,16 @@ class ElectionRules(Property):
             # Asking again starts a new election, in which the earlier answer no longer counts.
             self._addressees.setdefault(device, set()).add(receiver)
             self._valid_answers.get(device, {}).pop(receiver, None)
-            self._release(device, _ELECTION)
+            self._drop_duties(device, _ELECTION)
         self._duties.pop(_Duty(device, _ANSWER, receiver), None)  # An announcement will do too.
 
     def on_receive(self, event: Event) -> None:
-        """Record an announcement or an answer, or add the duties of a device that is asked."""
+        """Update the state of a device that receives a vote.
+
+        An announcement ends the device's part in the election. A vote from a larger device is an
+        answer. A vote from a smaller device is a question, which obliges the device to answer, and
+        to start its own election if it has not done so yet.
+        """
         self._observe_message(event)
         device = event.device
         sender = event.envelope.sender
@@ -103,7 +108,7 @@ class ElectionRules(Property):
             return
         if event.envelope.field("decided"):
             self._finished_devices.add(device)
-            self._release(device, _ANSWER, _ELECTION)
+            self._drop_duties(device, _ANSWER, _ELECTION)
         elif sender > device:
             self._valid_answers.setdefault(device, {})[sender] = event
         elif sender < device:
@@ -114,13 +119,16 @@ class ElectionRules(Property):
     def on_crash(self, event: Event) -> None:
         """Expect nothing more of a device that has crashed, raised an error, or called `todo`."""
         self._finished_devices.add(event.device)
-        self._release(event.device, _ANSWER, _ELECTION, _ANNOUNCEMENT)
+        self._drop_duties(event.device, _ANSWER, _ELECTION, _ANNOUNCEMENT)
 
     on_fail = on_todo = on_crash
 
     def on_end(self, event: Event) -> None:
-        """Allow a device to simulate a failure by ending. A leader must still tell the others."""
-        self._release(event.device, _ANSWER, _ELECTION)
+        """Drop the duties to answer and to hold an election for a device that has ended.
+
+        A program may simulate a failure by ending. A leader must still announce itself, however.
+        """
+        self._drop_duties(event.device, _ANSWER, _ELECTION)
 
     def on_round(self, event: Event) -> None:
         """Report a duty that is overdue when a round begins."""
@@ -142,7 +150,11 @@ class ElectionRules(Property):
         return words.plural(self._vote_count, "vote")
 
     def _observe_message(self, event: Event) -> None:
-        """Check the deadlines up to a send or receipt, and notice a message of an unknown class."""
+        """Do what every send and receipt requires, before the message is interpreted.
+
+        This reports a duty that is overdue by now. If the message is not a `Vote`, it also turns
+        off all further checks.
+        """
         self._report_overdue_duty(event.time)
         if not event.envelope.is_a("Vote"):
             self._has_other_messages = True
@@ -152,14 +164,17 @@ class ElectionRules(Property):
         larger_devices = range(device + 1, self.number_of_devices)
         return [other for other in larger_devices if other not in self._failed_devices]
 
-    def _release(self, device: int, *actions: str) -> None:
-        """Remove all duties of a device to do any of these actions."""
+    def _drop_duties(self, device: int, *actions: str) -> None:
+        """Remove the open duties of `device` whose action is one of `actions`."""
         for duty in list(self._duties):
             if duty.device == device and duty.action in actions:
                 del self._duties[duty]
 
     def _check_announcement(self, event: Event) -> None:
-        """Report a device that announces itself despite an answer, or without having asked."""
+        """Report a device that announces itself as the leader too early.
+
+        It must have asked all larger devices, and none of them may have answered.
+        """
         device = event.device
         for responder, answer in self._valid_answers.get(device, {}).items():
             self.violated(
@@ -182,7 +197,7 @@ class ElectionRules(Property):
         """Replace the duties of a new leader with the duty to tell each smaller device."""
         leader = announcement.device
         self._finished_devices.add(leader)
-        self._release(leader, _ANSWER, _ELECTION)
+        self._drop_duties(leader, _ANSWER, _ELECTION)
         for follower in range(leader):
             if follower not in self._failed_devices:
                 self._duties[_Duty(leader, _ANNOUNCEMENT, follower)] = announcement

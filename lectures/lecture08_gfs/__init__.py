@@ -32,7 +32,7 @@ def _load_workload() -> Workload:
     return WORKLOAD
 
 
-def _check_device_count(devices: int, module: ModuleType) -> str:
+def _explain_device_shortage(devices: int, module: ModuleType) -> str:
     """Return why the program in `module` needs more devices, or an empty string if it does not."""
     masters = getattr(module, "NUMBER_OF_MASTERS", _DEFAULT_MASTER_COUNT)
     servers = getattr(module, "NUMBER_OF_CHUNKSERVERS", _DEFAULT_SERVER_COUNT)
@@ -69,7 +69,7 @@ LECTURE = Lecture(
     "GFS",
     algorithms={
         "GfsNetwork": Algorithm(
-            roles=("GfsMaster", "GfsChunkserver", "GfsClient"), requires=_check_device_count
+            roles=("GfsMaster", "GfsChunkserver", "GfsClient"), requires=_explain_device_shortage
         ),
         "GfsShadowNetwork": Algorithm(
             devices=(8, 9),

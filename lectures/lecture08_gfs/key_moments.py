@@ -21,7 +21,7 @@ def peek_first_chunk(device: object, name: str) -> Any:
 
 
 def parse_servers(value: object) -> list[int]:
-    """Return a value if it is a list of device indices, and otherwise an empty list."""
+    """Return `value` if it is a list of device indices, and otherwise an empty list."""
     if isinstance(value, list) and all(peek.whole(item) is not None for item in value):
         return value
     return []

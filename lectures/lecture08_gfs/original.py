@@ -45,13 +45,16 @@ EARLIER = EarlierTemplates(
 def keep_servers_running(
     submission: Submission, devices: int, patient: type, options: dict[str, Any]
 ) -> dict[str, Any]:
-    """Return the `options` of some runs, changed so that no client tells a chunk server to quit.
+    """Return the run `options`, changed so that no client tells a chunk server to quit.
 
-    Otherwise, the first client to finish would stop the servers while others are still waiting.
-    A pilot run of the size `devices` shows whether the program's clients do that. If so, each
-    client gets the `Liar` class `patient`, which drops those messages.
+    The original course's client stops the servers when it is done, although other clients may still
+    be waiting. A pilot run of size `devices` shows whether this program does so. If not, the
+    options are returned unchanged.
+
+    `patient` is a `Liar` class that drops a device's `QuitMessage`s, and is applied to each client.
+    Since the servers then never stop, the runs also get a time limit.
     """
-    first_client = _find_first_client_if_hasty(submission, devices)
+    first_client = _find_first_client_if_quit_is_sent(submission, devices)
     if first_client is None:
         return options
     network = options.get("network") or {}
@@ -71,11 +74,11 @@ def keep_servers_running(
     }
 
 
-def _find_first_client_if_hasty(submission: Submission, devices: int) -> int | None:
-    """Return the index of the first client, or None if no client stops a chunk server.
+def _find_first_client_if_quit_is_sent(submission: Submission, devices: int) -> int | None:
+    """Return the smallest index of a client if clients tell servers to quit, and otherwise None.
 
-    A client is hasty if it sends a `QuitMessage` to a server. A pilot run with this number of
-    `devices` shows whether that happens, and which devices are clients.
+    A pilot run with this number of `devices` shows whether that happens, and which devices are
+    clients. The result is also None if that run fails.
     """
     pilot_runs = submission.aside().runs(
         types=("async",), devices=(devices,), seeds=1, limits=_PILOT_LIMITS

@@ -34,7 +34,7 @@ class SimulatedFailures:
             self.note_event(event)
 
     def note_event(self, event: Event) -> None:
-        """Take the next event of the run into account."""
+        """Record what an event shows about a device's role, its heartbeats, or its ending."""
         if event.kind == "end" and event.device not in self.quit_receivers:
             self.early_quitters.add(event.device)
         elif event.kind == "receive" and event.envelope.is_a("QuitMessage"):
@@ -56,7 +56,11 @@ class SimulatedFailures:
             self.heartbeat_times.setdefault(sender, []).append(event.time)
 
     def _is_heartbeat(self, event: Event) -> bool:
-        """Return whether a server sends the master anything but the answer to an allocation."""
+        """Return whether a send event is a heartbeat.
+
+        Students design their own heartbeats. So any message to a master counts, unless it comes
+        from a client or answers an allocation.
+        """
         return (
             event.envelope.destination in self.masters
             and event.device not in self.clients
@@ -85,9 +89,10 @@ class SimulatedFailures:
 
 
 def find_silent_servers(heartbeats: Mapping[int, Sequence[int]], now: int) -> set[int]:
-    """Return the servers whose last heartbeat is more than twice the longest interval ago.
+    """Return the servers whose heartbeats have stopped by the time `now`.
 
-    `heartbeats` has the times at which each server has sent one.
+    `heartbeats` has the times of each server's heartbeats. A server counts as silent after twice
+    the longest interval that any server has left between two heartbeats.
     """
     intervals = []
     for times in heartbeats.values():
@@ -133,7 +138,10 @@ class OriginalReplicas(Replicas):
         self._failures.note_event(event)
 
     def fork(self) -> Property:
-        """Return an independent copy. The default copies only collections, and shares objects."""
+        """Return an independent copy of this property, including its failure detector.
+
+        The inherited method copies only collections, and would share the detector.
+        """
         clone = super().fork()
         assert isinstance(clone, OriginalReplicas)
         clone._failures = deepcopy(self._failures)
@@ -152,10 +160,10 @@ class OriginalSameRecords(OriginalReplicas, SameRecords):
     """Property that all replicas have the same records, unless they were stopped too early."""
 
     def has_settled(self, run: RunView, servers: Sequence[int]) -> bool:
-        """Return whether some replicas will not change their copies any more.
+        """Return whether the replicas `servers` have finished updating their copies.
 
-        The original client may stop them before they have caught up, so no replica may have been
-        told to quit.
+        The original course's client may stop the replicas before they have caught up. So the result
+        is False if any replica has been told to quit.
         """
         return not self.quit_receivers and super().has_settled(run, servers)
 

@@ -54,7 +54,10 @@ def _annotate_master(device: object) -> Marks:
 
 
 def _annotate_chunk_server(device: object) -> Marks:
-    """Show a server's role and the records in its copy, or only the length of an unusual copy."""
+    """Return annotations that show a server's role, and the records in its copy of the chunk.
+
+    If the copy cannot be split into records, only its length is shown.
+    """
     role = _find_role(device)
     marks: Marks = {"role": role, "bold": role == "primary"}
     content = peek_first_chunk(device, "localchunks")
@@ -84,7 +87,7 @@ def _annotate_client(device: object) -> Marks:
 
 
 def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    """Return the positions of the devices, or none to give a large network the default layout."""
+    """Return positions in a column, or no positions to give a large network the default layout."""
     from emulators.api.lectures import layout
 
     return layout.column(devices) if len(devices) <= _MAX_DEVICES_IN_COLUMN else ()

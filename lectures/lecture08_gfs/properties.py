@@ -75,7 +75,7 @@ class Replicas(Property):
         self.crashed.discard(event.device)
 
     def note_request(self, request: AppendRequest) -> None:
-        """Called each time that a client sends a request. Subclasses may override this."""
+        """Handle a client's append request, or a retry. Does nothing unless overridden."""
 
     def find_failed_devices(self) -> Mapping[int, str]:
         """Return the devices that have failed, each with the reason."""
@@ -91,7 +91,10 @@ class Replicas(Property):
         return {device: reason for device, reason in failures.items() if device in self.replicas}
 
     def read_copies(self, run: RunView) -> Iterator[tuple[Any, dict[int, ChunkContent]]]:
-        """Yield the handle of each chunk, and its copies by server, except on failed servers."""
+        """Yield a (handle, copies) pair for each chunk.
+
+        `copies` maps each of the chunk's replicas to its content, and leaves out failed replicas.
+        """
         devices = {index_of(device): device for device in run.devices}
         failures = self.find_failed_devices()
         for handle, servers in self.replicas_by_handle.items():
@@ -105,9 +108,9 @@ class Replicas(Property):
     def report_at_end(
         self, reason: str, *events: Event, hint: str = "", about: Sequence[about.Subject] = ()
     ) -> None:
-        """Report a violation as `violated` does, and mark it as showing only at the end of the run.
+        """Report a violation as `violated` does, and mark it as found only at the end of the run.
 
-        If a device has raised an exception, that is then reported first, as the likely cause.
+        Because of that mark, an exception in a device is reported first, as the likely cause.
         """
         is_first_violation = self.violation is None
         self.violated(reason, *events, hint=hint, about=about)
@@ -158,7 +161,10 @@ class SameRecords(Replicas):
             self._last_activity_time = event.time
 
     def _update_pending_count(self, event: Event, change: int) -> None:
-        """Add `change` to the count for the channel of a message, if that links two replicas."""
+        """Add `change` to the number of pending messages between the two ends of a message.
+
+        Nothing happens unless both the sender and the destination are replicas.
+        """
         sender = event.envelope.sender
         destination = event.envelope.destination
         # A program may use anything as a destination, even a value that cannot be hashed.
@@ -169,9 +175,10 @@ class SameRecords(Replicas):
             self._last_activity_time = event.time
 
     def has_settled(self, run: RunView, servers: Sequence[int]) -> bool:
-        """Return whether some replicas will not change their copies any more.
+        """Return whether the replicas `servers` have finished updating their copies.
 
-        They must have handled each other's messages, and have either ended or been idle for long.
+        No message between them may be pending. They must also all have ended, or have been idle for
+        `_QUIET_ROUNDS` rounds.
         """
         channels = product(servers, servers)
         if any(self.pending_counts.get(channel, 0) > 0 for channel in channels):
@@ -246,9 +253,9 @@ class SameRecords(Replicas):
     def _list_request_events_at(
         self, handle: Any, position: int, copies: Sequence[ChunkContent]
     ) -> list[Event]:
-        """Return the clients' requests for the records that any of the `copies` has at `position`.
+        """Return the events in which clients first asked to append the records at `position`.
 
-        Each request is given by the event in which it was first sent.
+        These are the records that any of the `copies` of the chunk `handle` has at that position.
         """
         events = []
         for request, event in self._request_events.items():
@@ -342,7 +349,7 @@ def _has_record_at(copy: ChunkContent, record: str, position: int) -> bool:
 
 
 def get_local_chunks(server: Any) -> dict[Any, Any]:
-    """Return the chunks of a device by their handles, or none if it is not a chunk server."""
+    """Return the chunks of a device by their handles, or {} if it is not a chunk server."""
     return attribute(server, "localchunks") or {}
 
 

@@ -13,9 +13,10 @@ ChunkContent = Sequence[Any]
 
 
 def parse_content(found: Any) -> ChunkContent:
-    """Return the content of the value `found`, which a server has stored as its copy of a chunk.
+    """Return the content of a chunk, given `found`, the value that a server has stored for it.
 
-    Text and bytes become one string. Any other value becomes the list of the strings inside it.
+    Text and bytes become one string. Any other value becomes the list of the strings inside it. A
+    dictionary with integer keys is read in the order of its keys.
     """
     if isinstance(found, str):
         return found
@@ -38,7 +39,7 @@ def format_record(record: Any) -> str:
 
 
 def format_record_count(count: int) -> str:
-    """Return "1 record" or "1200 records", written like the plain numbers beside it in a report."""
+    """Return "1 record" or "1200 records". Unlike `words.plural`, this writes no comma."""
     return "1 record" if count == 1 else f"{count} records"
 
 

@@ -101,7 +101,11 @@ class Acknowledged(Replicas):
             self.stamps[duplicate.serial] = stamp
 
     def on_receive(self, event: Event) -> None:
-        """Merge the stamp of a message into its receiver's clock, and note what has arrived."""
+        """Merge the stamp of a message into its receiver's vector clock.
+
+        For a replica, also record which requests have reached it by now. For a client, record the
+        result of an answer.
+        """
         receiver = event.device
         envelope = event.envelope
         clock = self.clocks.setdefault(receiver, {})
@@ -136,14 +140,19 @@ class Acknowledged(Replicas):
         return self.clocks.get(observer, {}).get(device, 0)
 
     def _note_answer(self, event: Event) -> None:
-        """Close the request that a server answers, and report an ok that comes too early."""
+        """Match a server's answer with its request, and report an ok that comes too early.
+
+        An answer other than "ok" or "fail" is only recorded, because its meaning is not known until
+        the run ends.
+        """
         result = strip_numbers(event.envelope.field("result"))
         request = self._find_answered_request(event)
         if request is None or result == "fail":
             return
         self.open_requests[request.client].remove(request)
         answer = _AppendAnswer(request, result)
-        if not self.objections.get(answer):  # A repetition does not excuse an early answer.
+        # If the same answer has already been sent too early, keep that objection.
+        if not self.objections.get(answer):
             self.objections[answer] = self.find_objection(event.device, request)
             self._answer_events[answer] = event
         if result in self._ok_results:
@@ -165,7 +174,11 @@ class Acknowledged(Replicas):
         return candidates[0] if candidates else None
 
     def find_objection(self, server: int, request: AppendRequest) -> str:
-        """Return why a server cannot know that all replicas have a record, or an empty string."""
+        """Return why it is too early for `server` to confirm a request, or an empty string if not.
+
+        The request must have reached every live replica, and `server` must have heard from each
+        replica since then. The vector clocks show both.
+        """
         for replica in self.list_live_replicas(request.handle):
             arrival_tick = self.arrival_ticks.get(replica, {}).get(request)
             if arrival_tick is None:
@@ -198,7 +211,7 @@ class Acknowledged(Replicas):
         )
 
     def _list_ok_answers(self) -> list[_AppendAnswer]:
-        """Return the answers that mean ok, which are all that no client has taken as a refusal."""
+        """Return the answers that mean ok: those whose result has never made a client retry."""
         return [answer for answer in self.objections if answer.result not in self.refusal_results]
 
     def end(self, run: RunView) -> None:
@@ -299,7 +312,11 @@ class StoredWhenAcknowledged(Acknowledged):
         return request.record in self.chunk_texts[server].get(request.handle, "")
 
     def find_objection(self, server: int, request: AppendRequest) -> str:
-        """Return why a server cannot know that all replicas hold a record, or an empty string."""
+        """Return why it is too early for `server` to confirm a request, or an empty string if not.
+
+        In addition to the inherited conditions, every other replica must have stored the record,
+        and `server` must have heard from that replica since then.
+        """
         if objection := super().find_objection(server, request):
             return objection
         for replica in self.list_live_replicas(request.handle):

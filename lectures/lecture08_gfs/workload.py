@@ -33,7 +33,7 @@ def _append_with_client_code(client: Any, record: str) -> bool:
     client.present_record = lambda: record
     client.is_done = lambda: is_stored() or client.has_given_up()
     client.append_records()
-    del client.is_done
+    del client.is_done  # Uncover the client's own method again.
     return is_stored()
 
 

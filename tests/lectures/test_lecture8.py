@@ -21,7 +21,7 @@ from tests.lectures.lecture08.checks import (
     who_asks_again_is_answered,
     who_is_left_has_all,
 )
-from tests.lectures.lecture08.observations import find_clients, get_payload
+from tests.lectures.lecture08.observations import find_clients, make_payload_key
 from tests.lectures.lecture08.runs import (
     ASYNC,
     LONG,
@@ -333,7 +333,7 @@ def require_reading(submission, sizes, **options):
     def note_replies(run):
         for client in find_clients(run):
             for reply in list_read_replies(run, client):
-                replies_by_payload[get_payload(reply)] = (run, reply)
+                replies_by_payload[make_payload_key(reply)] = (run, reply)
 
     for size in sizes:
         runs = build_runs(submission, devices=(size,), **options)

@@ -25,7 +25,9 @@ RING_HINT = "the neighbors are index - 1 and index + 1, modulo the number of dev
 def every_secret_arrives(run):
     """Messages bring the secret of every device to every other device."""
     own_secrets = infer_own_secrets(run)
-    for receiver, owners in enumerate(trace_secret_owners(run, own_secrets)):
+    # For each device, these are the devices whose secrets can have reached it.
+    owners_by_receiver = trace_secret_owners(run, own_secrets)
+    for receiver, owners in enumerate(owners_by_receiver):
         missing_owners = [index for index in range(len(own_secrets)) if index not in owners]
         if missing_owners:
             owner = missing_owners[0]
@@ -64,9 +66,11 @@ def check_secrets_are_kept(run, index, own_secrets):
     else:
         kept_secrets = require_secrets(run.devices[index])
 
-    lost_owners = [owner for owner, secret in enumerate(own_secrets) if secret - kept_secrets]
+    lost_owners = [
+        owner for owner, secret in enumerate(own_secrets) if not secret.issubset(kept_secrets)
+    ]
     if lost_owners:
-        return describe_lost_secrets(run, index, lost_owners, own_secrets[lost_owners[0]])
+        return build_lost_secrets_violation(run, index, lost_owners, own_secrets[lost_owners[0]])
     # Secrets that no message shows can only be counted.
     if len(kept_secrets) < len(own_secrets):
         share = f"{len(kept_secrets)} of {len(own_secrets)}"
@@ -75,10 +79,11 @@ def check_secrets_are_kept(run, index, own_secrets):
     return None
 
 
-def describe_lost_secrets(run, index, owners, secret):
-    """Return the violation for a device that lacks the secrets of the devices `owners` at the end.
+def build_lost_secrets_violation(run, index, owners, secret):
+    """Return the violation for device `index`, which lacks some secrets at the end of the run.
 
-    `secret` is that of the first owner, which the explanation follows.
+    `owners` are the devices whose secrets are missing. `secret` is a set with the secret of the
+    first owner, which the report uses as its example.
     """
     lost_secrets = f"the secret of {words.devices(owners)}"
     missing_value = about.value(index, "secrets", owners[0])
@@ -115,7 +120,10 @@ class NothingKnownInAdvance(Property):
         self.informants_by_device[event.device] |= informants
 
     def check_device(self, event):
-        """Report the device of an event if it has more secrets than informants."""
+        """Report the device of an event if it knows more secrets than it has informants.
+
+        Its informants are itself, and all devices from which a chain of messages has reached it.
+        """
         index = event.device
         informants = self.informants_by_device.setdefault(index, {index})
         secrets = attribute(self.device[index], "secrets")
@@ -201,7 +209,8 @@ def no_extra_message_to_itself(run):
     """No more messages are sent than necessary, even counting those to the sender itself."""
     # If there are too many messages even without those to the sender itself, the check
     # `fewest_between_devices` reports that, and this one need not repeat it.
-    if fewest_between_devices(run):
+    other_violation = fewest_between_devices(run)
+    if other_violation:
         return None
     return as_few_as_possible(run)
 

@@ -33,7 +33,10 @@ CHATTY_MESSAGES = 300
 
 
 def limit_floods(submission):
-    """Return the submission with asynchronous runs, and limits that suit how its program ends."""
+    """Return a copy of the submission whose runs are asynchronous, and have suitable limits.
+
+    A program that does not end by itself gets lower limits, so that its runs stay cheap.
+    """
     seconds, messages_per_pair = measure_budget(submission)
 
     def choose_limits(devices):
@@ -108,10 +111,10 @@ def require_learning(submission):
 
 
 def list_termination_checks(submission, earlier_tasks):
-    """Return `[Termination]`, or an empty list if not ending has cost the program a point already.
+    """Return `[Termination]`, or an empty list to avoid deducting twice for the same mistake.
 
-    One class may be submitted for several tasks. If this class is also graded for one of the
-    algorithms in `earlier_tasks` and does not terminate, it has lost the point there.
+    A student may submit one class for several tasks. If that class also serves for an algorithm in
+    `earlier_tasks` and does not terminate, it has already lost the point in that task.
     """
     class_name = submission.name_of(submission.algorithm)
     if any(submission.name_of(algorithm) == class_name for algorithm in earlier_tasks):
@@ -122,13 +125,18 @@ def list_termination_checks(submission, earlier_tasks):
 
 
 def rate_class(submission):
-    """Rate how well a class does each task, because the original course has no fixed class names.
+    """Return a rating, by task, of how well the submission's class solves each task.
 
-    The grader uses the class with the best rating above 0 for a task whose class is missing.
+    The original course has no fixed class names. So if the class for a task is missing, the grader
+    uses the class with the best positive rating. A class that fails to spread all secrets gets no
+    ratings.
     """
     run = build_brief_run(submission, devices=7).first_run()
-    if everybody_learns_everything(run):  # A check returns a violation if it fails.
+    # Each of these checks returns a violation if it fails, and None if it passes.
+    violation = everybody_learns_everything(run)
+    if violation:
         return {}
+
     is_on_ring = not only_neighbors_talk(run)
     is_optimal = not as_few_as_possible(run)
     saves_messages = not fewer_than_everybody_to_everybody(run)

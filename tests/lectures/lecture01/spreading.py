@@ -41,7 +41,10 @@ def infer_own_secrets(run):
 
 
 def trace_secret_owners(run, own_secrets):
-    """Return for each device the set of devices whose secrets messages can have brought to it."""
+    """Return a list that says for each device whose secrets can have reached it in messages.
+
+    Each item is a set of device indices. `own_secrets` is the result of `infer_own_secrets`.
+    """
     device_count = len(own_secrets)
     owners_by_device = [{index} for index in range(device_count)]
     if not run.statistics.received:
@@ -102,19 +105,19 @@ def find_senders_after_learning(run, secret):
 
 
 def locate_stopped_secret(run, receiver, owner, secret):
-    """Return the subjects that show where the secret of `owner` stopped on its way to `receiver`.
+    """Return what a report should point at to show why a secret never reached `receiver`.
 
-    The explanation of the failure starts from these subjects.
-
-    `secret` is a set that contains the secret of `owner`. If no message to `receiver` has it, the
-    subjects are the last message that could have had it, and the last device to learn it.
+    `secret` is a set that contains the secret of the device `owner`. If the secret was sent to the
+    receiver, the report points at the unread message. Otherwise, it points at the last message that
+    could have carried the secret, and at the last device to learn it.
     """
     sends = list_sends_to(run, receiver)
     for send in sends:
         if carries_secret(send, secret):  # It was sent, so the receiver has not read it.
             return [about.device(receiver), about.ignored(send)]
 
-    # Going backward leaves each device with its earliest arrival.
+    # Find when the secret first arrives at each device. In reverse order, earlier arrivals
+    # overwrite later ones.
     arrivals = list_events_with_secret(run, "receive", secret)
     first_arrivals = {arrival.device: arrival for arrival in reversed(arrivals)}
     first_arrivals.pop(owner, None)
@@ -167,9 +170,10 @@ def suggest_why_secret_stopped(run, receiver, owner, secret):
 
 
 def locate_needless_message(run):
-    """Return as a subject the first message that tells its receiver nothing new.
+    """Return a list with the message that a report about too many messages should point at.
 
-    If there is none, the last message that was sent stands for the excess.
+    That is the first message that tells its receiver nothing new, or else the last message sent.
+    The list is empty if nothing was sent.
     """
     known_secrets = infer_own_secrets(run)
     for event in run.trace.of("receive"):

@@ -31,7 +31,7 @@ FLOOD_BACKLOG = 20
 def tables_go_around_the_ring(run):
     """Every device sends its table to its two neighbors on the ring, and to no other device."""
     if event := next(run.trace.of("undeliverable"), None):
-        return describe_unknown_destination(run, event)
+        return build_unknown_destination_violation(run, event)
 
     ring = build_ring_of_size(run.config.devices)
     addressees = {device: set() for device in ring}
@@ -39,7 +39,7 @@ def tables_go_around_the_ring(run):
         if message.destination == event.device:
             continue
         if message.destination not in ring[event.device]:
-            return describe_send_off_the_ring(run, event, message)
+            return build_non_neighbor_violation(run, event, message)
         addressees[event.device].add(int(message.destination))
 
     for device, neighbors in ring.items():
@@ -52,7 +52,7 @@ def tables_go_around_the_ring(run):
     return None
 
 
-def describe_unknown_destination(run, event):
+def build_unknown_destination_violation(run, event):
     """Return the violation for a message to a device that does not exist."""
     return run.wrong(
         f"device {event.device} sends to device {words.format_value(event.envelope.destination)}, "
@@ -63,7 +63,7 @@ def describe_unknown_destination(run, event):
     )
 
 
-def describe_send_off_the_ring(run, event, message):
+def build_non_neighbor_violation(run, event, message):
     """Return the violation for a message to a device that is not the sender's neighbor."""
     return run.wrong(
         f"device {event.device} sends to device {message.destination}, "
@@ -136,7 +136,7 @@ def the_tables_come_to_rest(run):
     sends = [event for event, _ in run.messages(of="RipMessage")]
     receipts = [event for event in run.trace.of("receive") if event.envelope.is_a("RipMessage")]
     backlog = len(sends) - len(receipts)
-    has_hit_message_limit = "messages" in run.ended
+    has_hit_message_limit = "messages" in run.ended  # `ended` says in words why the run stopped.
     if not has_hit_message_limit and backlog < FLOOD_BACKLOG * run.config.devices:
         return None
     reason = "more and more tables are sent, although nothing can change anymore"
@@ -150,6 +150,8 @@ def routes_are_learned_and_come_to_rest(run):
     """The tables grow at first. Then they are sent regularly at most, not in reply to each one."""
     if violation := the_tables_come_to_rest(run):
         return violation
+
+    # Quiet tables prove nothing unless some device has learned a route beyond its neighbors.
     for device in run.devices:
         destinations = table(device, "routing_table")
         if any(is_far(run, index_of(device), destination) for destination in destinations):

@@ -27,7 +27,7 @@ def complete_in_the_end(run):
     read_table = make_ring_reader(run)
     rule_name = find_rule_name(run)
     for device in run.devices:
-        correct_table(run, device, read_table)
+        repair_table(run, device, read_table)
         if not ask_rule(device, rule_name, choose_flags(device, rule_name)):
             return run.wrong(
                 f"the table of device {index_of(device)} is complete, "
@@ -42,6 +42,8 @@ def not_complete_at_first(run):
     size = run.config.devices
     if size < 5:
         return run.nothing_to_judge("on so small a ring, nearly all devices are neighbors")
+
+    # Give device 0 tables with more and more of its final rows, and ask its rule about each table.
     device = run.devices[0]
     rule_name = find_rule_name(run)
     all_rows = table(device, "routing_table")
@@ -84,7 +86,7 @@ def check_unfinished_tables(run, history):
     read_table = make_ring_reader(run)
     rule_name = find_rule_name(run)
     for device in run.devices:
-        correct_table(run, device, read_table)
+        repair_table(run, device, read_table)
     # The method may say yes only once, so its device's attributes are reset before each trial.
     flags = [choose_flags(device, rule_name) for device in run.devices]
     # A trial has a device, a table, and the event at which the device had that table, if any.
@@ -102,14 +104,17 @@ def check_unfinished_tables(run, history):
         has_asked = True
         set_table(run.devices[index], rows)
         if ask_rule(run.devices[index], rule_name, flags[index]):
-            return describe_early_yes(run, defect, event, about.call(index, rule_name))
+            return build_early_completion_violation(
+                run, defect, event, about.call(index, rule_name)
+            )
     return None if has_asked else run.nothing_to_judge("no table was ever incomplete")
 
 
-def describe_early_yes(run, defect, event, rule_call):
-    """Return the violation for a rule that accepts a table with a defect.
+def build_early_completion_violation(run, defect, event, rule_call):
+    """Return the violation for a `routing_table_complete` that accepts a faulty table.
 
-    `event` is a send at which the device had that table, or None if the suite has made it up.
+    `defect` says what is wrong with the table. `event` is a send at which the device had that
+    table, or None if the suite has made it up. `rule_call` is the call that the report points at.
     """
     reason = f"{defect}, but its rule says that the table is complete"
     if event is None:
@@ -121,7 +126,11 @@ def describe_early_yes(run, defect, event, rule_call):
 
 
 def find_rule_name(run):
-    """Return the name of the rule. In a file from the original course, it may have any name."""
+    """Return the name of the student's method that says whether a routing table is complete.
+
+    That is `routing_table_complete`, except that a file from the original course may use any name.
+    Raises `Missing` or `NotYetImplemented` if there is no such method.
+    """
     device_class = type(run.devices[0])
     if run.is_original:
         return original.find_rule_name(device_class, partial(acts_as_rule, run))
@@ -142,9 +151,10 @@ def acts_as_rule(run, name):
 
 
 def try_method(device, name, rows):
-    """Return what the method `name` says on a new copy of a device whose table is `rows`.
+    """Return the result of the method `name` on a fresh copy of a device whose table is `rows`.
 
-    This may be any method of the student's class, so an exception only gives the result None.
+    The method may be any method of the student's class. If it raises an exception, the result is
+    None.
     """
     try:
         new_device = recreate_device(device)
@@ -162,7 +172,11 @@ def recreate_device(device):
 
 
 def ask_rule(device, rule_name, flags):
-    """Set the attributes in `flags` on a device, and return what its rule says about its table."""
+    """Return whether a device considers its table complete, according to its method `rule_name`.
+
+    The device's attributes are first set to the values in `flags`, since the method may depend on
+    them.
+    """
     vars(device).update(flags)
     return call_rule(device, rule_name)
 
@@ -191,7 +205,10 @@ def call_rule(device, name):
 
 
 def is_raised_in_callee(error):
-    """Return whether a caught `TypeError` comes from within a function, not from its arguments."""
+    """Return whether a caught `TypeError` was raised inside the called function.
+
+    If the arguments did not fit, the function never started, and the traceback has only one frame.
+    """
     return error.__traceback__.tb_next is not None
 
 
@@ -203,11 +220,12 @@ def read_initial_flags(device):
 
 
 def choose_flags(device, rule_name):
-    """Return the values to give to a device's flags so that its completeness rule can say yes.
+    """Return attribute values with which a device's method `rule_name` can accept its table.
 
-    Flags are integer and Boolean attributes, and the device must have a complete table. A rule that
-    says yes only once needs the initial values. If the rule says no with those, it depends on what
-    the device has counted during the run, and needs the current values.
+    The device must have a complete table, and only its integer and Boolean attributes are
+    considered. A method that returns True only once needs their initial values. If the method
+    returns False with those, it depends on what the device has counted, and needs the current
+    values.
     """
     initial_flags = read_initial_flags(device)
     current_flags = {name: vars(device)[name] for name in initial_flags}
@@ -241,7 +259,10 @@ def describe_wrong_row(run, device, rows, excused_rows=()):
 
 
 def has_impossible_route(run, device, rows):
-    """Return whether a route is shorter than the ring allows, which is the fault of the merge."""
+    """Return whether a table has a route that is shorter than the true distance on the ring.
+
+    Such a route is a mistake in the merge, which the test for completeness need not notice.
+    """
     shortest_distances = measure_ring_distances(run, device)
     routes = select_finite_routes(rows, run.config.devices)
     return any(
@@ -250,7 +271,7 @@ def has_impossible_route(run, device, rows):
     )
 
 
-def correct_table(run, device, read_table):
+def repair_table(run, device, read_table):
     """Replace the wrong rows in a device's routing table with the true routes on the ring.
 
     A mistake in the merge should not count against `routing_table_complete`. `read_table` converts
@@ -276,10 +297,10 @@ def build_right_table(run, device):
 
 
 def build_tables_with_detours(run):
-    """Return copies of device 0's complete table in which one far route goes the long way around.
+    """Return copies of device 0's table in which one far route goes the long way around.
 
-    There is one for each direction, but none if the rows are neither tuples nor lists, because the
-    suite cannot create objects of the program's own classes.
+    There is one table for each direction around the ring. The list is empty if the ring is too
+    small, or if the rows are objects of the student's own class, which the suite cannot create.
     """
     rows = table(run.devices[0], "routing_table")
     read_table = make_ring_reader(run)

@@ -4,7 +4,7 @@ from collections import Counter, defaultdict
 from typing import NamedTuple
 
 from emulators.api.lectures import about, frozen, required, ticks
-from tests.lectures.lecture02.checks import describe_send_off_the_ring
+from tests.lectures.lecture02.checks import build_non_neighbor_violation
 from tests.lectures.lecture02.rings import is_far
 
 NO_ROUTABLE_MESSAGE = about.missing(None, "RoutableMessage")
@@ -50,7 +50,10 @@ def collect_arrivals(run):
 
 
 def count_pending_hops(run):
-    """Return how many messages wait for a device that is still running, by their `RouteEnds`."""
+    """Return how many routed messages are still unread, by their first and last node.
+
+    Messages to a device that has ended are not counted, since they will never be read.
+    """
     ended_devices = {event.device for event in run.trace.of("end")}
     counts = Counter()
     for _, message in run.messages(of="RoutableMessage"):
@@ -74,7 +77,7 @@ def all_arrive(run):
     """Every RoutableMessage goes from neighbor to neighbor and arrives at its last node."""
     for event, message in run.messages(of="RoutableMessage"):
         if is_far(run, event.device, message.destination):
-            return describe_send_off_the_ring(run, event, message)
+            return build_non_neighbor_violation(run, event, message)
 
     pending_hops = count_pending_hops(run)
     was_stopped = run.ended != "done"
@@ -94,10 +97,11 @@ def all_arrive(run):
 
 
 def list_undelivered_messages(run):
-    """Return the first send and the `RouteEnds` of each message that has not reached its last node.
+    """Return a (first send, `RouteEnds`) pair for each message that has not arrived.
 
-    A program may change the content at every hop. So a message also counts as delivered if as many
-    different contents have arrived between its ends as have left.
+    Messages are normally matched by their content, but a program may change the content at every
+    hop. So all messages between two nodes also count as delivered if as many different contents
+    have arrived as have left.
     """
     arrived_contents = collect_arrivals(run)
     departures = list_departures(run)
@@ -133,7 +137,7 @@ def locate_last_hop(run, ends):
     return [about.ignored(last_event)]
 
 
-def describe_lack_of_far_messages(run):
+def build_no_forwarding_violation(run):
     """Return the violation for a run in which no message has to be forwarded."""
     subjects = []
     if departures := list_departures(run):

@@ -58,6 +58,7 @@ class RingNeighbors:
     """
 
     def __set__(self, device, neighbors):
+        """Store the program's value, from which `__get__` takes the type of collection."""
         vars(device)["neighbors"] = neighbors
 
     def __get__(self, device, owner):
@@ -73,9 +74,10 @@ class RingNeighbors:
 
 
 def derive_ring_class(device_class):
-    """Return a subclass with the same name, whose attribute `neighbors` is a `RingNeighbors`.
+    """Return a subclass with the same name, whose attribute `neighbors` is always correct.
 
-    Each device gets a subclass, because a change to their common class looks like shared memory.
+    Each device needs a subclass of its own. If the common class were changed instead, the emulator
+    would report that as memory shared between devices.
     """
     members = {"neighbors": RingNeighbors(), "__module__": device_class.__module__}
     metaclass = type(device_class)
@@ -83,7 +85,11 @@ def derive_ring_class(device_class):
 
 
 def close_the_ring(devices):
-    """Give each device the neighbors that task 1 asks for. This is a `repair` for runs."""
+    """Replace each device's neighbors with its true neighbors on the ring.
+
+    This is passed as the `repair` of runs, so that a mistake in task 1 does not affect later tasks.
+    The neighbors' rows in the routing table are replaced too.
+    """
     ring = build_ring_of_size(len(devices))
     for device in devices:
         if not hasattr(type(device), "neighbors"):

@@ -13,8 +13,8 @@ from tests.lectures.lecture02.checks import (
 )
 from tests.lectures.lecture02.delivery import (
     NO_ROUTABLE_MESSAGE,
+    build_no_forwarding_violation,
     collect_arrivals,
-    describe_lack_of_far_messages,
     get_ends,
     list_departures,
 )
@@ -56,7 +56,10 @@ def build_runs(submission, devices, seeds, limits, repair=None, **options):
 
 
 def build_ring_runs(submission, **options):
-    """Return short runs on the ring. Wrong neighbors are repaired, since task 1 checks those."""
+    """Return short runs on the ring, with repaired neighbors if the program's own are wrong.
+
+    A trial run shows whether they are wrong. That mistake should cost only the point of task 1.
+    """
     runs = build_runs(submission, limits=SHORT, **options)
     first_config = runs.configs[0]
     size = max(SMALLEST_PROPER_RING, first_config.devices)
@@ -124,9 +127,11 @@ def require_learning(submission, limits, repair=None):
 
 
 def require_far_delivery(submission, runs):
-    """Fail a program unless, in one of the runs, a message arrives over several links.
+    """Fail a program unless, in one of the `runs`, a message arrives over several links.
 
-    The original course accepts a message to any device.
+    For a file from the original course, a message to any device is enough. The exception says how
+    far the program has got: its messages were still in transit, went only to neighbors, or were
+    never sent.
     """
     has_sent_any = False
     has_sent_far = False
@@ -144,7 +149,7 @@ def require_far_delivery(submission, runs):
     if has_sent_far:
         raise CouldNotRun("every run ended while its RoutableMessage was still in transit")
     if has_sent_any:
-        raise runs.blame(run, SAME_IN_ALL_RUNS, describe_lack_of_far_messages(run))
+        raise runs.blame(run, SAME_IN_ALL_RUNS, build_no_forwarding_violation(run))
     reason = "no RoutableMessage is sent by any device"
     if submission.is_original or submission.is_unfinished():
         raise NotYetImplemented(reason)
@@ -152,9 +157,10 @@ def require_far_delivery(submission, runs):
 
 
 def stress_far_messages(submission, *checks, runs, devices):
-    """Require messages that have to be forwarded, and apply the checks against the adversary.
+    """Require that some message needs forwarding, and apply the `checks` under the adversary.
 
-    The original course asks for neither, so its files are spared.
+    `runs` is the number of runs, and `devices` has their sizes. A file from the original course is
+    not tested, because that course asks for neither.
     """
     if not submission.is_original:
         require_far_messages(submission)
@@ -162,21 +168,27 @@ def stress_far_messages(submission, *checks, runs, devices):
 
 
 def require_far_messages(submission):
-    """Fail a program in which no message can be stranded, because none has to be forwarded."""
+    """Fail a program that sends its `RoutableMessage`s only to direct neighbors.
+
+    Such messages need no forwarding, so they cannot show whether a device stops too early.
+    """
     runs = submission.runs(devices=(10,), seeds=3, limits=LONG)
     for run in runs:  # The first run is enough, unless the destinations are random.
         for _, message in list_departures(run):
             ends = get_ends(message)
             if is_far(run, ends.first, ends.last):
                 return
-    raise runs.blame(run, SAME_IN_ALL_RUNS, describe_lack_of_far_messages(run))
+    raise runs.blame(run, SAME_IN_ALL_RUNS, build_no_forwarding_violation(run))
 
 
 # -- task 8: a link fails
 
 
 def require_routes_over_the_link(submission):
-    """Fail a program whose routes avoid the link from the start, so that nothing fails."""
+    """Fail a program whose routes never use the link that is going to fail.
+
+    The failure would not affect such a program, so it would pass without handling it.
+    """
     runs = submission.runs(
         types=("sync",), devices=(6,), seeds=1, mix=(), limits=SHORT, max_rounds=40
     )

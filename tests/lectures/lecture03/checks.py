@@ -53,10 +53,11 @@ def make_determinism_check():
 
 
 def iter_stamped_events(run):
-    """Yield each send and receipt, with its device's history up to then, and its stamp as text.
+    """Yield an (event, history, stamp) triple for each send and receipt, with the stamp as text.
 
-    The history is all that a stamp may depend on: the number of devices, the device's index, and
-    for each of its events the stamp that it has received, or None for a send.
+    The history is a tuple of everything on which the stamp may depend. It has the number of
+    devices, the device's index, and an item for each of the device's events so far: the received
+    stamp for a receipt, and None for a send.
     """
     all_events = list(run.trace.of("send", "receive"))
     for index, device in enumerate(run.devices):
@@ -72,6 +73,8 @@ def compares_right_stamps(run):
     """happened_before returns True if and only if the first stamp is that of a cause."""
     if run.config.devices != 3:
         return run.nothing_to_judge("the stamps to compare are those of three devices")
+
+    # The stamps come from the suite, so that mistakes in the student's own stamps do not matter.
     for first, second in product(CAUSES_BY_STAMP, repeat=2):
         answer = bool(run.devices[0].happened_before(list(first), list(second)))
         is_cause = first in CAUSES_BY_STAMP[second]

@@ -31,7 +31,7 @@ STEADY_DELAYS = (0.01, 0.13)
 
 
 def build_async_runs(submission, seconds=None, **options):
-    """Return asynchronous runs that stop at a flood, and after `seconds` if that is given."""
+    """Return asynchronous runs with a limit on messages, and on time if `seconds` is given."""
     limits = Limits(time=seconds, messages=MAX_MESSAGES)
     return submission.runs(types=("async",), limits=limits, **options)
 
@@ -47,7 +47,10 @@ def build_backlog_run(submission):
 
 
 def require_stamps(submission, condition):
-    """Check the property `condition` in rounds, and where messages overtake each other."""
+    """Require that the stamps satisfy the property `condition`, with and without rounds.
+
+    The ordinary asynchronous runs also check that a stamp depends only on its device's history.
+    """
     submission.runs(devices=(2, 3, 5), seeds=1, types=("sync",)).satisfy(condition)
     build_backlog_run(submission).satisfy(condition)
     checks = [condition, make_determinism_check()]

@@ -31,9 +31,10 @@ def use_unequal_delays(request_delay, answer_delay):
 
 
 def maximize_drift(devices, seed):
-    """Return a scenario with a fixed delay, in which the clients' clocks drift as much as allowed.
+    """Return a scenario with a fixed delay, in which the clients' clocks have the maximum drift.
 
-    The clock of device 1 is slow, and those of the other clients are fast.
+    The clock of device 1 is slow, and those of the other clients are fast. The grader passes
+    `devices` and `seed` to every scenario function, but this scenario needs neither.
     """
     fast_clocks = {"offset": OFFSET_RANGE, "drift": DRIFT}
     perfect_clock = {"device": 0}
@@ -42,21 +43,32 @@ def maximize_drift(devices, seed):
 
 
 def slow_down_some_messages(devices, seed):
-    """Return a scenario in which some answers or some requests are slow, but none times out."""
+    """Return a scenario in which some messages are slow, but not slow enough for a timeout.
+
+    The slow messages are answers if `seed` is odd, and requests otherwise. The grader passes
+    `devices` to every scenario function, but it is not needed here.
+    """
     direction = {"from": 0, "to": "all"} if seed % 2 else {"from": "all", "to": 0}
     latency = build_occasional_delay(0.2, probability=0.35)
     return {"latency": f"{FAST}s", "link": [{**direction, "latency": latency}]}
 
 
 def delay_some_answers(devices, seed):
-    """Return a scenario in which some answers just miss a timeout of 1 s, or one of 0.6 s."""
+    """Return a scenario in which some answers arrive just after a typical timeout.
+
+    That timeout is 1 s if `seed` is odd, and 0.6 s otherwise. The grader passes `devices` to every
+    scenario function, but it is not needed here.
+    """
     timeout = 1.0 if seed % 2 else 0.6
     latency = build_occasional_delay(timeout, probability=0.25)
     return {"latency": f"{FAST}s", "link": [{"from": 0, "to": "all", "latency": latency}]}
 
 
 def build_occasional_delay(seconds, probability):
-    """Return a latency model in which a message takes `seconds` at times, and is fast otherwise."""
+    """Return a latency model in which a message takes `seconds` with the given `probability`.
+
+    All other messages are fast.
+    """
     return {
         "model": "sometimes",
         "delay": f"{seconds}s",

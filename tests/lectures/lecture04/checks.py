@@ -50,12 +50,15 @@ def late_messages_undo_nothing(run):
         return run.nothing_to_judge("nobody asks to enter")
     for request, end_time in iter_waits(run):
         if end_time - request.time > ticks(MAX_WAIT_SECONDS):
-            return describe_long_wait(run, request)
+            return build_long_wait_violation(run, request)
     return None
 
 
 def iter_waits(run):
-    """Yield each request to enter, with the time at which its device enters or the run ends."""
+    """Yield each request to enter, together with the time at which the wait ends.
+
+    That is the time of the entry, or the run's time limit if the device never enters.
+    """
     open_requests = {}
     for event in run.trace.of("ask", "enter"):
         if event.kind == "ask":
@@ -66,7 +69,7 @@ def iter_waits(run):
         yield request, ticks(run.config.limits.time)
 
 
-def describe_long_wait(run, request):
+def build_long_wait_violation(run, request):
     """Return the violation for a request that waits too long, with its likely cause if known."""
     device = request.device
     reason = f"device {device} waits for the critical section for more than {MAX_WAIT_SECONDS} s"
@@ -78,10 +81,10 @@ def describe_long_wait(run, request):
 
 
 def find_overtaken_receipt(run, request):
-    """Return the first receipt of a message from the requester that a newer one has overtaken.
+    """Return the first receipt in which a requester's message arrives out of order, or None.
 
-    `request` is the event in which that device asks to enter, and earlier receipts are ignored.
-    Returns None if each receiver gets the device's messages in the order of sending.
+    `request` is the event in which the requester asks to enter, and earlier receipts are ignored. A
+    message is out of order if its receiver already has a newer message from the requester.
     """
     newest_serials = {}  # by receiver
     for receipt in run.trace.of("receive"):
@@ -118,7 +121,11 @@ def all_name_the_largest(run):
 
 
 def read_leader(run, index):
-    """Return the leader of a device: its `_leader`, or what it prints if no device sets that."""
+    """Return the leader that device `index` follows, or None if it knows of none.
+
+    That is its attribute `_leader`. If no device has an integer there, it is the number that the
+    device prints.
+    """
     if any(type(attribute(device, "leader")) is int for device in run.devices):
         return attribute(run.devices[index], "leader")
     return run.number_printed(index)

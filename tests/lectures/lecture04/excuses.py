@@ -20,10 +20,11 @@ LIVENESS_SENTENCES = (
 
 @contextmanager
 def excuse_timing_failures(submission):
-    """Turn a failure in the block into a milder outcome if timing explains it.
+    """Replace a failure in the `with` block by a milder outcome if timing alone explains it.
 
-    That is so for an unchanged class that something else slows down, and for a `TokenRing` to which
-    heartbeats were added, because no timeout is right for every delay.
+    A provided class that is unchanged, but too slow, counts as not implemented yet. A `TokenRing`
+    to which the student has added heartbeats counts as not asked, because no timeout is right for
+    every delay.
     """
     try:
         yield

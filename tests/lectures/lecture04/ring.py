@@ -26,6 +26,7 @@ SUSPICIOUS_PACE = 0.8
 def those_that_live_go_on(run):
     """Every device that has not failed keeps working."""
     size = run.config.devices
+    # A device may simulate a failure by returning from `run`, but at most half of them may.
     last_changes = {event.device: event for event in run.trace.of("crash", "restart", "end")}
     returns = [event for event in last_changes.values() if event.kind == "end"]
     if 2 * len(returns) > size and not run.is_original:
@@ -37,9 +38,9 @@ def those_that_live_go_on(run):
 
 
 def check_survivors_enter(run, last_changes):
-    """Return a violation if a device that is up does not enter after the time for a repair.
+    """Return a violation if a surviving device does not enter after the first `REPAIR` seconds.
 
-    `last_changes` has the last crash, restart or end of each device that has had one.
+    `last_changes` has the last crash, restart or end of each device that has had such an event.
     """
     failed_devices = sorted(event.device for event in last_changes if event.kind != "restart")
     survivors = [index for index in range(run.config.devices) if index not in failed_devices]
@@ -119,7 +120,10 @@ def check_ring(submission, *checks, **options):
 
 
 def stress_ring(submission, *checks, runs):
-    """Check the ring against the adversary, which a file from the original course is spared."""
+    """Apply the `checks` in this number of `runs` against the adversary.
+
+    A file from the original course is not tested, because that course does not ask for this.
+    """
     if not submission.is_original:
         choose_ring_class(submission).stress(runs=runs, types=BOTH_TYPES).satisfy(*checks)
 
@@ -199,10 +203,11 @@ def survives_failures(submission):
 
 
 def require_use_of_messages(submission):
-    """Fail devices that take turns by the clock, and so do just as well without any messages.
+    """Fail a ring whose devices take turns by the clock instead of passing a token.
 
-    When nothing arrives, the devices of a real ring wait for timeouts, or each creates a token and
-    they get in each other's way. Both are allowed here.
+    Such devices take turns just as quickly when all messages are lost. In a real ring, the devices
+    then either slow down to wait for timeouts, or each creates a token and the run fails. Neither
+    of these counts against the program.
     """
     ring = choose_ring_class(submission).with_seeds(1)
     ring = ring.with_defaults(devices=(3,), limits=Limits(rounds=300, time=REPAIR))
@@ -226,6 +231,6 @@ def require_use_of_messages(submission):
 
 
 def list_handovers(run):
-    """Return the entries into the critical section by another device than the previous one."""
+    """Return the entries into the critical section that follow an entry by a different device."""
     pairs = pairwise(run.trace.of("enter"))
     return [entry for previous_entry, entry in pairs if entry.device != previous_entry.device]

@@ -19,7 +19,10 @@ ALL_LOST = {"loss": 1}
 
 
 def crash_largest_device(devices, seed):
-    """Return a scenario in which the device with the largest index is down from the start."""
+    """Return a scenario in which the device with the largest index is down from the start.
+
+    The grader passes a `seed` to every scenario function, but it is not needed here.
+    """
     return {"crash": [{"device": devices - 1, "at": "0r"}]}
 
 

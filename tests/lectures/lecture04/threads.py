@@ -25,7 +25,7 @@ def nobody_enters_unheard(run):
     # All messages are lost in this run, so no second device can ever get the right to enter.
     entries = run.trace.of("enter")
     first_entry = next(entries, None)
-    for entry in entries:
+    for entry in entries:  # The iterator continues after the first entry, if there is one.
         if entry.device != first_entry.device:
             reason = (
                 f"devices {first_entry.device} and {entry.device} enter, "
@@ -70,7 +70,8 @@ def needs_every_permission(run):
 def needs_no_idle_device(run):
     """As in the given algorithm, nobody waits for a device that has no part in a request."""
     entries = list(run.trace.of("enter"))
-    # A token ring gets fewer entries than this before its token reaches the device that is down.
+    # `DOWN_DEVICE` has crashed at the start of this run. A token ring would get stuck there within
+    # one lap, so more entries than devices show that nobody waits for it.
     if len(entries) > run.config.devices:
         return None
     reason = (
@@ -95,6 +96,7 @@ def forms_a_ring(run):
 
 def uses_no_quorum(run):
     """As in the given algorithm, a requester or a coordinator sends to all other devices."""
+    # In a quorum algorithm such as Maekawa's, each device sends only to some of the others.
     links = {(send.device, send.envelope.destination) for send in run.trace.of("send")}
     devices = range(run.config.devices)
     for sender in devices:
@@ -111,7 +113,11 @@ CHECKS_WITH_ONE_DEVICE_DOWN = {
 
 
 def require_named_algorithm(submission):
-    """Fail a class in which devices get in by the clock, or by another algorithm than its own."""
+    """Fail a class that does not implement the algorithm that it is named after.
+
+    Any algorithm passes the checks for mutual exclusion. So these runs test what is typical of the
+    named algorithm, for example how it behaves while one device is down.
+    """
     algorithm = submission.algorithm
     check_one_run(submission, nobody_enters_unheard, network=ALL_LOST)
     if algorithm != "AsyncCentralised":
@@ -137,7 +143,10 @@ def build_short_runs(submission):
 
 
 def watch_work(submission):
-    """Return a `WorkBeside` observer that has seen enough runs to tell how the work is done."""
+    """Run the program, and return an observer that has recorded how the critical work is done.
+
+    The runs stop as soon as the observer has seen a worker thread.
+    """
     watcher = WorkBeside()
     for config in build_short_runs(submission).configs:
         graded_run(config, observers=[watcher], repair=watcher.attach_to)
@@ -152,7 +161,10 @@ def has_worker_thread(watcher):
 
 
 def is_responsive(watcher):
-    """Return whether a device can handle messages while it is inside, with a thread or without."""
+    """Return whether the watcher has seen that a device can handle messages while it is inside.
+
+    The device may either use a worker thread, or poll for messages during its work.
+    """
     return watcher.listens or has_worker_thread(watcher)
 
 

@@ -40,7 +40,10 @@ class NothingHeldBack(multicast.Multicast):
         self.has_payload = False
 
     def on_send(self, event):
-        """Check the quiet period that a send, a receipt or a call ends, and record the event."""
+        """Check the quiet period before an event, and then update the counts of the property.
+
+        This handles receipts and method calls as well as sends.
+        """
         self.check_quiet_period(event)
         self.last_event_time = event.time
         if event.kind == "send":
@@ -88,13 +91,16 @@ class MostIsDelivered(multicast.Multicast):
     vacuous = ("given", "nothing was delivered")
 
     def end(self, run):
-        """Report a run in which nothing is delivered, or most payloads miss some device."""
+        """Report a run in which nothing is delivered, or most payloads do not reach all devices.
+
+        Nothing is reported if some device is merely slow, and still works through a backlog.
+        """
         # A payload is due if it was sent long enough before the end to have been delivered.
         due_payloads = [
             payload for payload in self.senders if self.is_old(run, self.sending(payload))
         ]
         missing_payloads = [payload for payload in due_payloads if self.missing(run, payload)]
-        has_deliveries = bool(self.given)
+        has_deliveries = bool(self.given)  # `given` has the deliverers of each payload.
         if has_deliveries and 2 * len(missing_payloads) <= len(due_payloads):
             return
         if self.is_busy(run):
@@ -137,7 +143,10 @@ class OrderOfArrival(Property):
                 self.arrivals.append(value)
 
     def on_call(self, event):
-        """Note a payload that is sent, or compare a delivery with the earliest arrival."""
+        """Record a payload that is multicast, or check a payload that the sequencer delivers.
+
+        The sequencer must deliver the payload that has arrived first among those still waiting.
+        """
         action, device, payload = multicast.seen_among(
             multicast.CONTENTS, event, self.sent_payloads
         )
@@ -158,7 +167,10 @@ class NothingSkipped(multicast.Multicast):
     vacuous = ("given", "nothing was delivered")
 
     def delivered(self, device, content, event):
-        """Report an earlier payload of the same sender that the device has not delivered."""
+        """Report a device that delivers `content`, but has skipped an older payload of its sender.
+
+        `self.times` has how often each payload was sent, and `self.given` who has delivered it.
+        """
         if self.times[content] != 1:  # Unless it was sent exactly once, its position is unknown.
             return
         for earlier_content, sender in self.senders.items():  # in the order of sending
@@ -215,7 +227,11 @@ class NoFixedTurns(multicast.Multicast):
 
 
 def measure_largest_lead(senders, device_count):
-    """Return by how many payloads one device is ever ahead of another, in a sequence of senders."""
+    """Return the largest difference that ever arises between two devices' numbers of payloads.
+
+    `senders` has the sender of each payload, in order. If the devices take strict turns, the result
+    is at most 1.
+    """
     payload_counts = [0] * device_count
     largest_lead = 0
     for sender in senders:
@@ -268,6 +284,7 @@ class GroupsOverlap(multicast.Multicast):
         """Report a run in which no sender's payloads go to two groups that overlap."""
         groups_by_sender = defaultdict(set)
         for payload, deliverers in self.given.items():
+            # A recent payload may not have reached its whole group yet.
             was_sent_once = self.times[payload] == 1
             if was_sent_once and self.is_old(run, self.sending(payload)):
                 groups_by_sender[self.senders[payload]].add(frozenset(deliverers))
@@ -336,13 +353,13 @@ class AllHaveAVote(multicast.Multicast):
         self.add_own_votes(event.device, payloads)
 
     def add_own_votes(self, device, payloads):
-        """Note that a device can have heard of some payloads, and so can have voted on them."""
+        """Record that `device` may have voted on `payloads`, because it may have heard of them."""
         votes_by_voter = list(self.votes[device])  # Messages in transit share the old tuple.
         votes_by_voter[device] |= payloads
         self.votes[device] = tuple(votes_by_voter)
 
     def delivered(self, device, content, event):
-        """Report a payload on which some vote cannot have arrived yet."""
+        """Report a device that delivers `content` before all votes can have reached it."""
         if self.times[content] != 1:  # Unless it was sent exactly once, its votes are ambiguous.
             return
         for voter, payloads in enumerate(self.votes[device]):
@@ -403,7 +420,11 @@ class NoSequencer(multicast.Multicast):
                 yield winners
 
     def end(self, run):
-        """Report a device that has won every dispute, as only a sequencer would."""
+        """Report a device whose order of arrival always becomes the order of delivery.
+
+        Only a sequencer would win every time that the devices receive two payloads in different
+        orders.
+        """
         winners_by_dispute = list(self.iter_dispute_winners())
         dispute_count = len(winners_by_dispute)
         if dispute_count < self.MIN_DISPUTES:

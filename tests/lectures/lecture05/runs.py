@@ -44,7 +44,8 @@ def has_payload_limit(submission):
 def add_two_digit_runs(runs, submission):
     """Return `runs` plus one run with two-digit payload numbers and one with two-digit indices.
 
-    They expose a program that compares these as text, but need a limit on the number of payloads.
+    The extra runs expose a program that compares these numbers as text. They are left out if the
+    number of payloads cannot be limited.
     """
     if not has_payload_limit(submission):
         return runs
@@ -58,7 +59,7 @@ def add_two_digit_runs(runs, submission):
 
 
 def require_some_delivery(submission, size):
-    """Fail early if one run with `size` devices delivers nothing, or does so unreliably."""
+    """Fail a program that delivers nothing, or is unreliable, in one run with `size` devices."""
     runs = submission.runs(devices=(size,), seeds=1, smaller=FEW_PAYLOADS, **PATIENT)
     runs.satisfy(*RELIABILITY, multicast.Delivered)
 
@@ -72,7 +73,7 @@ def require_reliability(submission, devices, agreement="agreement"):
     short_runs = submission.runs(devices=devices, seeds=2, limits=SHORT)
     add_two_digit_runs(short_runs, submission).satisfy("integrity", "validity", agreement)
 
-    # Without a last payload, it takes more runs for the network to become quiet by chance.
+    # If the applications never stop sending, the network is quiet only by chance. Use more seeds.
     seeds = 1 if has_payload_limit(submission) else 10
     options = {"devices": (2, 3), "seeds": seeds, "mix": ()}
     submission.runs(smaller=FEW_PAYLOADS, **options, **PATIENT).satisfy(NothingHeldBack)
@@ -105,10 +106,10 @@ def require_order(submission, order, *, devices=(3, 5), rules=(), delivery=MostI
 
 
 def require_attempt_at_fifo(submission):
-    """End the case as not implemented yet if the class still acts like the provided sequencer.
+    """Raise `NotYetImplemented` if the class still behaves like the provided sequencer.
 
-    That is so if it delivers in the order of arrival, and thereby breaks FIFO order. Any other
-    problem is left for the case itself to report.
+    That sequencer delivers payloads in their order of arrival, and thereby breaks FIFO order. Any
+    other problem is ignored here, because the case itself reports it.
     """
     try:
         runs = submission.runs(devices=(3,), seeds=8, mix=(), **LATE)
@@ -126,7 +127,10 @@ def require_attempt_at_fifo(submission):
 
 
 def choose_group_agreement(submission):
-    """Return the check of agreement in groups. The original course provides no groups to go by."""
+    """Return the property that checks agreement within groups.
+
+    The original course provides no groups, so its files get the lecture's usual property.
+    """
     if submission.is_original:
         return "agreement"
     return AgreementInProvidedGroups(members=multicast.ADDRESSED)

@@ -12,17 +12,22 @@ from tests.lectures.lecture06.lies import build_liar_scenario, find_lies
 from tests.lectures.lecture06.proposals import (
     build_few_values_options,
     build_unanimous_options,
-    propose_alternating_bits,
-    propose_same_bit,
+    list_alternating_bits,
+    list_equal_bits,
 )
 
 HAS_A_LIAR = "the original course asks for one liar, and this file already has one"
 
 
 def require_integrity_despite_liars(submission, lies):
-    """Require that the honest devices decide the value which they all propose, whoever lies."""
+    """Require that if all honest devices propose one value, they decide it, whoever lies.
+
+    `lies` has the values that a liar may send, from `find_lies`. Raises `NotAsked` if no run had
+    anything to check.
+    """
 
     def check_integrity(behavior, liars, **options):
+        """Check runs in which `liars` lie, and return whether there was anything to check."""
         scenario = build_liar_scenario(behavior, lies, liars)
         return check_honest_devices(
             submission, consensus.ByzantineIntegrity, faulty=liars, network=scenario, **options
@@ -33,7 +38,7 @@ def require_integrity_despite_liars(submission, lies):
     has_checked_any = False
     for liar, sizes in sizes_by_liar.items():
         has_checked_any |= check_integrity(
-            byzantine.Divider, [liar], devices=sizes, seeds=2, decisions=propose_same_bit
+            byzantine.Divider, [liar], devices=sizes, seeds=2, decisions=list_equal_bits
         )
     # Then the first two kings lie together, in a network that tolerates two liars.
     single_value = build_few_values_options(submission, value_count=1)
@@ -57,7 +62,7 @@ def require_agreement_on_split_votes(submission, lies):
             network=build_liar_scenario(byzantine.Divider, lies, [liar]),
             devices=(5,),
             seeds=1,
-            decisions=propose_alternating_bits,
+            decisions=list_alternating_bits,
         )
 
 
@@ -96,9 +101,10 @@ def check_against_random_lies(submission, lies, liars, devices, seeds):
 
 
 def require_agreement_despite_pretender(submission):
-    """Require that a King from the original course agrees if a liar also speaks in a king's round.
+    """Require agreement even if a liar pretends to be the king, by sending in the king's round.
 
-    That course does not expect such messages, so only a disagreement counts as a failure.
+    This is for a file from the original course. That course does not expect such messages, so only
+    a disagreement counts as a failure.
     """
     # If the file has a liar of its own, use that device, so that there still is only one.
     liar = min(find_built_in_liars(submission, devices=5), default=4)
@@ -115,12 +121,12 @@ def require_agreement_despite_pretender(submission):
             **close_votes,
         )
     except Failed as failure:
-        raise explain_pretender_failure(failure, liar) from None
+        raise convert_pretender_failure(failure, liar) from None
     if not has_checked_any:
         raise NotAsked(HAS_A_LIAR)
 
 
-def explain_pretender_failure(failure, liar):
+def convert_pretender_failure(failure, liar):
     """Return the exception to raise instead of `failure`, given that `liar` spoke out of turn."""
     if failure.expected != consensus.Agreement.sentence:
         return NotAsked(
@@ -133,7 +139,10 @@ def explain_pretender_failure(failure, liar):
 
 
 def require_agreement_despite_second_liar(submission):
-    """Require that nine devices survive a liar besides device 0, so that no index is trusted."""
+    """Require that nine devices reach consensus if another device lies in addition to device 0.
+
+    This exposes a program that simply distrusts device 0, and trusts all others.
+    """
     if submission.is_original:  # In that course, f may be fixed at 1.
         return
     lies = find_lies(submission)
@@ -142,4 +151,4 @@ def require_agreement_despite_second_liar(submission):
         scenario = build_liar_scenario(byzantine.Divider, lies, [liar])
         options = {"faulty": [0, liar], "network": scenario, "devices": (9,), "seeds": 1}
         check_honest_devices(submission, *BYZANTINE_CONSENSUS, **options, **unanimity)
-        check_honest_devices(submission, *AGREEMENT, **options, decisions=propose_alternating_bits)
+        check_honest_devices(submission, *AGREEMENT, **options, decisions=list_alternating_bits)

@@ -26,12 +26,16 @@ def everybody_listens(run):
         senders_by_receiver[event.device].add(event.envelope.sender)
     for receiver, senders in senders_by_receiver.items():
         if 2 * len(senders) <= size:
-            return describe_deaf_device(run, receiver, senders)
+            return build_deaf_device_violation(run, receiver, senders)
     return None
 
 
-def describe_deaf_device(run, receiver, senders):
-    """Return the violation for a device that hears only from `senders`, which include itself."""
+def build_deaf_device_violation(run, receiver, senders):
+    """Return the violation for a `receiver` that hears from too few devices.
+
+    `senders` are the devices that it has heard from, including itself. The hint says whether it has
+    left messages unread, or was not sent any more.
+    """
     size = run.config.devices
     reason = f"device {receiver} receives messages from {len(senders) - 1} of the {size - 1} others"
     for send in run.trace.of("send"):
@@ -60,7 +64,10 @@ class DecidesWhatItHasHeard(consensus.Consensus):
         self._checked_values = values
 
     def judge(self, decided):
-        """Report a device that decides a value which nobody on its side has proposed."""
+        """Report a device that decides a value which nobody on its side of the partition proposed.
+
+        `decided` has a (device, value) pair for each decision.
+        """
         for device, value in decided:
             [side] = [side for side in SIDES if device in side]
             reachable_proposals = [self.proposals.get(member) for member in side]
@@ -110,7 +117,10 @@ class IsOutvoted(consensus.Consensus):
         self._outsider_value = value
 
     def judge(self, decided):
-        """Report a device that decides the value which only the outsider has proposed."""
+        """Report a device that decides the value which only the outsider has proposed.
+
+        `decided` has a (device, value) pair for each decision.
+        """
         for device, value in decided:
             if value == self._outsider_value:
                 self.violated(

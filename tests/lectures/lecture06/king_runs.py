@@ -54,8 +54,8 @@ def check_honest_devices(
     """
     if submission.is_original:
         return check_original_king(submission, guarantees, devices, faulty, other_checks, **options)
-    # Three devices have a single phase, but they cannot tolerate a liar. With a liar, one of many
-    # seeds is likely to show the mistake in the first phase.
+    # If a run fails, the report looks among smaller runs for a shorter example. Three devices need
+    # only one phase, but tolerate no liar. With a liar, try many seeds of the first size instead.
     smaller_form = {"devices": devices[:1], "seeds": 30} if faulty else {"devices": (3, 4)}
     runs = build_sync_runs(submission, devices=devices, smaller=[smaller_form], **options)
     properties = [guarantee(faulty=faulty) for guarantee in guarantees]
@@ -64,9 +64,11 @@ def check_honest_devices(
 
 
 def check_original_king(submission, guarantees, sizes, faulty, other_checks, **options):
-    """Do the work of `check_honest_devices` for a file from the original course.
+    """Check the `guarantees` for a King from the original course, in networks of these `sizes`.
 
-    Each of the network `sizes` is checked by itself, since the file's own liars may depend on it.
+    The `faulty` devices are exempt, as are any that the student has programmed to lie. Those may
+    depend on the size, so each size is checked separately. Returns whether any run had something to
+    check.
     """
     # That course lets devices choose their values, so validity is left out.
     classes = [LENIENT_CLASSES[cls] for cls in guarantees if cls is not consensus.Validity]
@@ -86,7 +88,10 @@ def check_original_king(submission, guarantees, sizes, faulty, other_checks, **o
 
 
 def find_built_in_liars(submission, devices):
-    """Return the devices that a file from the original course makes lie in a network of a size."""
+    """Return the devices that the student has programmed to lie, in a network of size `devices`.
+
+    Only files from the original course have such liars. A pilot run reveals them.
+    """
     return original_properties.find_liars(run_pilot(submission, devices, proposal=1))
 
 
@@ -115,7 +120,8 @@ def can_check_king_rules(submission):
 
 
 def build_late_king_runs(submission, runs, devices):
-    """Return runs of `AsyncKing` in which the adversary delays messages."""
+    """Return this number of `runs` of `AsyncKing`, in which the adversary delays messages."""
+    # If a run fails, the report looks among these smaller runs for a shorter example.
     smaller_form = {
         "types": ("async",),
         "devices": (3, 4),
@@ -160,7 +166,8 @@ def require_messages(submission):
 def require_no_dictator(submission):
     """Fail a program in which the proposal of one device always wins.
 
-    Deciding the smallest or the largest proposal is correct, so a dictator has to win with both.
+    Each device in turn is the only one to propose a small value. A correct program may always
+    decide the minimum, so a device is a dictator only if it then also wins with a large value.
     """
     if submission.is_original:  # Its devices may choose their values freely.
         return
@@ -175,7 +182,10 @@ def require_no_dictator(submission):
 
 
 def build_outsider_run(submission, outsider, value):
-    """Return `Runs` with one run, in which device `outsider` proposes `value` and four others 5."""
+    """Return `Runs` with one run of five devices, in which only `outsider` proposes `value`.
+
+    All other devices propose 5.
+    """
     proposals = [value if device == outsider else 5 for device in range(5)]
     return build_async_runs(
         submission.with_seeds(1),

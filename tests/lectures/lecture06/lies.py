@@ -12,9 +12,10 @@ def get_payload(message):
 
 
 def find_lies(submission):
-    """Return two values that a liar can put into each field that carries votes, by "Class.field".
+    """Return the values that a liar may send, as a mapping from "Class.field" to two values.
 
-    A field carries votes if it is called `value`, or if it changes with what the devices propose.
+    Only fields that carry votes are included. A field carries votes if it is called `value`, or if
+    its content depends on what the devices propose. Raises `Missing` if there is no such field.
     """
     values_if_0 = collect_field_values(run_pilot(submission, devices=5, proposal=0))
     values_if_1 = collect_field_values(run_pilot(submission, devices=5, proposal=1))
@@ -41,7 +42,11 @@ def collect_field_values(run):
 
 
 def choose_two_lies(true_values):
-    """Return two different values for a field in which honest devices have sent `true_values`."""
+    """Return two different values that a liar can send in a field.
+
+    `true_values` are what honest devices have sent in that field. For numbers and Booleans, the
+    lies are 0 and 1 in the same type. For strings, they are true values where possible.
+    """
     first_value, *other_values = sorted(true_values, key=repr)
     value_type = type(first_value)
     if value_type is not str:

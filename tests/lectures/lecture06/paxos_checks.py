@@ -15,14 +15,18 @@ PAXOS_MESSAGES = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "A
 
 
 def choose_decision_checks(submission, for_original):
-    """Return all properties of consensus, or `for_original` for a file from the original course."""
+    """Return the names of the properties of consensus that a submission has to satisfy.
+
+    A file from the original course only has to satisfy the checks in `for_original`.
+    """
     return for_original if submission.is_original else CONSENSUS
 
 
 def check_message_is_sent(run, class_name, reason):
     """Return a violation with `reason` if a run has no message of a class, and otherwise None.
 
-    The explanation starts from the first step of Paxos that is missing, which may be earlier.
+    The report points at the first kind of Paxos message that is never sent. That may be an earlier
+    step of the protocol than `class_name`.
     """
     if any(run.messages(of=class_name)):
         return None

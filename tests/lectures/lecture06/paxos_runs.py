@@ -15,7 +15,7 @@ from tests.lectures.lecture06.paxos_stories import (
     few_requests_arrive,
     the_chosen_value_is_outnumbered,
 )
-from tests.lectures.lecture06.proposals import TEN_VALUES, make_all_propose
+from tests.lectures.lecture06.proposals import TEN_VALUES, build_equal_proposals
 from tests.lectures.lecture06.runs import build_async_runs, build_hostile_runs
 
 RULES = ("proposer_rules", "acceptor_rules")
@@ -44,12 +44,15 @@ def build_deciding_runs(submission, devices, **options):
     student's mistake, so all devices of such a file propose the same value.
     """
     if submission.is_original:
-        options["decisions"] = make_all_propose(3)
+        options["decisions"] = build_equal_proposals(3)
     return build_paxos_runs(submission, devices, **options)
 
 
 def build_delayed_runs(submission, runs):
-    """Return runs in which the adversary delays messages. The original template needs odd sizes."""
+    """Return this number of `runs`, in which the adversary delays messages.
+
+    The original template takes half of the acceptors for a majority, so it gets only odd sizes.
+    """
     devices = (3, 5) if submission.is_original else (2, 3, 4, 5)
     return build_hostile_runs(submission, runs=runs, faults=("delay",), devices=devices)
 
@@ -94,17 +97,29 @@ def crash_last_device_early(devices, seed):
 
 
 def require_proposer_rules(runs, *guarantees):
-    """Check the guarantees and the rules of proposers, or else the invariant behind those rules."""
+    """Require the `guarantees` in the `runs`, and check the lecture's rules for proposers.
+
+    A program that breaks a rule may still be a correct variant of Paxos. It then has to keep the
+    invariant that the rules exist to protect.
+    """
     runs.satisfy(*guarantees, rules=["proposer_rules"], fallback=[SafeProposals])
 
 
 def require_acceptor_rules(runs, *guarantees):
-    """Check the guarantees and the rules of acceptors, or else the invariant behind those rules."""
+    """Require the `guarantees` in the `runs`, and check the lecture's rules for acceptors.
+
+    A program that breaks a rule may still be a correct variant of Paxos. It then has to keep the
+    invariant that the rules exist to protect.
+    """
     runs.satisfy(*guarantees, rules=["acceptor_rules"], fallback=[KeptPromises])
 
 
 def require_all_rules(runs, *guarantees):
-    """Check the guarantees and all rules of Paxos, or else the invariants behind the rules."""
+    """Require the `guarantees` in the `runs`, and check all of the lecture's rules for Paxos.
+
+    A program that breaks a rule may still be a correct variant of Paxos. It then has to keep the
+    invariants that the rules exist to protect.
+    """
     runs.satisfy(*guarantees, rules=RULES, fallback=[SafeProposals, KeptPromises])
 
 
@@ -140,7 +155,7 @@ def build_random_search(submission, story, moves):
         devices=3,
         settings=TEN_VALUES,
         decisions=(7, 0, 4),  # The newer of two accepted values is the smaller one, and is 0.
-        states=0,
+        states=0,  # No breadth-first search, only random moves.
         moves=moves,
     )
 
@@ -150,9 +165,9 @@ def build_random_search(submission, story, moves):
 
 @contextmanager
 def excusing_single_attempt(submission):
-    """Excuse a file from the original course that does not decide after a crash in the block.
+    """Soften a failure in the `with` block if an original-course file stalls after a crash.
 
-    That course does not ask for a second attempt, which a crash may call for. If the file at least
+    A crash may require a second attempt, which that course does not ask for. If the file at least
     survives a crash at the very start, the failure becomes *not implemented yet*.
     """
     try:

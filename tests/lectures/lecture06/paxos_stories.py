@@ -51,11 +51,14 @@ def hold_promises(story, senders, proposer):
 
 
 def wait_for_next_proposer(story, prepare_holds):
-    """Return the waiting proposer with the smallest number, or None if none asks for promises.
+    """Advance the story until proposers ask for promises, and return the one to go next.
 
-    `prepare_holds` maps each proposer that has not had its turn to the rule that holds it back.
+    That is the proposer with the smallest proposal number, or None if no proposer asks in time.
+    `prepare_holds` maps each proposer that has not had its turn to the rule that holds back its
+    prepare requests.
     """
 
+    # The story passes the `devices` to each condition, but the held messages are enough here.
     def waiting_proposers(devices):
         return [proposer for proposer, rule in prepare_holds.items() if rule.events]
 
@@ -73,14 +76,14 @@ def wait_for_next_proposer(story, prepare_holds):
 
 
 def take_turn(story, proposer, prepare_holds, request_hold):
-    """Give a proposer its turn, and return whether it proposes a value in that turn.
+    """Let one proposer make an attempt, and return whether it gets as far as proposing a value.
 
-    `prepare_holds` has the rule that holds back each waiting proposer's prepare requests. This
-    proposer's rule is ended and removed, and once it has proposed, a new rule stops its further
-    attempts. `request_hold` catches an accept request, which shows that it has proposed.
+    `prepare_holds` maps each waiting proposer to the rule that holds back its prepare requests.
+    This proposer's rule is ended and removed. `request_hold` is the rule that catches accept
+    requests, and so shows when a value is proposed. After that, the proposer is held back again.
     """
 
-    def has_proposed(devices):
+    def has_proposed(devices):  # The story passes the `devices` to each condition.
         return any(event.device == proposer for event in request_hold.events)
 
     prepare_holds.pop(proposer).end()
@@ -138,6 +141,8 @@ def the_chosen_value_is_outnumbered(story):
     first_proposer = wait_for_next_proposer(story, prepare_holds)
     if first_proposer is None:
         return
+
+    # The first proposer's value is accepted by only two devices.
     partner = (first_proposer + 1) % 5
     del prepare_holds[partner]  # It never gets a turn.
     minority = {first_proposer, partner}
@@ -146,6 +151,7 @@ def the_chosen_value_is_outnumbered(story):
     if not take_turn(story, first_proposer, prepare_holds, request_hold):
         return
 
+    # The second proposer does not hear from those two, so the other three choose its own value.
     second_proposer = wait_for_next_proposer(story, prepare_holds)
     if second_proposer is None:
         return
@@ -153,6 +159,7 @@ def the_chosen_value_is_outnumbered(story):
     if not take_turn(story, second_proposer, prepare_holds, request_hold):
         return
 
+    # The third proposer hears only from the first two devices and from itself.
     third_proposer = wait_for_next_proposer(story, prepare_holds)
     if third_proposer is None:
         return

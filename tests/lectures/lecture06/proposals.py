@@ -11,38 +11,46 @@ TEN_VALUES = {"NUMBER_OF_VALUES": 10}
 """The setting of the template, whatever the student has changed it to."""
 
 
-def make_all_propose(value):
-    """Return a `decisions` function under which every device proposes `value`."""
+def build_equal_proposals(value):
+    """Return a function for the run option `decisions` that makes every device propose `value`.
+
+    The option fixes a run's first random numbers, from which the devices draw their proposals.
+    There are two numbers per device, in case a device also draws a number of its own.
+    """
     return lambda devices, seed: [value] * (2 * devices)
 
 
-def propose_same_bit(devices, seed):
-    """Return random numbers under which all devices propose 0, or all propose 1.
+def list_equal_bits(devices, seed):
+    """Return a run's first random numbers, such that all devices propose 0 or all propose 1.
 
-    These are the two values that liars send, too.
+    These are the two values that liars send, too. There are two numbers per device, in case a
+    device also draws a number of its own.
     """
     bit = seed % 2
     return [bit] * (2 * devices)
 
 
-def propose_same_large_value(devices, seed):
-    """Return random numbers under which all devices propose one value from 2 to 9.
+def list_equal_large_values(devices, seed):
+    """Return a run's first random numbers, such that all devices propose one value from 2 to 9.
 
-    No liar sends such a value. There are enough numbers even if a liar draws many of them.
+    No liar sends such a value. There are ten numbers per device, because a liar may draw many.
     """
     value = 2 + seed % 8
     return [value] * (10 * devices)
 
 
-def propose_alternating_bits(devices, seed):
-    """Return random numbers under which the devices propose 0 and 1 in turn."""
+def list_alternating_bits(devices, seed):
+    """Return a run's first random numbers, such that the devices propose 0 and 1 in turn.
+
+    The grader passes a `seed` to every `decisions` function, but it is not needed here.
+    """
     return [0, 1] * devices
 
 
 def build_unanimous_options(submission):
     """Return options for runs in which all devices propose the same value, which no liar sends."""
     settings = {} if submission.is_original else TEN_VALUES
-    return {"decisions": propose_same_large_value, "settings": settings}
+    return {"decisions": list_equal_large_values, "settings": settings}
 
 
 def build_few_values_options(submission, value_count):

@@ -5,7 +5,7 @@ runs do not count that as a failure, because a property describes the disagreeme
 """
 
 from emulators.api.lectures import Limits
-from tests.lectures.lecture06.proposals import make_all_propose
+from tests.lectures.lecture06.proposals import build_equal_proposals
 
 SYNC_LIMITS = Limits(rounds=100, messages=20_000)
 ASYNC_LIMITS = Limits(time=60, messages=20_000)
@@ -43,7 +43,7 @@ def run_pilot(submission, devices, proposal, checks=()):
     runs = build_sync_runs(
         submission.with_seeds(1),
         devices=(devices,),
-        decisions=make_all_propose(proposal),
+        decisions=build_equal_proposals(proposal),
         checks=checks,
     )
     return runs.first_run()

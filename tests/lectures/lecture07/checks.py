@@ -126,7 +126,10 @@ def check_agreement(run, leader_by_device, allowed_leaders):
 
 
 def check_leader_is_heard(run, leader_by_device):
-    """Return a violation for a device that has guessed its leader instead of hearing from it."""
+    """Return a violation for a device that has guessed its leader instead of hearing from it.
+
+    A device has heard from its leader if a chain of messages leads from the leader to the device.
+    """
     informants = trace_informants(run)
     for device, leader in leader_by_device.items():
         if leader not in informants[device]:
@@ -146,7 +149,7 @@ def all_know_a_leader(run):
     """All devices that are alive know a leader, whether or not it is the right one."""
     if all(find_leader(run, device) is not None for device in list_living_devices(run)):
         return None
-    # That check must fail too, and it explains why a device knows no leader.
+    # Some device knows no leader. The stricter check then fails too, and explains the cause.
     return the_largest_alive_wins(run)
 
 

@@ -14,7 +14,11 @@ from tests.lectures.lecture07.observations import (
 
 
 def locate_refusal_to_yield(run, device):
-    """Return the subject that best shows why a device has not given way to a larger one."""
+    """Return what a report should point at to show why `device` ignored larger devices.
+
+    The possible causes are tried in this order: it has ignored an answer, a larger device has not
+    answered or not read its question, it has asked the wrong devices, or it has not asked at all.
+    """
     receipts = list(run.trace.of("receive"))
     answers = [
         event for event in receipts if event.device == device and event.envelope.sender > device
@@ -59,8 +63,8 @@ def locate_wrong_leader(run, device, rightful_leader):
 def describe_endless_wait(run):
     """Return a clause that says for which crashed device the largest live device is waiting.
 
-    The clause continues a sentence that ends with that live device. It is empty if the device
-    knows a leader, or has not asked any crashed device.
+    The caller appends the clause to "…, but should follow device N", where N is that live device.
+    The clause is empty if the device knows a leader, or has not asked any crashed device.
     """
     crashed_devices = find_crashed_devices(run)
     candidate = max(set(range(run.config.devices)) - crashed_devices)

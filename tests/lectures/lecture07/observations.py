@@ -39,8 +39,8 @@ def find_crashed_devices(run):
 def list_living_devices(run):
     """Return the indices of the devices that have not failed, in ascending order.
 
-    In a file from the original course, a silent device without a leader counts as failed too, and
-    the report says so.
+    A file from the original course simulates a failure by keeping a device silent. If such a device
+    knows no leader either, it counts as failed, and is marked as exempt in the run's report.
     """
     failed_devices = find_crashed_devices(run)
     if run.is_original:

@@ -41,14 +41,20 @@ def use_async_network(submission):
 
 
 def choose_settings(submission):
-    """Return the settings that reset `FAILED`, if the student has left a device's index there."""
+    """Return the settings that keep a program from simulating a failure by itself.
+
+    If the student has left a device's index in the constant `FAILED`, the settings reset it.
+    """
     if submission.is_original or submission.constant("FAILED", NO_DEVICE) == NO_DEVICE:
         return {}
     return {"FAILED": NO_DEVICE}
 
 
 def let_device_0_start(submission):
-    """Return the submission with device 0 as the starter, unless all devices start at once."""
+    """Return a copy of the submission in whose runs device 0 starts the election.
+
+    A negative `STARTER`, which makes all devices start at once, is left as it is.
+    """
     settings = choose_settings(submission)
     if submission.constant("STARTER", 0) > 0:
         settings["STARTER"] = 0
@@ -82,20 +88,20 @@ def crash_one_large_device(devices, seed):
 
 
 def crash_two_largest_devices(devices, seed):
-    """Return a scenario in which the largest device is down, and its successor crashes later.
+    """Return a scenario in which the largest device is down, and the next largest crashes later.
 
-    Twelve seeds try each round from 2 to 13, so that some crashes fall between the successor's
-    answer and its announcement.
+    Twelve seeds try each round from 2 to 13 for the second crash. In some of them, the device has
+    answered the others, but has not announced itself yet.
     """
     crash_round = 2 + (seed + 4) % 12
     return schedule_crashes({devices - 1: 0, devices - 2: crash_round})
 
 
 def crash_starter_or_larger_half(devices, seed):
-    """Return a scenario with several crashes, which depend on whether the seed is odd.
+    """Return one of two scenarios with several crashes, depending on the seed.
 
-    Either the largest device is down and the starter crashes once it has asked the others, so that
-    the election must go on without it. Or the larger half of the devices is down from the start.
+    For an odd seed, the largest device is down, and the starter (device 0) crashes once it has
+    asked the others. For an even seed, the larger half of the devices is down from the start.
     """
     if seed % 2:
         return schedule_crashes({devices - 1: 0, 0: 2})
@@ -163,7 +169,8 @@ def require_election_without_starter(submission):
         return
     network = schedule_crashes({0: 0})
     runs = let_device_0_start(submission).runs(devices=(4,), seeds=1, network=network, mix=())
-    # Within a case, a run without messages fails with a general reason. The check has a better one.
+    # Runs that belong to a case fail with a general reason if nothing is sent. Detach these runs
+    # from the case, so that the check can give its more specific reason.
     replace(runs, case=None).satisfy(somebody_else_starts)
 
 

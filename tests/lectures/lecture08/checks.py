@@ -20,10 +20,10 @@ from tests.lectures.lecture08.observations import (
     find_replicas,
     find_servers,
     get_chunks,
-    get_payload,
     is_replica_set,
     list_arrivals,
     list_server_traffic,
+    make_payload_key,
     read_copies,
     trace_record,
 )
@@ -67,7 +67,10 @@ def there_is_one_chunk(run):
 
 
 def check_locations(run, replicas_by_handle):
-    """Return a violation unless each client that asks for a chunk is finally told its replicas."""
+    """Return a violation unless the master tells each client the true replicas of its chunk.
+
+    Only the last answer to each client counts, and failed servers in it are ignored.
+    """
     last_answers = {}
     last_locations = {}
     for answer, message in run.messages("receive", of="File2ChunkRspMessage"):
@@ -104,11 +107,12 @@ def everyone_is_answered(run):
     requests_by_client = count_requests(run)
     ok_counts = count_oks(run)
     if not requests_by_client:
-        return describe_lack_of_requests(run)
+        return build_no_request_violation(run)
     for client, requests in requests_by_client.items():
         records = list(requests)
         ok_count = ok_counts[client]
         if ok_count < len(records):
+            # An ok need not name its record, so the oks are matched with the records in order.
             unanswered_record = records[ok_count]
             all_records = ", ".join(format_record(record) for record in records)
             return run.wrong(
@@ -122,13 +126,16 @@ def everyone_is_answered(run):
     return None
 
 
-def describe_lack_of_requests(run):
+def build_no_request_violation(run):
     """Return the violation for a run in which no client tries to append a record."""
     return run.wrong(NO_RECORD, about=about.missing(None, "RecordAppendReqMessage"))
 
 
 def locate_missing_answer(run, record):
-    """Return the subjects for an unanswered record: the answer that is due, and the request."""
+    """Return what a report should point at for a record whose request is never answered.
+
+    That is the request itself and, if a server has received it, the answer that this server owes.
+    """
     arrivals = list_arrivals(run, record, find_servers(run))
     if not arrivals:
         return [about.ignored(find_first_request(run, record))]
@@ -196,14 +203,17 @@ def check_record_counts(run, copy):
                 f"chunk server {copy.server} does not have {format_record(record)} "
                 f"of client {clients[0]}"
             )
-            return describe_missing_record(run, copy, record, reason)
+            return build_missing_record_violation(run, copy, record, reason)
         if not len(clients) <= stored_counts[record] <= request_count:
-            return describe_wrong_count(run, copy, record, clients, request_count)
+            return build_wrong_count_violation(run, copy, record, clients, request_count)
     return None
 
 
-def describe_missing_record(run, copy, record, reason):
-    """Return the violation for a copy that lacks a record, which shows how far the record came."""
+def build_missing_record_violation(run, copy, record, reason):
+    """Return the violation, with this `reason`, for a `copy` of a chunk that lacks `record`.
+
+    Its hint and its events show whether the record has ever reached the copy's server.
+    """
     server = copy.server
     if list_arrivals(run, record, {server}):
         hint = f"it reached chunk server {server}: what happened to it there?"
@@ -217,8 +227,11 @@ def describe_missing_record(run, copy, record, reason):
     return run.wrong(reason, *events, *crashes, hint=hint, at_end=True, about=subjects)
 
 
-def describe_wrong_count(run, copy, record, clients, request_count):
-    """Return the violation for a copy that has a record of some clients too often or too rarely."""
+def build_wrong_count_violation(run, copy, record, clients, request_count):
+    """Return the violation for a `copy` that holds `record` too often or too rarely.
+
+    `clients` are the clients that have sent the record, in `request_count` requests altogether.
+    """
     senders = f"client {clients[0]} has" if len(clients) == 1 else f"{len(clients)} clients have"
     reason = (
         f"chunk server {copy.server} has {format_record(record)} "
@@ -236,6 +249,7 @@ def copies_hold_what_was_sent(run):
         return violation
     for copy in read_copies(run):
         text = format_record(copy.text)
+        # Text that matches a record except for its numbers is a hard-coded or altered record.
         if text and not copy.records and resembles_a_record(run, text):
             excerpt = text[:EXCERPT_LENGTH]
             return run.wrong(
@@ -280,7 +294,7 @@ def check_acknowledged_records(run, copy, ok_counts):
                     f"chunk server {copy.server} does not have {format_record(record)}, which "
                     f"client {client} was told had been stored"
                 )
-                return describe_missing_record(run, copy, record, reason)
+                return build_missing_record_violation(run, copy, record, reason)
     return None
 
 
@@ -301,7 +315,7 @@ def records_are_appended(run):
 
 
 def peek_record(event):
-    """Return the record in the request of an event, without insisting that it has one."""
+    """Return the record in the append request of an event, or "None" if it has no field `data`."""
     return str(event.envelope.field("data")).strip()
 
 
@@ -398,7 +412,10 @@ def what_comes_again_is_confirmed_again(run):
 
 
 def find_client_retrying_in_vain(run):
-    """Return a client that has sent a record more than once without getting an ok, or None."""
+    """Return a client that has sent a record more than once without getting an ok, or None.
+
+    An ok need not name its record, so a client's n oks are taken to be for its first n records.
+    """
     ok_counts = count_oks(run)
     for client, requests in count_requests(run).items():
         unanswered_records = list(requests)[ok_counts[client] :]
@@ -432,10 +449,10 @@ def trace_ignored_repetition(run, replica):
     later_receipts_by_payload = {}
     for receipt in events[last_send_position + 1 :]:
         if receipt.time < deadline:
-            later_receipts_by_payload.setdefault(get_payload(receipt), receipt)
-    if any(get_payload(cause) not in later_receipts_by_payload for cause in causes):
+            later_receipts_by_payload.setdefault(make_payload_key(receipt), receipt)
+    if any(make_payload_key(cause) not in later_receipts_by_payload for cause in causes):
         return []
-    repetition = later_receipts_by_payload[get_payload(last_cause)]
+    repetition = later_receipts_by_payload[make_payload_key(last_cause)]
     return [last_cause, acknowledgment, repetition]
 
 
@@ -447,7 +464,7 @@ def who_asks_again_is_answered(run):
     ok_counts = count_oks(run)
     for client in retrying_clients:
         if not ok_counts[client]:
-            return describe_unanswered_retry(run, client)
+            return build_unanswered_retry_violation(run, client)
     # A primary may also repeat its answer before the client has to ask again.
     if retrying_clients or everyone_is_answered(run) is None:
         return None
@@ -455,7 +472,10 @@ def who_asks_again_is_answered(run):
 
 
 def find_retrying_clients(run):
-    """Return the clients that repeat a request. Sending it to all replicas at once is no retry."""
+    """Return the clients that send the same record more than once.
+
+    A client that sends all its requests at the same time, to several replicas, is not retrying.
+    """
     clients = []
     for client, requests in count_requests(run).items():
         send_times = {event.time for event in list_request_events(run, client)}
@@ -470,7 +490,7 @@ def list_request_events(run, client):
     return [event for event, _ in requests if event.device == client]
 
 
-def describe_unanswered_retry(run, client):
+def build_unanswered_retry_violation(run, client):
     """Return the violation for a client that repeats a request, and never gets an ok."""
     requests = count_requests(run)[client]
     record = max(requests, key=requests.get)

@@ -28,7 +28,10 @@ def find_servers(run):
 
 
 def find_failed_devices(run):
-    """Return the devices that have failed, and note in the report that such servers are exempt."""
+    """Return the indices of the devices that have crashed or have simulated a failure.
+
+    As a side effect, the chunk servers among them are marked as exempt in the run's report.
+    """
     reasons = {}
     if run.is_original:
         reasons = SimulatedFailures(run.trace.of("send", "receive", "end")).find_failed_servers()
@@ -41,7 +44,7 @@ def find_failed_devices(run):
 
 
 def find_replicas(run):
-    """Return the replicas that have not failed, as a list for the handle of each chunk."""
+    """Return a dictionary from each chunk's handle to its replicas that have not failed."""
     replicas_by_handle = {}
     for _, message in run.messages(of="AllocateChunkReqMessage"):
         replicas = replicas_by_handle.setdefault(required(message, "chunkhandle"), [])
@@ -70,7 +73,7 @@ def list_server_traffic(run):
     return events
 
 
-def get_payload(event):
+def make_payload_key(event):
     """Return a value that is equal for two messages if they differ only in their addresses."""
     return event.envelope.cls.__name__, frozen(list(event.envelope.carried()))
 
@@ -84,9 +87,10 @@ def get_record(request):
 
 
 def count_requests(run, handle=None):
-    """Return a `Counter` for each client: its records in order, with how often it has sent each.
+    """Return how often each client has asked to append each record, as a `Counter` by client.
 
-    With a `handle`, only the requests for that chunk are counted.
+    Each counter lists the records in the order of their first requests. If a `handle` is given,
+    only the requests for that chunk are counted.
     """
     servers = find_servers(run)
     counts_by_client = {}
@@ -120,7 +124,7 @@ def count_oks(run):
 
 
 def find_first_request(run, record):
-    """Return the event that first sends the request for a record, which a client must have sent."""
+    """Return the event in which `record` is first requested. There must be such an event."""
     requests = run.messages(of="RecordAppendReqMessage")
     return next(event for event, request in requests if get_record(request) == record)
 

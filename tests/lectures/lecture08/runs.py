@@ -34,7 +34,10 @@ def count_extra_servers(submission):
 
 
 def list_smaller_runs(submission):
-    """Return the options of runs with few clients and records, to show in place of a long run."""
+    """Return option sets for runs with few clients and records.
+
+    If a long run fails, the report looks among these runs for a shorter example.
+    """
     extra_servers = count_extra_servers(submission)
     sizes = (8,) if submission.algorithm == SHADOW else (6, 7)
     forms = []
@@ -48,21 +51,28 @@ def list_smaller_runs(submission):
 
 
 def crash_master(devices, seed):
-    """Return a scenario with a slow network, in which the master crashes while clients append."""
+    """Return a scenario with a slow network, in which the master crashes while clients append.
+
+    The grader passes `devices` and `seed` to every scenario function, but this one needs neither.
+    """
     return {"latency": "2r:4r", "crash": [{"device": MASTER, "at": f"{MASTER_CRASH_TIME}s"}]}
 
 
 def crash_chunk_server(devices, seed):
-    """Return a scenario in which the seed picks a chunk server to crash, after 0.3 to 1.1 s."""
+    """Return a scenario in which the seed picks a chunk server to crash, after 0.3 to 1.1 s.
+
+    The grader passes `devices` to every scenario function, but it is not needed here.
+    """
     server = TEMPLATE_MASTERS + seed % TEMPLATE_SERVERS
     crash_time = 0.3 + (seed % 9) / 10
     return {"crash": [{"device": server, "at": f"{crash_time:.1f}s"}]}
 
 
 def plan_replica_crash(run):
-    """Return a scenario in which the last replica of a run crashes as the first record is sent.
+    """Return a scenario that crashes a replica just when the first record is sent.
 
-    Returns None if the run has no replica or no record.
+    The replica and the time are taken from `run`, an earlier run of the same program. Returns None
+    if that run has no replica or no record.
     """
     replicas = []
     for chunk_replicas in find_replicas(run).values():
@@ -87,7 +97,11 @@ class IsolatesAReplica(Adversary):
     is_isolating = False
 
     def on_send(self, event):
-        """Choose the replica and the time to isolate it, or lose a message to that replica."""
+        """Cut off the last allocated replica, from the first request after an answer onward.
+
+        From then on, messages to that replica are lost, unless the master or the replica sends
+        them.
+        """
         envelope = event.envelope
         if envelope.is_a("AllocateChunkReqMessage"):
             self.replica = envelope.destination
@@ -109,7 +123,10 @@ class LosesConfirmations(Adversary):
         self.chunks_at_last_loss = {}  # by replica
 
     def on_send(self, event):
-        """Note the replicas of the chunk, or lose a replica's first message after a change."""
+        """Lose a replica's first message to the primary after each change to its chunks.
+
+        That message is presumably its confirmation. The replicas are learned from the allocation.
+        """
         if event.envelope.is_a("AllocateChunkReqMessage"):
             self.replicas = list(event.envelope.field("chunkservers") or ())
         elif self.is_from_secondary_to_primary(event):

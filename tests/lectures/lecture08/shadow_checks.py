@@ -5,7 +5,7 @@ message to whom, and when.
 """
 
 from emulators.api.lectures import about, required
-from tests.lectures.lecture08.checks import describe_lack_of_requests
+from tests.lectures.lecture08.checks import build_no_request_violation
 from tests.lectures.lecture08.observations import (
     MASTER,
     count_requests,
@@ -31,7 +31,7 @@ def clients_read(run):
     """Every client gets the places of the chunk from a shadow, and then reads from a replica."""
     clients = find_clients(run)
     if not clients:
-        return describe_lack_of_requests(run)
+        return build_no_request_violation(run)
     for client in clients:
         answer = find_shadow_answer(run, client)
         if answer is None:
@@ -71,8 +71,9 @@ def locate_last_lookup(run, client):
 def list_read_replies(run, client):
     """Return the events in which a client receives a replica's reply to a read.
 
-    A read is any message to a replica, other than an append, after a shadow has named the replicas.
-    A reply counts only once all the client's records are stored.
+    Students design the messages for reading, so a read is recognized by its timing. It is any
+    message other than an append that the client sends to a replica after a shadow master has named
+    the replicas. A reply counts only once all of the client's records are stored.
     """
     shadow_answer = find_shadow_answer(run, client)
     if shadow_answer is None:
