@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 
 def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since few commands need them."""
     from emulators.api.lectures import PropertyFactory
     from lectures.lecture16_coteries.properties import IntersectingCoteries, OldestFirst
     from lectures.lecture16_coteries.rules import VoteRules
@@ -28,12 +29,14 @@ def _load_properties() -> Sequence[Declared]:
 
 
 def _load_channel_properties() -> Sequence[Declared]:
+    """Import and return the properties for an algorithm that runs over a reliable channel."""
     from lectures.lecture16_coteries.rules import ChannelRules, VoteRulesOnChannel
 
     return ChannelRules, VoteRulesOnChannel
 
 
 def _load_workload() -> Workload:
+    """Return the workload for live runs. It is imported late, since few commands need it."""
     from lectures.lecture16_coteries.workload import WORKLOAD
 
     return WORKLOAD
@@ -69,7 +72,11 @@ _PUBLISHED_RELINQUISHES = {
 def _find_published_figures(
     devices: int, rounds: int | None, settings: Mapping[str, Any]
 ) -> dict[str, int]:
-    """Return the published figures, by measure, with which a run of this kind can be compared."""
+    """Return the published result for a run with these parameters, by the name of its measure.
+
+    Results exist only for certain numbers of devices, rounds and request probabilities (the setting
+    `P`). For any other run, the dictionary is empty.
+    """
     probability = settings.get("P", _DEFAULT_REQUEST_PROBABILITY)
     relinquish_count = _PUBLISHED_RELINQUISHES.get((devices, probability))
     has_other_settings = any(name != "P" for name in settings)

@@ -17,16 +17,20 @@ class VoteMoments(KeyMoments):
         return _parse_request(peek.attribute(device, "candidate"))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield captions for an Inquire, a vote that moves to an older request, and an entry."""
+        """Yield the key events in one turn of a device, each with its caption."""
         yield from _describe_inquiry(turn)
         yield from _describe_moved_vote(turn)
+        yield from self._describe_entry(turn)
+
+    def _describe_entry(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+        """Yield a caption if a device enters the critical section with its quorum's votes."""
         for entry in turn.of_kind("enter"):
             quorum = peek.attribute(turn.device, "coterie", list)
-            if quorum and all(self._has_vote(turn, voter) for voter in quorum):
+            if quorum and all(self._has_voted_for_actor(turn, voter) for voter in quorum):
                 voters = words.devices(quorum)
                 yield entry, f"device {turn.actor} enters: it has the votes of {voters}"
 
-    def _has_vote(self, turn: Turn, voter: object) -> bool:
+    def _has_voted_for_actor(self, turn: Turn, voter: object) -> bool:
         """Return whether `voter` is the index of a device that has voted for the turn's device."""
         if not isinstance(voter, int) or voter not in range(len(turn.devices)):
             return False
@@ -51,7 +55,7 @@ def _find_oldest_request(device: object) -> StampedRequest | None:
 
 def _describe_inquiry(turn: Turn) -> Iterator[tuple[Event, str]]:
     """Yield a caption if a voter asks for its vote back, because an older request has arrived."""
-    candidate = turn.after
+    candidate = turn.after  # the request that has this device's vote
     inquiries = turn.sent("Inquire")
     # Without a Request in the same turn, the Inquire is only a copy from a reliable channel.
     if candidate is None or not inquiries or not turn.received("Request"):
@@ -68,9 +72,9 @@ def _describe_inquiry(turn: Turn) -> Iterator[tuple[Event, str]]:
 
 def _describe_moved_vote(turn: Turn) -> Iterator[tuple[Event, str]]:
     """Yield a caption if a voter gets its vote back, and gives it to an older request."""
-    loser = turn.before
-    winner = turn.after
-    # These are the requests that have the vote before and after the turn. Smaller means older.
+    loser = turn.before  # the request that had the vote before this turn
+    winner = turn.after  # the request that has the vote now
+    # Requests are ordered by age, so the smaller request is the older.
     if loser is None or winner is None or winner >= loser:
         return
     relinquishes = [

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 
 
 def _get_coterie(device: Device) -> Iterable[int] | None:
+    """Return the indices in a device's quorum, or None if it has no attribute `coterie`."""
     return peek.variables_of(device).get("coterie")
 
 
@@ -26,16 +27,19 @@ def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]
 
 
 def _annotate_device(device: Device) -> dict[str, Any]:
-    """Show a device both as one that wants to enter, and as a voter."""
+    """Return the annotations for both roles of a device: requester and voter."""
     return _annotate_requester(device) | _annotate_voter(device)
 
 
 def _annotate_requester(device: Device) -> dict[str, Any]:
-    """Show that a device is idle, or how many of the votes of its quorum it has."""
+    """Return annotations that mark a device as idle, or show how many votes it has collected.
+
+    The result is empty if the student's device lacks the attributes that this needs.
+    """
     is_waiting = peek.attribute(device, "waiting")
     is_inside = peek.attribute(device, "inside")
-    if is_waiting is False and is_inside is False:  # None would mean that they are missing.
-        return {"role": "idle"}  # This names the state that the template draws in green.
+    if is_waiting is False and is_inside is False:  # A missing attribute gives None instead.
+        return {"role": "idle"}  # The template draws an idle device in green.
     vote_count = peek.attribute(device, "yes_votes", int)
     coterie = peek.attribute(device, "coterie", peek.COLLECTIONS)
     if (is_waiting or is_inside) and vote_count is not None and coterie:
@@ -45,7 +49,7 @@ def _annotate_requester(device: Device) -> dict[str, Any]:
 
 
 def _annotate_voter(device: Device) -> dict[str, Any]:
-    """Show which other device has the vote of a device, and which devices wait for it."""
+    """Return annotations for a voter: an arrow to the holder of its vote, and its queue."""
     marks: dict[str, Any] = {}
     candidate = peek.attribute(device, "candidate")
     if _is_request(candidate):
@@ -67,7 +71,10 @@ def _is_request(value: object) -> bool:
 
 
 def _label_message(message: Any) -> str:
-    """Return the kind of a message, its timestamp, its channel's number, and any other fields."""
+    """Return the label of a message in the picture, such as "Request (time 3) #7".
+
+    `message` is a frozen copy, and iterating over it yields the names of its fields.
+    """
     label = str(message.class_name)
     for field_name in message:
         if field_name == "timestamp":

@@ -25,7 +25,11 @@ class VotingProperty(Property):
 
     @classmethod
     def create_for_program(cls, names: Mapping[str, Any]) -> VotingProperty:
-        """Create the property for a program whose global variables are `names`."""
+        """Create the property for a program whose global variables are `names`.
+
+        The property notes which of the message classes in `cls.messages` the program does not
+        define, so that `begin` can report them.
+        """
         instance = cls()
         instance._missing_classes = tuple(name for name in cls.messages if name not in names)
         return instance
@@ -67,7 +71,11 @@ class IntersectingCoteries(VotingProperty):
             self._last_requests[event.device] = event
 
     def on_enter(self, event: Event) -> None:
-        """Report a quorum that does not intersect that of another device."""
+        """Record the quorum of a device that enters, and report it if it is disjoint from another.
+
+        The quorum consists of the device itself and all devices that it has asked since its last
+        entry.
+        """
         if not self.asked_voters and not self.coteries:
             return  # No Request was seen, so the requests may travel inside other messages.
         device = event.device
@@ -91,13 +99,13 @@ class IntersectingCoteries(VotingProperty):
         return about.missing(device, "Request")
 
     def not_judged(self) -> str:
-        """Return why there were no two quorums to compare, or an empty string if there were."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if len(self.coteries) == 1:
             return "only one device has entered"
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Return how many quorums were compared."""
+        """Return a summary of what was checked, such as "the quorums of 4 of 9 devices"."""
         return f"the quorums of {len(self.coteries)} of {self.number_of_devices} devices"
 
 
@@ -134,7 +142,7 @@ class OldestFirst(VotingProperty):
         self._vote_count = 0
 
     def looked_at(self) -> str:
-        """Return how many votes were checked."""
+        """Return a summary of what was checked, such as "12 votes"."""
         return words.plural(self._vote_count, "vote")
 
     def on_leave(self, event: Event) -> None:
@@ -144,12 +152,15 @@ class OldestFirst(VotingProperty):
     def on_receive(self, event: Event) -> None:
         """Note that a request or a release has arrived at a voter."""
         if event.envelope.is_a("Request"):
-            self._open_request(event)
+            self._record_request(event)
         elif event.envelope.is_a("Release"):
             self._close_served_requests(event.device, event.envelope.sender)
 
-    def _open_request(self, receipt: Event) -> None:
-        """Add a received request to the voter's open ones, unless it is a second copy."""
+    def _record_request(self, receipt: Event) -> None:
+        """Record a received `Request` as open at its voter, unless it is a duplicate or outdated.
+
+        The request is also marked as a fresh arrival, which the voter need not have handled yet.
+        """
         voter = receipt.device
         requester = receipt.envelope.sender
         timestamp = receipt.envelope.required("timestamp")
@@ -164,9 +175,9 @@ class OldestFirst(VotingProperty):
         self.fresh_arrivals.add((voter, StampedRequest(timestamp, requester)))
 
     def _close_served_requests(self, voter: int, requester: int) -> None:
-        """Handle a Release at a voter: forget the requests for which `requester` has been inside.
+        """Handle a `Release` from `requester`: drop its served requests from the voter's queue.
 
-        A newer request of the same device may have overtaken the Release, and has to stay open.
+        A newer request of the same device may have overtaken the `Release`, and has to stay open.
         """
         queue = self.open_requests.setdefault(voter, {})
         served_timestamp = self.served_timestamps.get(requester, _NO_TIME)

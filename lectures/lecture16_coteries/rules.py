@@ -48,13 +48,14 @@ class _TemplateRules(Property):
             self._kinds_by_class[envelope.cls] = _find_kind(envelope)
         kind = self._kinds_by_class[envelope.cls]
         has_number = type(envelope.fields.get("number")) is int
-        if kind and has_number == self.is_numbered and _TEMPLATE_FIELDS.issuperset(envelope.fields):
+        has_expected_numbering = has_number == self.is_numbered
+        if kind and has_expected_numbering and _TEMPLATE_FIELDS.issuperset(envelope.fields):
             return kind
         self.follows_template = False
         return ""
 
     def not_judged(self) -> str:
-        """Return why the run had nothing to check, or an empty string if it had."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if not self.follows_template:
             return "the program uses its own messages, fields or numbering"
         if self._checked_count == 0:
@@ -62,7 +63,7 @@ class _TemplateRules(Property):
         return ""
 
     def looked_at(self) -> str:
-        """Return how many messages were checked."""
+        """Return a summary of what was checked, such as "40 messages"."""
         return words.plural(self._checked_count, "message")
 
 
@@ -130,7 +131,8 @@ class VoteRules(_TemplateRules):
         kind = self._classify_first_copy(event)
         receiver = event.device
         sender = event.envelope.sender
-        # Searches tell a counter of 0 from a missing one, so any message creates these counters.
+        # A search would treat a missing counter and a counter of 0 as two different states, so
+        # every message creates both counters.
         self.open_requests.setdefault((receiver, sender), 0)
         self.lent_votes.setdefault(receiver, 0)
         if kind == "Request":
@@ -146,7 +148,7 @@ class VoteRules(_TemplateRules):
             self.lent_votes[receiver] -= 1
 
     def on_send(self, event: Event) -> None:
-        """Report a Yes or a Relinquish that no message has allowed."""
+        """Check that a sent Yes answers a Request, and that a Relinquish answers an Inquire."""
         kind = self._classify_first_copy(event)
         if not kind:
             return
@@ -196,9 +198,11 @@ class VoteRules(_TemplateRules):
                     self._report(action, "the rule for Yes: the whole quorum must vote", event)
 
     def _report(self, action: str, rule: str, *events: Event) -> None:
-        """Report that a device breaks a rule with the last of `events`, which `action` describes.
+        """Report that a device has broken a rule in the last of `events`.
 
-        The last duplicate that the device has received is shown too, since it is a likely cause.
+        `action` is a verb phrase such as "enters without a vote", and `rule` is the text of the
+        rule. The report also shows the last duplicate message that the device has received, since
+        that is a likely cause.
         """
         offense = events[-1]
         evidence = list(events)
@@ -272,7 +276,7 @@ class ChannelRules(_TemplateRules):
         self._first_ack_receipts: dict[_ChannelKey, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Note an acknowledgment, or compare a message with the others that have its number."""
+        """Record that an acknowledgment is sent, or check the number of any other message."""
         kind = self._classify_message(event)
         if kind == "Received":
             self._note_ack(_identify_acknowledged_message(event.envelope))
@@ -280,9 +284,12 @@ class ChannelRules(_TemplateRules):
             self._check_send(event)
 
     def _note_ack(self, key: _ChannelKey) -> None:
-        """Record that the receiver of a message has sent an acknowledgment for it."""
+        """Record that the receiver of the message `key` has sent an acknowledgment for it.
+
+        If no received copy was waiting for an acknowledgment, the program uses a protocol of its
+        own, and checking stops.
+        """
         if self._owed_acks[key] <= 0:
-            # It answers no copy, so this program gives its acknowledgments another meaning.
             self.follows_template = False
         self._owed_acks[key] -= 1
         self._receipts_since_ack.pop(key, None)
@@ -294,7 +301,8 @@ class ChannelRules(_TemplateRules):
         key = _identify_message(send.envelope)
         first_send = self._first_sends.setdefault(key, send)
         if not _is_same_message(first_send.envelope, send.envelope):
-            # Only an acknowledgment shows that the program identifies messages by number alone.
+            # Until the first acknowledgment, the program may still turn out to identify its
+            # messages by more than their number. Reusing a number would then be harmless.
             if self._acknowledged_keys:
                 self.violated(
                     f"device {key.sender} sends device {key.receiver} two messages with number "
@@ -306,7 +314,9 @@ class ChannelRules(_TemplateRules):
             return
 
         ack = self._first_ack_receipts.get(key)
-        if ack is not None and send.time - ack.time > _MAX_RESEND_LAG and not self.has_own_clocks:
+        if ack is None or self.has_own_clocks:  # Times are comparable only on a shared clock.
+            return
+        if send.time - ack.time > _MAX_RESEND_LAG:
             self.violated(
                 f"device {key.sender} sends number {key.number} to device {key.receiver} again, "
                 "although it was acknowledged (rule 2: resend only until it is acknowledged)",
@@ -316,7 +326,7 @@ class ChannelRules(_TemplateRules):
             )
 
     def on_receive(self, event: Event) -> None:
-        """Note an acknowledgment that arrives, or check that further copies get one too."""
+        """Record the arrival of an acknowledgment, or check the receipt of any other message."""
         kind = self._classify_message(event)
         if kind == "Received":
             key = _identify_acknowledged_message(event.envelope)

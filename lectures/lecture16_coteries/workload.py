@@ -6,7 +6,11 @@ from emulators.api.lectures import ClientRequest, Workload, live, peek
 
 
 def _ask_to_enter(device: Any) -> None:
-    """Call the method `ask` through the class, because it is muted on the device itself."""
+    """Make a device ask to enter the critical section, on the user's behalf.
+
+    `_stop_asking` has disabled `device.ask` on the instance, so the method is called through the
+    class.
+    """
     type(device).ask(device)
 
 

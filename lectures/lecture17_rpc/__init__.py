@@ -36,14 +36,14 @@ def _load_properties() -> Sequence[Declared]:
 
 
 def _load_forgetful_properties() -> Sequence[Declared]:
-    """Return the stricter `client_rules` of task 3, in which a client also has to send `Done`."""
+    """Import and return the properties for task 3, where a client must also send `Done`."""
     from lectures.lecture17_rpc.call_rules import PoliteClientRules
 
     return [PoliteClientRules]
 
 
 def _load_replication_properties() -> Sequence[Declared]:
-    """Return the properties that task 4 adds, and its own version of `in_time`."""
+    """Import and return the additional properties for primary-backup replication (task 4)."""
     from lectures.lecture17_rpc import agreement, deadlines, replica_rules, view_rules
 
     return [
@@ -55,6 +55,7 @@ def _load_replication_properties() -> Sequence[Declared]:
 
 
 def _load_workload() -> Workload:
+    """Return the workload for live runs. It is imported late, since few commands need it."""
     from lectures.lecture17_rpc.workload import WORKLOAD
 
     return WORKLOAD

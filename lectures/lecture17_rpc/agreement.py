@@ -92,6 +92,7 @@ class BackupAgrees(NumberedCallProperty):
     def _report_disagreement(
         self, operation: Operation, reply: Event, backup_execution: Event
     ) -> None:
+        """Report that the primary's `reply` has a different result than its backup has logged."""
         primary = reply.device
         backup = backup_execution.device
         log_line = str(backup_execution.subject)
@@ -109,5 +110,5 @@ class BackupAgrees(NumberedCallProperty):
         )
 
     def looked_at(self) -> str:
-        """Return how many replies were compared."""
+        """Return a summary of what was checked, such as "3 compared"."""
         return f"{self._comparison_count:,} compared"

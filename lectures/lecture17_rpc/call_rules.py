@@ -54,7 +54,11 @@ class ClientRules(NumberedCallProperty):
             self._last_requests[client] = event
 
     def _check_request(self, client: int, send: Event) -> None:
-        """Report a request whose operation or number does not fit the client's open call."""
+        """Report a request whose operation or number does not fit the client's open call.
+
+        A request must carry the operation of the open call. Its number must follow that of the
+        previous call, and must stay the same in every retry.
+        """
         number = send.envelope.field("number")
         operation = send.envelope.field("operation")
         previous_call = self.previous_calls.get(client)
@@ -86,15 +90,20 @@ class ClientRules(NumberedCallProperty):
                 self._last_replies[client] = event
 
     def on_respond(self, event: Event) -> None:
-        """Report a call that returns a result from nowhere, or never had a number of its own."""
+        """Check a call that returns.
+
+        It must have sent a request with a new number, and must return the result of a `Reply` with
+        that number.
+        """
         client = event.device
         if client in self.call_numbers:
             # A message of the student's own class may have carried the result instead of a Reply.
             is_from_reply = repr(event.subject) in self.received_results[client]
             if not is_from_reply and client not in self.clients_with_custom_message:
                 self._report_result(client, event)
-        # The client has sent only the request of its previous call, so that was no late retry.
         elif client in self.repeating_clients:
+            # All requests during this call had the previous call's number and operation. So they
+            # were not late retries: the client has reused that number.
             problem = f"gives two calls the number {self.previous_calls[client].number}"
             request = self._last_requests.pop(client)  # Otherwise, the report would show it twice.
             self._report_send(problem, _NEXT_NUMBER_RULE, request, field="number")
@@ -132,7 +141,11 @@ class ClientRules(NumberedCallProperty):
 
 
 def _may_follow(number: object, previous_number: object) -> bool:
-    """Return whether a call may have `number`: a higher integer, or else any different value."""
+    """Return whether `number` is valid for the call after the one with `previous_number`.
+
+    Integers must increase. Students may also number their calls with other values, which only have
+    to differ.
+    """
     if isinstance(number, int) and isinstance(previous_number, int):
         return number > previous_number
     return number != previous_number
@@ -167,7 +180,11 @@ class PoliteClientRules(ClientRules):
         super().on_send(event)
 
     def _is_premature(self, done: Event) -> bool:
-        """Return whether a client sends `Done` for a call whose result it cannot have yet."""
+        """Return whether a client sends `Done` for a call whose result it cannot have yet.
+
+        A client that has received a message of a student-defined class is given the benefit of the
+        doubt, because that message may have carried the result.
+        """
         if done.device in self.clients_with_custom_message:
             return False
         return self.is_for_unanswered_call(done.device, done)
@@ -241,7 +258,11 @@ class ServerRules(NumberedCallProperty):
             self._first_replies.setdefault(receiver, event)
 
     def _check_reply(self, client: int, reply: Event) -> None:
-        """Report a result that differs from an earlier one for the call, or was never computed."""
+        """Check the result in a reply to a client's open call.
+
+        The result must equal that of any earlier reply to the same call, and a server must have
+        logged an execution with this result during the call.
+        """
         operation = self.open_calls[client]
         result = reply.envelope.field("result")
         first_result = self.first_results.setdefault(client, repr(result))
@@ -259,8 +280,11 @@ class ServerRules(NumberedCallProperty):
         has received for that call.
         """
         client = reply.envelope.destination
-        tables = (self._first_replies, self._last_requests)
-        earlier_events = [table[client] for table in tables if client in table]
+        earlier_events = []
+        if client in self._first_replies:
+            earlier_events.append(self._first_replies[client])
+        if client in self._last_requests:
+            earlier_events.append(self._last_requests[client])
         result = words.format_value(reply.envelope.field("result"), RESULT_WIDTH)
         self.violated(
             f"device {reply.device} replies {result} to {self.open_calls[client]} "

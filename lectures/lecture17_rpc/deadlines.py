@@ -118,7 +118,11 @@ class DeadlineProperty(NumberedCallProperty):
         super().on_crash(event)
 
     def on_pause(self, event: Event) -> None:
-        """Exempt a device for good, because its timing has been disturbed or it cannot go on."""
+        """Stop setting deadlines for a device, for the rest of the run.
+
+        This also handles forced timeouts, unfinished code and exceptions. After any of these, a
+        delay would not show that the program breaks a rule about time.
+        """
         self._cancel_deadlines_involving(event.device)
         self._exempt_devices.add(event.device)
 
@@ -149,7 +153,7 @@ class DeadlineProperty(NumberedCallProperty):
             self._report_missed_duty(earliest_key, deadline.trigger, now)
 
     def _report_missed_duty(self, key: _DutyKey, trigger: Event, now: int) -> None:
-        """Report that a device has not done its duty between the event `trigger` and now."""
+        """Report that a device has not sent or returned what it owed since the event `trigger`."""
         duty, device, receiver = key
         if trigger.kind == "receive":
             subjects = [about.ignored(trigger)]
@@ -169,7 +173,7 @@ class DeadlineProperty(NumberedCallProperty):
         self.check_deadlines(run.time)
 
     def not_judged(self) -> str:
-        """Return why there was nothing to check, such as clocks that make deadlines meaningless."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if self.has_own_clocks:
             return "each device has its own clock"
         return super().not_judged()
@@ -231,7 +235,11 @@ class ReplicasInTime(DeadlineProperty):
         """By replica, when it last received a request or a view that its backup needs to know."""
 
     def on_send(self, event: Event) -> None:
-        """Note that a device has sent a message that was due, and expect the next one."""
+        """Update the sender's deadlines: a message fulfills one duty, and may start the next.
+
+        For example, each ping starts the time for the next ping, and a client's request starts the
+        time for its retry.
+        """
         self.check_deadlines(event.time)
         device = event.device
         kind = classify_with_replicas(event.envelope)

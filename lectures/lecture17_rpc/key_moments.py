@@ -51,7 +51,10 @@ class RpcMoments(KeyMoments):
         self._last_ping_times: dict[int, float] = {}  # by replica
 
     def read(self, device: object) -> int | None:
-        """Return the primary in a device's view. A `Turn` has that in `before` and `after`."""
+        """Return the index of the primary in a device's view, or None if it has no valid view.
+
+        The values at the start and the end of a turn become `Turn.before` and `Turn.after`.
+        """
         view = peek_view(device)
         return None if view is None else peek.whole(view.primary)
 
@@ -68,7 +71,11 @@ class RpcMoments(KeyMoments):
             yield from self._describe_new_primary(turn)
 
     def _track_event(self, event: Event, actor: int) -> None:
-        """Note a new call, a request for it, or a ping. `actor` is the device whose turn it is."""
+        """Update the records of calls, requests and pings with one event of the device `actor`.
+
+        Each request is mapped to its call by its serial number, and a duplicate inherits the call
+        of its original.
+        """
         if event.kind == "invoke":
             self._call_counts[actor] += 1
         elif event.kind == "send" and event.envelope.is_a(*_REQUEST_CLASSES):
@@ -98,17 +105,21 @@ class RpcMoments(KeyMoments):
         old_primary = turn.before
         new_primary = turn.after
         announcements = turn.sent("ViewIs")
-        if None in (old_primary, new_primary) or old_primary == new_primary or not announcements:
+        is_replaced = None not in (old_primary, new_primary) and old_primary != new_primary
+        if not is_replaced or not announcements:
             return
         if any(ping.envelope.sender == old_primary for ping in turn.received("Ping")):
-            return  # Silence cannot be the reason.
+            return  # The old primary has just pinged, so it was not replaced for being silent.
         silence = turn.last.seconds - self._last_ping_times.get(old_primary, 0.0)
         reason = f"no ping from device {old_primary} for {silence:.1f} s"
         yield announcements[-1], f"device {new_primary} becomes the primary: {reason}"
 
 
 def _describe_duplicate(receipt: Event, reaction: Sequence[Event]) -> _Captions:
-    """Yield a caption that says whether a server executes, answers or ignores a duplicate."""
+    """Yield a caption that says whether a server executes, answers or ignores a duplicate.
+
+    `reaction` has the events of the server between this receipt and its next one.
+    """
     number = peek.whole(receipt.envelope.field("number"))
     request = "the call" if number is None else f"request #{number}"
     opening = f"{request} is a duplicate"

@@ -37,6 +37,7 @@ def collect_memory(server: StoreServer) -> _Memory:
     The strings that clients have stored are left out, since they are supposed to grow.
     """
     attributes: dict[str, Any] = {}
+    # Start with the class attributes of the student's classes, which instance attributes override.
     for cls in reversed(type(server).__mro__):
         if cls not in StoreServer.__mro__:
             attributes.update(vars(cls))
@@ -50,7 +51,11 @@ def collect_memory(server: StoreServer) -> _Memory:
 
 
 def _flatten(root: object) -> Iterator[Any]:
-    """Yield each scalar in an object at any depth, and the class of each other object in it."""
+    """Yield every value that is reachable from `root`, so that the values can be counted.
+
+    A scalar is yielded itself. A container or another object is represented by its class, and is
+    visited only once, even if there are cycles.
+    """
     pending = [root]
     seen_ids = set()
     while pending:
@@ -64,7 +69,10 @@ def _flatten(root: object) -> Iterator[Any]:
 
 
 def _list_children(value: Any) -> list[Any]:
-    """Return the items or attributes of a value. Code and parts of the framework have none."""
+    """Return the items or attributes of a value.
+
+    Functions, modules, devices and the medium count as empty, since they are not the server's data.
+    """
     if isinstance(value, Mapping):
         return [*value.keys(), *value.values()]
     if isinstance(value, (list, tuple, set, frozenset, deque)):
@@ -88,7 +96,7 @@ class _MemorySample(NamedTuple):
     memory: _Memory
 
     def measure(self, attribute: str) -> int:
-        """Return the number of values in an attribute, which is 0 if it did not exist."""
+        """Return the number of values in an attribute, or 0 if the server lacked that attribute."""
         return _count_values(self.memory.get(attribute, []))
 
     def measure_total(self) -> int:
@@ -124,14 +132,17 @@ class BoundedMemory(Property):
         """Sample the server's memory whenever the number of answers has doubled."""
         self._answer_count += 1
         is_power_of_two = self._answer_count.bit_count() == 1
-        # Any earlier, a leak of one value per answer would hide in the allowed growth.
+        # With fewer answers, a leak of one value per answer would stay within the allowed growth.
         is_late_enough = self._answer_count > self._allowed_growth
         if is_power_of_two and is_late_enough and SERVER in self.device:
             memory = collect_memory(self.device[SERVER])
             self._samples.append(_MemorySample(self._answer_count, event, memory))
 
     def end(self, run: RunView) -> None:
-        """Report too much growth between the last two samples, in the attribute that grew most."""
+        """Report a server whose memory has grown too much between the last two samples.
+
+        The report names the attribute that has grown most.
+        """
         if len(self._samples) < 2:
             return
         earlier, later = self._samples[-2:]
@@ -155,7 +166,11 @@ class BoundedMemory(Property):
         )
 
     def not_judged(self) -> str:
-        """Return why there was nothing to check: too few calls, or a server with hidden state."""
+        """Return why the run had nothing to check, or an empty string if it was checked.
+
+        The check needs enough answers for two samples, and a server that keeps its state in
+        attributes.
+        """
         if len(self._samples) < 2:
             # The first sample is taken at the lowest power of two above the allowed growth.
             first_sample_at = 2 ** self._allowed_growth.bit_length()
@@ -164,7 +179,7 @@ class BoundedMemory(Property):
         return _NO_VISIBLE_STATE if earlier.memory == later.memory else ""
 
     def looked_at(self) -> str:
-        """Return the size of the server's memory in the last two samples."""
+        """Return a summary of the last two samples, each as in "40 values after 64 answers"."""
         return ", ".join(
             f"{sample.measure_total()} values after {sample.answer_count} answers"
             for sample in self._samples[-2:]
@@ -201,7 +216,11 @@ class AnswersForgotten(Property):
         self._has_memory_changed = False
 
     def on_invoke(self, event: Event) -> None:
-        """Note a client and the word that it writes, and the server's memory before any call."""
+        """Start to follow a call. At the first call of the run, also record the server's memory.
+
+        The call's argument is a single word that the server may keep as part of a request. So it
+        must not be mistaken for a stored answer later.
+        """
         is_first_call = not self._latest_results
         if is_first_call and SERVER in self.device:
             self._initial_memory = collect_memory(self.device[SERVER])
@@ -240,7 +259,11 @@ class AnswersForgotten(Property):
         self._running_clients.discard(event.device)
 
     def end(self, run: RunView) -> None:
-        """Report an attribute of the server that holds an answer that it should have forgotten."""
+        """Report an attribute of the server that holds an answer that it should have forgotten.
+
+        The server may keep a string that is still a value in its store, and an answer whose
+        acknowledgment has not arrived. Nothing is checked unless all clients have terminated.
+        """
         self._is_run_complete = not self._running_clients and SERVER in self.device
         if not self._is_run_complete:
             return
@@ -253,11 +276,11 @@ class AnswersForgotten(Property):
                     self._report_kept_answer(attribute, self._responses_by_answer[value])
 
     def _list_unacknowledged_answers(self) -> list[Any]:
-        """Return the answers that the server may still keep, as their acknowledgment may be lost.
+        """Return the answers that the server may keep because no acknowledgment has arrived.
 
-        These are the results of a client's last call, if a message that the client sent after that
-        call has not arrived. One call can have several results, because a get may be executed again
-        for each duplicate.
+        If a client sent a message after its last call, and that message was not delivered, the
+        results of that call are included. One call can have several results, because a get may be
+        executed again for each duplicate.
         """
         answers = []
         for client, response in self._last_responses.items():
@@ -299,7 +322,7 @@ class AnswersForgotten(Property):
         )
 
     def not_judged(self) -> str:
-        """Return why there was nothing to check, such as a client that is still running."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if not self._is_run_complete:
             return "a client has not terminated, or the server has crashed"
         if not self._has_memory_changed:
@@ -307,5 +330,5 @@ class AnswersForgotten(Property):
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Return how many answers the server's memory was searched for."""
+        """Return a summary of what was checked, such as "5 with more than one word"."""
         return f"{len(self._responses_by_answer):,} with more than one word"

@@ -44,16 +44,19 @@ def _lay_out_devices(devices: Sequence[object]) -> list[tuple[float, float]]:
 
 
 def _list_partners(device: object) -> list[int]:
-    """Return the devices that a device is linked to: the server, and a primary's backup."""
+    """Return the devices to which the picture links a device.
+
+    Every device is linked to the server, and a primary is also linked to its backup.
+    """
     view = peek_view(device)
     if view is None or view.primary != peek.index(device):
         return [_SERVER]
-    # A primary without a backup is linked only to the server.
+    # Without a backup, the server is listed twice, which draws no additional link.
     return [_SERVER, view.backup or _SERVER]
 
 
 def _annotate_device(device: object) -> dict[str, Any]:
-    """Show a client's call, a server's strings, or the view that the view server has chosen."""
+    """Return a device's annotations: a client's call, a store's strings, or the current view."""
     kind = _classify_device(device)
     if kind == _CLIENT:
         return _annotate_client(device)
@@ -66,7 +69,10 @@ def _annotate_device(device: object) -> dict[str, Any]:
 
 
 def _annotate_client(client: object) -> dict[str, Any]:
-    """Show a client's last call, in bold while it waits for the result."""
+    """Return annotations that show a client's last call, in bold while it is pending.
+
+    A client marks a pending call with a trailing ellipsis in `last_call`.
+    """
     last_call = str(peek.attribute(client, "last_call"))
     return {
         "name": f"client {peek.index(client)}",
@@ -76,7 +82,7 @@ def _annotate_client(client: object) -> dict[str, Any]:
 
 
 def _annotate_store(server: object) -> dict[str, Any]:
-    """Show a server's non-empty strings. For a replica, add its view and its role in that view."""
+    """Return annotations with a server's non-empty strings, and a replica's view and role."""
     index = peek.index(server)
     store = peek.attribute(server, "store", dict) or {}
     strings = {key: text for key, text in store.items() if text}

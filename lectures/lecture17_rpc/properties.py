@@ -63,7 +63,7 @@ class CallProperty(Property):
         return device in self._invocations
 
     def looked_at(self) -> str:
-        """Return how many calls have returned."""
+        """Return a summary of what was checked, such as "5 answered"."""
         return f"{self._answer_count:,} answered"
 
 
@@ -85,7 +85,10 @@ class OwnAnswers(CallProperty):
         self._last_receipts.pop(event.device, None)
 
     def on_log(self, event: Event) -> None:
-        """Note a line that a server logs. A client cannot vouch for a result by logging it."""
+        """Add a line that a server logs to the evidence for every open call.
+
+        Lines from clients are ignored, so that a client cannot fake an execution by logging it.
+        """
         if self.is_client(event.device):
             return
         for client in self.open_calls:
@@ -190,7 +193,7 @@ class AtMostOnce(Property):
         self._last_executions[write] = event
 
     def looked_at(self) -> str:
-        """Return how many different puts and appends were executed."""
+        """Return a summary of what was checked, such as "5 executed"."""
         return f"{len(self.executed_writes):,} executed"
 
 
@@ -234,14 +237,14 @@ class AllAnswered(CallProperty):
         self.open_calls.pop(event.device, None)
 
     def _is_left_partitioned(self) -> bool:
-        """Return whether the user has left a partition in place that may keep a call waiting."""
+        """Return whether a live run has ended during a partition, with a call still open."""
         return self._is_live_run and self._partition_count > 0 and bool(self.open_calls)
 
     def end(self, run: RunView) -> None:
         """Report the call that has been open the longest."""
         if not self.open_calls or self._is_left_partitioned():
             return
-        client = next(iter(self.open_calls))
+        client = next(iter(self.open_calls))  # The dictionary has the oldest call first.
         sends = self._sends[client]
         subjects = []
         if request := _find_unanswered_request(sends, run):
@@ -257,7 +260,7 @@ class AllAnswered(CallProperty):
         )
 
     def not_judged(self) -> str:
-        """Return why there was nothing to check, such as a partition that never healed."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if self._is_left_partitioned():
             return "the run ends during a partition"
         return super().not_judged()
@@ -296,7 +299,10 @@ class NoFlood(CallProperty):
             self._requests[event.device].clear()
 
     def on_timeout(self, event: Event) -> None:
-        """Allow one more request, because a timeout has been made to expire early."""
+        """Allow one more request, because a timeout has been made to expire early.
+
+        The extra request is allowed by removing an earlier request from the client's count.
+        """
         if requests := self._requests.get(event.device):
             requests.pop(0)
 
@@ -308,7 +314,8 @@ class NoFlood(CallProperty):
         requests = self._requests.setdefault(client, [])
         requests.append(event)
         duration = seconds(event.time - self._invocations[client].time)
-        if len(requests) > _FREE_REQUESTS + duration / SHORTEST_TIMEOUT:
+        max_requests = _FREE_REQUESTS + duration / SHORTEST_TIMEOUT
+        if len(requests) > max_requests:
             self.violated(
                 f"device {client} sends {len(requests)} requests within {duration:.2f} s\n"
                 "  rule 3: a request is resent only after a timeout of at least 0.25 s",
@@ -317,5 +324,5 @@ class NoFlood(CallProperty):
             )
 
     def looked_at(self) -> str:
-        """Return how many of the clients have sent a request."""
+        """Return a summary of what was checked, such as "the requests of 2 of 3 clients"."""
         return f"the requests of {len(self._requests)} of {len(self._invocations)} clients"

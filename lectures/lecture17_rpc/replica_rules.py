@@ -62,11 +62,11 @@ class _CallProgress:
 
     @property
     def arrival_time(self) -> int:
-        """The time before which no replica can have known of the call."""
+        """The time at which a replica first received a request for the call, or 0 if none has."""
         return 0 if self.first_request is None else self.first_request.time
 
     def find_execution(self, replica: int, result: object) -> Event | None:
-        """Return the first event in which a replica has executed the call with this result."""
+        """Return the first event in which a replica executed the call with `result`, or None."""
         line = execution(self.operation, result)
         for event in self.log_events:
             if event.device == replica and event.subject == line:
@@ -74,7 +74,7 @@ class _CallProgress:
         return None
 
     def find_last_execution(self, replica: int) -> Event | None:
-        """Return the last event in which a replica has executed the call, with any result."""
+        """Return the last event in which a replica executed the call with any result, or None."""
         prefix = format_execution_prefix(self.operation)
         executions = [
             event
@@ -127,7 +127,10 @@ class ReplicaRules(NumberedCallProperty):
         return self._list_views_since(self._entered_views[replica])
 
     def _get_acknowledged_time(self, primary: int, backup: int) -> int:
-        """Return when a primary sent the newest message that its backup may have acknowledged."""
+        """Return when a primary sent the newest message that its backup may have acknowledged.
+
+        The result is `_NEVER` if the backup has not acknowledged anything.
+        """
         return self._acknowledged_updates.get((primary, backup), _NEVER)
 
     # -- following the run
@@ -206,7 +209,11 @@ class ReplicaRules(NumberedCallProperty):
             self._acknowledged_by_message[device, receiver, event.envelope.sent] = update_time
 
     def _note_announcement(self, send: Event) -> None:
-        """Note the view that the view server sends. Any other message may hide a view."""
+        """Record the view in a message that the view server sends.
+
+        A message other than `ViewIs` may announce a view in the student's own format. The list of
+        views is then marked as incomplete.
+        """
         if view := read_view(send.envelope):
             self._announcements.setdefault(view, send)
         else:
@@ -225,7 +232,7 @@ class ReplicaRules(NumberedCallProperty):
         entered_number = self._entered_views[replica]
         if entered_number <= FIRST_VIEW.number and confirmed_number in (0, FIRST_VIEW.number):
             return  # The first view needs no confirmation.
-        view, announcement = next(reversed(self._announcements.items()))
+        view, announcement = next(reversed(self._announcements.items()))  # the latest view
         if view.primary != replica or announcement is None:
             return
 
@@ -290,10 +297,14 @@ class ReplicaRules(NumberedCallProperty):
             return
 
         # For each backup, when the primary sent the newest message that it has acknowledged.
-        times = {backup: self._get_acknowledged_time(primary, backup) for backup in backups}
-        if max(times.values()) >= primary_execution.time:
+        acknowledged_times = {
+            backup: self._get_acknowledged_time(primary, backup) for backup in backups
+        }
+        if max(acknowledged_times.values()) >= primary_execution.time:
             return  # The result may have been a part of the state that a backup has acknowledged.
-        responsive_backups = [backup for backup in backups if times[backup] >= call.arrival_time]
+        responsive_backups = [
+            backup for backup in backups if acknowledged_times[backup] >= call.arrival_time
+        ]
         if not responsive_backups:
             self._report_early_reply(call, reply, backups[0], "acknowledged")
             return
@@ -314,7 +325,10 @@ class ReplicaRules(NumberedCallProperty):
     def _report_early_reply(
         self, call: _CallProgress, reply: Event, backup: int, missing_step: str
     ) -> None:
-        """Report a reply before the backup has "acknowledged" or "executed" the call."""
+        """Report that the primary has replied before its backup has done its part.
+
+        `missing_step` says what the backup has not done yet: "acknowledged" or "executed".
+        """
         problem = f"{_describe_reply(call, reply)} before device {backup} has {missing_step} it"
         context = [call.first_request, self._last_receipts.get(reply.device)]
         self._report(problem, _BACKUP_FIRST_RULE, reply, context)
@@ -322,6 +336,7 @@ class ReplicaRules(NumberedCallProperty):
     def _report_different_results(
         self, call: _CallProgress, reply: Event, primary_execution: Event, backup_execution: Event
     ) -> None:
+        """Report that the primary and its backup have executed a call with different results."""
         replicas = (backup_execution.device, reply.device)
         log_line = str(backup_execution.subject)
         self.violated(
@@ -341,9 +356,11 @@ class ReplicaRules(NumberedCallProperty):
         context: Sequence[Event | None],
         wrong_field: str = "",
     ) -> None:
-        """Report a message that breaks a rule, unless views that are unknown might justify it.
+        """Report that the message in `send` breaks a rule.
 
-        `context` has the earlier events to show with it, or None for those that never happened.
+        Nothing is reported if some views could not be recognized, since one of them might justify
+        the message. `context` has earlier events to show, and any None in it is skipped.
+        `wrong_field` names the field of the message to blame.
         """
         if not self._knows_all_views:
             return
@@ -357,7 +374,7 @@ class ReplicaRules(NumberedCallProperty):
         )
 
     def not_judged(self) -> str:
-        """Return why there was nothing to check, such as views that cannot be recognized."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if not self._knows_all_views:
             return "the view server sends messages other than ViewIs"
         return super().not_judged()
@@ -378,7 +395,11 @@ class BackupFirst(ReplicaRules):
         context: Sequence[Event | None],
         wrong_field: str = "",
     ) -> None:
-        """Report a broken rule only if the primary has not waited for its backup."""
+        """Report a violation only if the primary has failed to wait for its backup.
+
+        This filters the reports of the base class. A wrong result is reported there under the same
+        rule as an early reply, so `wrong_field` has to tell the two apart.
+        """
         is_about_waiting = rule in (_TRANSFER_RULE, _BACKUP_FIRST_RULE) and wrong_field != "result"
         if is_about_waiting:
             super()._report(problem, rule, send, context, wrong_field)

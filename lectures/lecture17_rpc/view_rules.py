@@ -66,7 +66,7 @@ class ViewRules(ViewProperty):
         self._is_exempt = False
 
     def on_pause(self, event: Event) -> None:
-        """Exempt the view server for good if its timing has been disturbed."""
+        """Stop checking the view server for the rest of the run, once its timing is disturbed."""
         if event.device == SERVER:
             self._is_exempt = True
 
@@ -174,10 +174,11 @@ class ViewRules(ViewProperty):
             self._report(change, view.backup, _NEW_BACKUP_RULE, event)
 
     def _may_be_silent(self, replica: int, now: float) -> bool:
-        """Return whether the view server may have taken a replica for silent since its last ViewIs.
+        """Return whether the view server was entitled to treat a replica as silent.
 
-        The replica may be silent now. Or a ping may have ended its silence so recently that the
-        view server had already chosen the new view, and only announces it now.
+        That is so if the replica has not pinged for long enough. It is also so if a ping has ended
+        a silence only recently, because the view server may have chosen the new view before that
+        ping, and announce it only now.
         """
         if now - self._last_ping_times[replica] >= SHORTEST_SILENCE:
             return True
@@ -194,7 +195,10 @@ class ViewRules(ViewProperty):
         return self._last_announcement_time - self._last_ping_times[replica] > LONGEST_SILENCE
 
     def _report(self, problem: str, replica: int, rule: str, announcement: Event) -> None:
-        """Report a `ViewIs` that breaks a rule, given how long ago `replica` has pinged."""
+        """Report a `ViewIs` that breaks a rule about `replica`.
+
+        The report says how long ago that replica last pinged, and whether it thus counts as silent.
+        """
         silence = self._read_server_clock(announcement) - self._last_ping_times[replica]
         status = "is silent" if silence > _LONGEST_TIMEOUT else "is not silent"
         subjects = [about.message(announcement, "view")]

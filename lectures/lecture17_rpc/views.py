@@ -35,7 +35,10 @@ class ViewProperty(Property):
             self.is_confirmed = False
 
     def handle_new_view(self, view: View, event: Event) -> None:
-        """Override this to see the first `ViewIs` with a view. `self.view` is still the old one."""
+        """Override this to check a new view when it is first announced, in the send `event`.
+
+        During the call, `self.view` is still the previous view.
+        """
 
     def on_receive(self, event: Event) -> None:
         """Note that the primary confirms its view."""
@@ -95,8 +98,9 @@ class SafeViews(ViewProperty):
         return ""
 
     def looked_at(self) -> str:
-        """Return how many views there were, including the first."""
-        return f"{len(self._announcements) + 1} views"
+        """Return a summary of what was checked, such as "3 views"."""
+        view_count = len(self._announcements) + 1  # The first view is never announced.
+        return f"{view_count} views"
 
 
 class _ReplyWithCause(NamedTuple):
@@ -138,7 +142,11 @@ class OnePrimary(ViewProperty, CallProperty):
         self.received_replies[event.device] = set()
 
     def on_send(self, event: Event) -> None:
-        """Note a reply. The first reply of a primary in its view makes that view the active one."""
+        """Record a reply, and update `active_view`, the latest view in which a primary replied.
+
+        The last message that the replica had received is stored with the reply, as its likely
+        cause.
+        """
         super().on_send(event)
         if not event.envelope.is_a("Reply"):
             return
@@ -164,7 +172,7 @@ class OnePrimary(ViewProperty, CallProperty):
             self._last_receipts[device] = event
 
     def on_respond(self, event: Event) -> None:
-        """Report a call that returns a result that only replaced primaries have sent."""
+        """Report a call whose result came only from primaries that had already been replaced."""
         client = event.device
         if client in self.open_calls:
             replies = self.received_replies[client]
@@ -248,7 +256,10 @@ class AnsweredUnlessStuck(ViewProperty, AllAnswered):
             super().end(run)
 
     def not_judged(self) -> str:
-        """Return why there was nothing to check, such as a primary that cannot be replaced."""
+        """Return why the run had nothing to check, or an empty string if it was checked.
+
+        A run is not checked if the primary has crashed and the rules allow no replacement.
+        """
         if self._is_stuck():
             return f"the primary of view {self.view.number} has crashed, and nobody can take over"
         return super().not_judged()

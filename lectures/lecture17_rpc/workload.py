@@ -12,11 +12,15 @@ _CLIENT_CLASSES = ("StoreClient",)
 
 
 def _perform_operation(name: str, client: StoreClient, key: str, word: str | None = None) -> None:
+    """Let a client perform the operation `name`, which is "get", "put" or "append"."""
     client.perform(name, key, word)
 
 
 def _explain_unknown_key(client: StoreClient, key: str, word: str = "") -> str:
-    """Return why a request with this key is refused, or an empty string if the store has it."""
+    """Return why a request with this key is refused, or an empty string if the key is valid.
+
+    As a `refuses` callback, this receives all arguments of the request, but it needs only `key`.
+    """
     if key in KEYS:
         return ""
     return f"the store has the keys {' and '.join(KEYS)}, but not {key}"

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 
 
 def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since few commands need them."""
     from lectures.lecture18_raft import progress, properties, rules
 
     return (
@@ -45,30 +46,41 @@ def _load_properties() -> Sequence[Declared]:
 
 
 def _load_log_workload() -> Workload:
+    """Import and return the workload in which a user submits commands to the log."""
     from lectures.lecture18_raft.workload import LOG_WORKLOAD
 
     return LOG_WORKLOAD
 
 
 def _load_store_workload() -> Workload:
+    """Import and return the workload in which a user operates the key-value store."""
     from lectures.lecture18_raft.workload import STORE_WORKLOAD
 
     return STORE_WORKLOAD
 
 
 def _create_empty_workload() -> Workload:
+    """Return a workload without requests, for the task in which servers only hold elections."""
     from emulators.api.lectures import Workload
 
     return Workload()
 
 
 def _measure_election_time(run: MeasuredRun) -> float | None:
+    """Return the seconds until the first leader is elected, or None if there never is one.
+
+    This wrapper delays the import of `measures`, which few commands need.
+    """
     from lectures.lecture18_raft.measures import measure_election_time
 
     return measure_election_time(run)
 
 
 def _measure_election_terms(run: MeasuredRun) -> int | None:
+    """Return the term of the first leader, or None if there never is one.
+
+    This wrapper delays the import of `measures`, which few commands need.
+    """
     from lectures.lecture18_raft.measures import measure_election_terms
 
     return measure_election_terms(run)

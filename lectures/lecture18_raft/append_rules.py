@@ -38,10 +38,10 @@ class AckProperty(ServerProperty):
         self.acks: dict[int, Ack] = {}
 
     def record_ack(self, server: ServerState, event: Event, sent: AppendReply) -> bool:
-        """Record the reply `sent` if it confirms an entry in the server's current term.
+        """Record the reply `sent` as the server's latest ack, unless a later ack is recorded.
 
-        Return True for such a reply, even if it only repeats an earlier confirmation. Other replies
-        cannot be compared with the server's log.
+        Return whether the reply confirms an entry in the server's current term, even if it only
+        repeats an earlier confirmation. Only such a reply can be compared with the server's log.
         """
         index = sent.match_index
         if not sent.success or index <= 0 or sent.term != server.term:
@@ -51,7 +51,10 @@ class AckProperty(ServerProperty):
         return True
 
     def is_new_ack(self, server: ServerState, index: int) -> bool:
-        """Return whether an ack of `index` in the server's term is later than its recorded ack."""
+        """Return whether an ack of `index` in the server's current term would be its latest.
+
+        Acks are ordered by term, and then by index.
+        """
         ack = self.acks.get(server.device)
         return ack is None or (server.term, index) > (ack.term, ack.entry_index)
 
@@ -70,7 +73,7 @@ class AppendRules(AckProperty, OpenRequestProperty):
         """By follower and term: the highest index that any request has reached."""
 
     def got_append_entries(self, server: ServerState, event: Event, request: LeaderRequest) -> None:
-        """Record a leader's request, and how far it reaches."""
+        """Record a leader's request, and the highest log index that this leader has offered."""
         self.record_request(server, event, request)
         end_index, _ = find_request_end(request)
         key = (server.device, request.term)
@@ -85,7 +88,11 @@ class AppendRules(AckProperty, OpenRequestProperty):
     # -- replies
 
     def sent_append_reply(self, server: ServerState, event: Event, sent: AppendReply) -> None:
-        """Check the reply `sent` against the logs, and against the requests that it may answer."""
+        """Check a follower's reply against the logs, and against the requests that it may answer.
+
+        `sent` is the reply. Whether it should have been a success or a refusal is checked only if
+        the follower is still in the term of the reply.
+        """
         leader = self.servers.get(event.envelope.destination)
         if leader is not None and self.record_ack(server, event, sent):
             self._check_ack(server, leader, event, sent)
@@ -150,7 +157,10 @@ class AppendRules(AckProperty, OpenRequestProperty):
     def _check_success(
         self, follower: ServerState, event: Event, index: int, requests: list[MessageReceipt]
     ) -> None:
-        """Report a reply that confirms `index`, if none of the open requests allows that."""
+        """Report a successful reply if none of the open requests justifies confirming `index`.
+
+        The report explains the mistake in terms of the latest request.
+        """
         if self._may_confirm(follower, index, requests):
             return
         receipt = requests[-1]
@@ -187,13 +197,13 @@ class AppendRules(AckProperty, OpenRequestProperty):
     def _check_refusal(
         self, follower: ServerState, event: Event, requests: list[MessageReceipt]
     ) -> None:
-        """Report a refusal if the follower has to accept all the open requests."""
+        """Report a follower that sends a refusal, although it had to accept every open request."""
         if any(_may_refuse(follower, receipt) for receipt in reversed(requests)):
             return
         _, request_event, request = requests[-1]
         if isinstance(request, InstallSnapshot):
             target = "a snapshot of its leader"
-            rule = None
+            rule = None  # The report then cites no rule number.
         else:
             target = f"its leader, although their logs agree at index {request.prev_log_index}"
             rule = 12
@@ -292,16 +302,20 @@ def _diagnose_success(follower: ServerState, index: int, request: LeaderRequest)
 
 
 def _has_matching_entry(follower: ServerState, leader: ServerState, index: int) -> bool:
-    """Return whether two logs agree at an index, as far as their snapshots let us tell."""
+    """Return whether a follower and a leader have entries of the same term at `index`.
+
+    An entry that is hidden inside a snapshot is assumed to match.
+    """
     if index < follower.snapshot_index:
         return True
     return leader.has_entry(index, follower.term_at(index))
 
 
 def _is_committed_beyond(follower: ServerState, request: LeaderRequest, index: int) -> bool:
-    """Return whether `index` is committed at a follower, and lies beyond the start of a request.
+    """Return whether a follower has committed `index`, and a request starts before that index.
 
-    Committed entries always match the leader's, so the follower may confirm such an index.
+    Committed entries always match the leader's, so the follower may confirm such an index even if
+    the request does not reach it.
     """
     if not isinstance(request, AppendEntries):
         return False

@@ -49,14 +49,21 @@ class ClockedProperty(ServerProperty):
         self._round_start = None
 
     def on_round(self, event: Event) -> None:
-        """Lift all deadlines after an overlong round, because `medium.now` stood still in it."""
+        """Record the start of a round, and lift all deadlines if the previous round took too long.
+
+        The servers' clock `medium.now` stands still during a round, so they cannot notice such a
+        delay.
+        """
         super().on_round(event)
         if self._is_round_overdue(event.time):
             self._global_disruption_time = event.time - 1  # The new round is not affected.
         self._round_start = event.time
 
     def holds_at_rest(self) -> bool:
-        """Return True: servers that go on repeating their timely actions miss no deadline."""
+        """Return True, so that a stress test may end a run in which servers only repeat themselves.
+
+        Servers that have met all deadlines so far would go on meeting them.
+        """
         return True
 
     def has_kept_time(self, device: int, since: int, until: int) -> bool:

@@ -49,14 +49,21 @@ class CommitRule(ServerProperty):
                 self.announced_indices[server.device] = request.leader_commit
 
     def got_other(self, server: ServerState, event: Event, message: object) -> None:
-        """Assume that a leader's message of the program's own design announces its commit index."""
+        """Handle a message of a student-defined class, whose contents cannot be read.
+
+        If a leader has sent it, assume that it tells the receiver that leader's commit index.
+        """
         sender = self.servers.get(event.envelope.sender)
         if sender is not None and sender.is_leader:
             announced_index = self.announced_indices[server.device]
             self.announced_indices[server.device] = max(announced_index, sender.commit_index)
 
     def got_append_reply(self, server: ServerState, event: Event, got: AppendReply) -> None:
-        """Record what a follower confirms in the reply `got`, and what its leader may commit."""
+        """Record what a follower confirms in the reply `got`, and what its leader may now commit.
+
+        A successful reply, or one from another term, is also stored with a note, as evidence for a
+        later report about a wrong `match_index`.
+        """
         follower = got.source
         if got.term != server.term:
             self._last_replies[server.device, follower] = (event, f"a reply from term {got.term}")
@@ -89,7 +96,10 @@ class CommitRule(ServerProperty):
     # -- what a leader assumes
 
     def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
-        """Report a leader whose `match_index` for the receiver of `sent` is not confirmed."""
+        """Report a leader whose `match_index` for a follower exceeds what that follower confirmed.
+
+        The check runs whenever the leader sends the follower a request, here `sent`.
+        """
         leader = server.device
         follower = event.envelope.destination
         match_index = _read_match_index(server, follower)
@@ -104,7 +114,7 @@ class CommitRule(ServerProperty):
         rule = 9  # Without any reply, the initial value must be wrong.
         if last_reply := self._last_replies.get((leader, follower)):
             evidence.insert(0, last_reply)
-            rule = 15
+            rule = 15  # The leader has drawn a wrong conclusion from a reply.
         self.report(
             f"device {leader} has match_index {match_index} for device {follower}, which "
             f"has confirmed {confirmation} in term {sent.term}",
@@ -159,7 +169,10 @@ class CommitRule(ServerProperty):
         )
 
     def _explain_wrong_commit(self, server: ServerState) -> tuple[str, str]:
-        """Return what a server has wrongly committed, as the object of "commits", and a hint."""
+        """Return a description of a server's wrong commit, and a hint for the student.
+
+        The description completes the sentence "device 1 commits ...".
+        """
         index = server.commit_index
         if index > server.last_index:
             problem = f"up to index {index}, but its log ends at {server.last_index}"
@@ -185,11 +198,11 @@ class CommitRule(ServerProperty):
         entry = leader.entry_at(index)
         follower_indices = self.confirmed_indices[leader.device, leader.term].values()
         follower_count = sum(1 for confirmed_index in follower_indices if confirmed_index >= index)
-        replicas = follower_count + 1  # The leader has the entry too.
-        if entry and replicas >= self.majority:
+        replica_count = follower_count + 1  # The leader has the entry too.
+        if entry and replica_count >= self.majority:
             problem = (
-                f"{entry} with {replicas} replicas in term {leader.term}, but it is from term "
-                f"{entry.term}"
+                f"{entry} with {replica_count} replicas in term {leader.term}, "
+                f"but it is from term {entry.term}"
             )
             hint = (
                 "a later leader could still overwrite it; from which term must an entry be for "
@@ -197,16 +210,17 @@ class CommitRule(ServerProperty):
             )
         else:
             problem = (
-                f"index {index}, which {replicas} of {self.server_count} servers have confirmed"
+                f"index {index}, which {replica_count} of {self.server_count} servers "
+                "have confirmed"
             )
             hint = "count only what has been confirmed in this term, and count each server once"
         return problem, hint
 
     def _blame_match_index(self, server: ServerState) -> list[about.Subject]:
-        """Return the report's subject for a `match_index` that has made a leader commit too early.
+        """Return the `match_index` entry to blame for a leader's early commit, as a report subject.
 
-        Such a value reaches the commit index, although its follower has confirmed less. The list
-        has the first such value, or is empty.
+        An entry is to blame if it reaches the commit index, although its follower has confirmed
+        less. The list has the first such entry, or is empty.
         """
         if not server.is_leader:
             return []
@@ -219,7 +233,7 @@ class CommitRule(ServerProperty):
         return []
 
     def looked_at(self) -> str:
-        """Return how many entries were safe to commit."""
+        """Return a summary of what was checked, such as "entries on a majority: 7"."""
         return f"entries on a majority: {self.safe_index}"
 
 

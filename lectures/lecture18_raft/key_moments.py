@@ -47,7 +47,10 @@ class RaftMoments(KeyMoments):
         return _summarize_server(device)
 
     def describe(self, turn: Turn) -> _Captions:
-        """Yield the captions for a server's turn. Of two for one event, the later one is shown."""
+        """Yield the key events in a server's turn, each with its caption.
+
+        If an event gets two captions, the later caption is shown, so their order here matters.
+        """
         if turn.before is None or turn.after is None:
             return
         for loss in turn.of_kind("lose"):
@@ -75,7 +78,7 @@ class RaftMoments(KeyMoments):
         count = turn.after.commit_index - previous_index
         if count <= 0:
             return
-        # A wrong program's commit index may lie far beyond its log, so go by the entries.
+        # Loop over entries, not indices: a wrong commit index may lie far beyond the log's end.
         entries = _peek_entries_after(turn.device, previous_index, limit=count)
         for index, entry in enumerate(entries, start=previous_index + 1):
             self._committed_terms[index] = getattr(entry, "term", 0)
@@ -140,7 +143,7 @@ class RaftMoments(KeyMoments):
         if indexed_entry is None:
             return
         index, entry = indexed_entry
-        # A command need not be hashable, so the key has its text.
+        # A command may be unhashable, so the key uses its text instead.
         unreached = self._unreached_followers[index, Entry(entry.term, str(entry))]
         if turn.actor in unreached or _peek_entry(turn.device, index) == entry:
             return
@@ -148,7 +151,7 @@ class RaftMoments(KeyMoments):
 
         server_count = len(turn.device.servers)
         reachable_count = server_count - len(unreached)
-        has_just_lost_majority = reachable_count == server_count // 2
+        has_just_lost_majority = reachable_count == server_count // 2  # one short of a majority
         if has_just_lost_majority and _count_replicas(turn, index, entry) <= reachable_count:
             reason = f"it reaches only {reachable_count} of {server_count} servers"
             yield loss, f"device {loss.envelope.sender} cannot commit {entry} for now: {reason}"

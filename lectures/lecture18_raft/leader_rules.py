@@ -34,14 +34,22 @@ class LeaderRules(ServerProperty):
             )
 
     def got_append_reply(self, server: ServerState, event: Event, reply: AppendReply) -> None:
-        """Record a reply, which may lower `next_index` even before the first `AppendEntries`."""
+        """Record that a leader has had contact with a follower in its term.
+
+        A reply may lower `next_index`, so the leader's next request no longer has to start at the
+        end of its log.
+        """
         if reply.term == server.term:
             self.contact_terms[server.device, event.envelope.sender] = reply.term
 
     def sent_append_entries(
         self, server: ServerState, event: Event, request: AppendEntries
     ) -> None:
-        """Compare a request with the log of its sender, if the sender still leads that term."""
+        """Report an `AppendEntries` that contradicts its sender's log.
+
+        The first request of a term to each follower must also start at the end of the log. Nothing
+        is checked if the sender no longer leads the term of the request.
+        """
         channel = (server.device, event.envelope.destination)
         is_first_contact = self.contact_terms.get(channel) != request.term
         self.contact_terms[channel] = request.term
@@ -55,7 +63,7 @@ class LeaderRules(ServerProperty):
             report_wrong_request(self, event, request, mistake)
 
     def looked_at(self) -> str:
-        """Return how many servers have been leaders."""
+        """Return a summary of what was checked, such as "leaders: 2"."""
         leaders = {leader for leader, _ in self.contact_terms}
         return f"leaders: {len(leaders)}"
 
@@ -63,7 +71,7 @@ class LeaderRules(ServerProperty):
 def report_wrong_request(
     checker: ServerProperty, event: Event, request: AppendEntries, mistake: ServerMistake
 ) -> None:
-    """Let a property report that the request which is sent in `event` has a wrong field."""
+    """Report, through `checker`, that the request sent in `event` has a wrong field."""
     checker.report(
         f"device {event.device} sends {mistake.description}",
         (event, f"wrong {mistake.field}"),

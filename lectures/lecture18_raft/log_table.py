@@ -16,7 +16,11 @@ _LEGEND = "(an entry is command:term; those before | are committed)"
 def format_logs(
     devices: Iterable[Any], crashed: Collection[int] = (), around: int | None = None
 ) -> str:
-    """Return `format_log_table` for those of the devices that are servers."""
+    """Return a table with the logs of those devices that are servers.
+
+    `crashed` has the indices of the servers that are down. Long logs are cut to the entries near
+    the index `around`.
+    """
     states = [read_state(device) for device in devices if isinstance(device, BaseServer)]
     return format_log_table(states, crashed, around)
 
@@ -34,6 +38,7 @@ def format_log_table(
     rows = [_build_row(state, indices, is_crashed=state.device in crashed) for state in states]
     if not indices:
         return _align_columns(rows)
+    # The columns are: name, role, term, omitted start, one for each index, and omitted end.
     header = ["", "", "index", "", *map(str, indices), ""]
     table = _align_columns([header, *rows])
     return f"{table}\n{_LEGEND}"
@@ -70,7 +75,7 @@ def _build_row(state: ServerState, indices: range, is_crashed: bool) -> list[str
     role = "crashed" if is_crashed else state.role
     prefix = "…" if indices.start > 1 else ""
     if indices and state.commit_index < indices.start:
-        prefix += "|"
+        prefix += "|"  # The bar that ends the committed entries lies before the window.
     cells = [_format_cell(state, index) for index in indices]
     suffix = f"… up to {state.last_index}" if state.last_index >= indices.stop else ""
     return [f"device {state.device}", role, f"term {state.term}", prefix, *cells, suffix]

@@ -81,7 +81,11 @@ class OpenRequestProperty(ServerProperty):
     def record_request(
         self, server: ServerState, event: Event, request: RequestVote | LeaderRequest
     ) -> None:
-        """Record that a server has received a request, and so owes its sender one more reply."""
+        """Record that a server has received a request, and so owes its sender one more reply.
+
+        Requests stay open together until all of them have been answered. The next request after
+        that starts a new list.
+        """
         channel = (server.device, event.envelope.sender, isinstance(request, RequestVote))
         receipt = MessageReceipt(server, event, request)
         if self.owed_replies.get(channel, 0) > 0:

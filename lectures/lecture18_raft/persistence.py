@@ -64,7 +64,7 @@ class RestartProperty(ServerProperty):
         raise NotImplementedError
 
     def looked_at(self) -> str:
-        """Return how many restarts were checked."""
+        """Return a summary of what was checked, such as "restarts: 2"."""
         return f"restarts: {self.restart_count}"
 
 
@@ -97,7 +97,11 @@ class Durability(RestartProperty, AckProperty):
     def sent_append_entries(
         self, server: ServerState, event: Event, request: AppendEntries
     ) -> None:
-        """Treat the entries that a leader sends as confirmed, since it counts its own replica."""
+        """Record that a leader must keep the entries that it sends, even across a crash.
+
+        A leader counts its own copy toward the majority, so sending an entry amounts to confirming
+        it.
+        """
         if not request.entries or request.term != server.term:
             return
         end_index, end_term = find_request_end(request)
@@ -120,8 +124,12 @@ class Durability(RestartProperty, AckProperty):
         check_stored_before_sending(self, server, event, message)
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Release a server from keeping a confirmed entry that a later leader has replaced."""
-        if now.device in self.unchecked_crashes:  # In this case, the crash has lost the entry.
+        """Forget a server's recorded ack once the confirmed entry has left its log.
+
+        A later leader may replace such an entry, and then the server need not keep it across a
+        crash.
+        """
+        if now.device in self.unchecked_crashes:  # A loss in a crash must still be reported.
             return
         ack = self.acks.get(now.device)
         if ack is not None and not now.has_entry(ack.entry_index, ack.entry_term):
@@ -168,7 +176,7 @@ class CleanRestart(RestartProperty):
         """Report a restarted server that has kept its role or its commit index."""
         server = self.servers[event.device]
         is_old_candidate = server.role == "candidate" and server.term == crash.state.term
-        # If a candidate sends first, it may be starting a new election.
+        # A candidate whose first event is a send may have started a new election, which is fine.
         if server.is_leader or (is_old_candidate and event.kind == "receive"):
             problem = f"is still a {server.role}"
             attribute = "role"

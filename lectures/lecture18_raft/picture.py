@@ -23,6 +23,7 @@ def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]
 
 
 def _create_key_moments() -> KeyMoments:
+    """Create the finder of key moments. It is imported late, since few commands need it."""
     from lectures.lecture18_raft.key_moments import RaftMoments
 
     return RaftMoments()

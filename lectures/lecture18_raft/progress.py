@@ -31,8 +31,9 @@ def locate_election_problem(
 ) -> list[about.Subject]:
     """Return what a report should blame if some servers do not all follow one leader.
 
-    Either no server leads, or a leader has missed a later term, or a server has not heard from the
-    leader. `votes` are the subjects for the last `RequestVote` and `Vote` among these servers.
+    There are three possible causes: no server leads, a leader has missed a later term, or a server
+    has not heard from the leader. `votes` are the subjects for the last `RequestVote` and `Vote`
+    among these servers, which are blamed in the first case.
     """
     leaders = [server for server in servers if server.is_leader]
     if not leaders:
@@ -82,6 +83,7 @@ class ProgressProperty(ServerProperty):
         self.paused: set[int] = set()
 
     def _record_fault(self, event: Event) -> None:
+        """Restart the calm period at the time of a fault."""
         self.calm_since = max(self.calm_since, event.time)
 
     on_restart = on_partition = on_heal = on_delay = _record_fault
@@ -119,16 +121,17 @@ class ProgressProperty(ServerProperty):
         return [server for server in self.servers.values() if server.device not in self.crashed]
 
     def measure_calm(self, run: RunView, since: int = 0) -> float:
-        """Return for how many seconds a majority has been able to work at the end of a run.
+        """Return for how many seconds the run has been free of faults when it ends.
 
-        The time before `since`, which is in ticks, does not count.
+        The result is 0 if a device is paused or no majority is running. The time before `since`,
+        which is in ticks, does not count.
         """
         if self.paused or len(self.list_running_servers()) < self.majority:
             return 0.0
         return seconds(run.time - max(self.calm_since, since))
 
     def find_leader(self) -> ServerState | None:
-        """Return the leader if it is the only one, and all running servers are in its term."""
+        """Return the only running leader if all running servers are in its term, or else None."""
         servers = self.list_running_servers()
         leaders = [server for server in servers if server.is_leader]
         if len(leaders) != 1:
@@ -161,7 +164,7 @@ class LeaderElected(ProgressProperty):
             return
         receipts = sorted(self._last_receipts.values(), key=lambda event: event.time)
         votes = [event for event in receipts if event.envelope.is_a("RequestVote", "Vote")]
-        last_votes = blame_receipts(*votes[-2:])
+        last_votes = blame_receipts(*votes[-2:])  # typically a request and its answer
         self.report(
             f"after {calm_seconds:.0f} s without a fault, "
             "there is no leader that all servers follow",
@@ -169,11 +172,11 @@ class LeaderElected(ProgressProperty):
         )
 
     def holds_at_rest(self) -> bool:
-        """Return whether there is a leader that all servers follow."""
+        """Return whether a stress test may end the run now: all servers follow one leader."""
         return self.find_leader() is not None
 
     def looked_at(self) -> str:
-        """Return which server is the leader at the end."""
+        """Return a summary such as "device 1 leads term 3", or "" if there is no leader."""
         leader = self.find_leader()
         return f"device {leader.device} leads term {leader.term}" if leader else ""
 
@@ -232,14 +235,18 @@ class Agreement(ProgressProperty):
         return min(stragglers, key=lambda server: (server.last_index, not server.is_leader))
 
     def holds_at_rest(self) -> bool:
-        """Return whether there is a leader, and all servers have applied what it can commit."""
+        """Return whether a stress test may end the run now, because nothing is left to apply.
+
+        There must be a leader. If its log has no entry from its own term, it cannot commit
+        anything. Otherwise, all servers must have applied its whole log.
+        """
         leader = self.find_leader()
         if leader is None:
             return False
         return leader.last_term != leader.term or self._find_straggler(leader) is None
 
     def looked_at(self) -> str:
-        """Return on how many entries all servers agree."""
+        """Return a summary of what was checked, such as "entries: 7"."""
         return f"entries: {self.agreed_index}"
 
 
@@ -286,7 +293,7 @@ class FewMessages(ServerProperty):
             self.entry_count += max(0, now.last_index - before.last_index)
 
     def on_timeout(self, event: Event) -> None:
-        """Allow as many extra messages for an early timeout as for an entry."""
+        """Raise the message budget after a forced timeout, by counting it like one more entry."""
         self.entry_count += 1
 
     def before_send(self, event: Event) -> None:
@@ -312,7 +319,10 @@ class FewMessages(ServerProperty):
             )
 
     def holds_at_rest(self) -> bool:
-        """Return whether every leader is currently sending no faster than its budget grows."""
+        """Return whether a stress test may end the run now: no leader will exceed its budget.
+
+        That is so if each leader's recent messages came no faster than the budget grows.
+        """
         for (sender, _), times in self._recent_send_times.items():
             allowance = seconds(times[-1] - times[0]) * bounds.MESSAGES_PER_SECOND
             interval_count = len(times) - 1
@@ -321,7 +331,7 @@ class FewMessages(ServerProperty):
         return True
 
     def looked_at(self) -> str:
-        """Return the highest number of messages from one server to another."""
+        """Return a summary of the traffic, such as "at most 80 from one server to another"."""
         return f"at most {max(self.message_counts.values())} from one server to another"
 
 
@@ -342,7 +352,7 @@ class ShortLogs(ProgressProperty):
             self.last_commit_times[now.device] = self._change_time
 
     def holds_at_rest(self) -> bool:
-        """Return whether the logs of all running servers are short enough."""
+        """Return whether a stress test may end the run now: all running servers have short logs."""
         servers = self.list_running_servers()
         return all(server.committed_log_length <= bounds.LONGEST_LOG for server in servers)
 

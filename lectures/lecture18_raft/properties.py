@@ -46,7 +46,7 @@ class ElectionSafety(ServerProperty):
             )
 
     def looked_at(self) -> str:
-        """Return how many terms had a leader."""
+        """Return a summary of what was checked, such as "terms with a leader: 2"."""
         return f"terms with a leader: {len(self.leaders)}"
 
 
@@ -96,9 +96,10 @@ class LogMatching(ServerProperty):
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Check each entry that a server has appended or overwritten."""
         first_index = now.find_lost_index(before)
-        if not first_index:
+        if not first_index:  # Nothing was overwritten, so only appended entries are new.
             first_index = max(before.last_index, now.snapshot_index) + 1
-        new_entries = now.log[first_index - now.snapshot_index - 1 :]
+        first_position = first_index - now.snapshot_index - 1  # `log` starts after the snapshot.
+        new_entries = now.log[first_position:]
         for index, entry in enumerate(new_entries, start=first_index):
             self._check_entry(now, index, entry)
 
@@ -126,7 +127,7 @@ class LogMatching(ServerProperty):
         )
 
     def looked_at(self) -> str:
-        """Return how many different entries there were."""
+        """Return a summary of what was checked, such as "entries: 7"."""
         return f"entries: {len(self.first_replicas)}"
 
 
@@ -175,7 +176,7 @@ class CommitProperty(ServerProperty):
         return entries
 
     def looked_at(self) -> str:
-        """Return how many entries were committed."""
+        """Return a summary of what was checked, such as "committed entries: 7"."""
         return f"committed entries: {len(self.commits)}"
 
 
@@ -185,7 +186,11 @@ class LeaderCompleteness(CommitProperty):
     events_only = True
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Check a new leader, and after a new commit, check the leaders of all later terms."""
+        """Check that leaders have all committed entries, after a new commit or a new leader.
+
+        A new commit must be in the log of every leader of a later term. A new leader must have all
+        commits from earlier terms.
+        """
         commit_count = len(self.commits)
         self.record_commits(before, now)
         if len(self.commits) > commit_count:
@@ -283,7 +288,8 @@ class StateMachineSafety(CommitProperty):
     ) -> str:
         """Return what is wrong with the call `apply(index, command)`, or "" if nothing is.
 
-        `previous_index` is the index of the server's previous call, or 0 if this is its first.
+        The text completes the sentence "device 1 applies ...". `previous_index` is the index of the
+        server's previous call, or 0 if this is its first.
         """
         if index <= previous_index:
             if previous_index == 0:

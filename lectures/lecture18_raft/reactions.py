@@ -89,7 +89,10 @@ class Reactions(ClockedProperty):
     # -- deadlines
 
     def before_change(self, event: Event) -> None:
-        """Run the checks that are overdue, before the event can make up for a late reaction."""
+        """Run the overdue checks before an event is handled.
+
+        Otherwise, a reaction that comes too late would still count.
+        """
         if event.time > self._next_deadline:
             self._run_overdue_checks(event.time)
 
@@ -141,7 +144,11 @@ class Reactions(ClockedProperty):
             self._schedule(self._check_election_won, receipt, _ELECTION_TIME_LIMIT)
 
     def got_append_entries(self, server: ServerState, event: Event, request: LeaderRequest) -> None:
-        """Expect a server to refuse a leader's request, or else to reply to it and commit."""
+        """Schedule the checks of how a server reacts to a leader's request.
+
+        The server must refuse an earlier term and adopt a later term. Unless the request is stale,
+        the server must also reply to it, and commit as far as it says.
+        """
         self._committable_indices[server.device] = _find_committable_index(request)
         receipt = MessageReceipt(server, event, request)
         if request.term != server.term:
@@ -169,7 +176,10 @@ class Reactions(ClockedProperty):
             self._schedule(self._check_term_adopted, receipt, _ELECTION_TIME_LIMIT)
 
     def got_request(self, server: ServerState, event: Event, request: Request) -> None:
-        """Expect a follower to refuse a client's operation, unless the client has moved on."""
+        """Schedule a check that a server which is not the leader refuses a client's request.
+
+        A request is skipped if the client has already sent a later operation.
+        """
         operation = request.operation
         if operation.number >= self._operation_numbers[operation.client]:
             self._operation_numbers[operation.client] = operation.number
@@ -191,7 +201,11 @@ class Reactions(ClockedProperty):
     sent_reply = sent_append_reply
 
     def sent_other(self, server: ServerState, event: Event, message: object) -> None:
-        """Record a possible pre-vote. A candidate that holds one has given up its current term."""
+        """Record that a message of a student-defined class may be part of a pre-vote.
+
+        A candidate that holds a pre-vote has given up its current term, and need not win it any
+        more.
+        """
         self._pre_vote_terms[server.device] = server.term
 
     def sent_append_entries(
@@ -202,15 +216,20 @@ class Reactions(ClockedProperty):
         A leader may lag briefly, so the request is compared with the leader's state of at least one
         election timeout ago.
         """
-        earlier = self._earlier_states.get(server.device)
-        if earlier is None or not earlier.is_leader or earlier.term != request.term:
+        earlier_state = self._earlier_states.get(server.device)
+        if (
+            earlier_state is None
+            or not earlier_state.is_leader
+            or earlier_state.term != request.term
+        ):
             return
         index = request.prev_log_index
         count = _count_entries(request)
-        if count < min(LEAST_BATCH, earlier.last_index - index):
+        # A leader may limit the size of a batch, but not to fewer than `LEAST_BATCH` entries.
+        if count < min(LEAST_BATCH, earlier_state.last_index - index):
             problem = f"{count} of its {server.last_index - index} entries after index {index}"
             field = "entries"
-        elif request.leader_commit < min(earlier.commit_index, index + count):
+        elif request.leader_commit < min(earlier_state.commit_index, index + count):
             problem = (
                 f"leader_commit {request.leader_commit}, but has committed index "
                 f"{server.commit_index}"
@@ -243,7 +262,11 @@ class Reactions(ClockedProperty):
             self._report_inaction(receipt, problem, rule=6)
 
     def _is_vote_owed(self, voter: ServerState, receipt: MessageReceipt) -> bool:
-        """Return whether a server has had to grant a `RequestVote` ever since it arrived."""
+        """Return whether a server was obliged to grant the `RequestVote` in `receipt`.
+
+        The server must still be in the request's term, and must not have given its vote away. The
+        candidate's log must be up to date, compared with the voter's log both on arrival and now.
+        """
         request = receipt.message
         candidate = receipt.event.envelope.sender
         return (
@@ -274,8 +297,11 @@ class Reactions(ClockedProperty):
 
     def _check_leader_obeyed(self, server: ServerState, receipt: MessageReceipt) -> None:
         """Report a follower that has not answered its leader, or has not committed as told."""
-        earlier, _, request = receipt
-        if isinstance(request, AppendEntries) and request.prev_log_index < earlier.commit_index:
+        earlier_state, _, request = receipt
+        if (
+            isinstance(request, AppendEntries)
+            and request.prev_log_index < earlier_state.commit_index
+        ):
             return  # A snapshot may cover such an old request, and no rule says what to do then.
         if not _is_answered(receipt, self._reply_times):
             self._report_inaction(receipt, "does not answer its leader", rule=14)
@@ -287,7 +313,7 @@ class Reactions(ClockedProperty):
         latest_index = self._committable_indices[server.device]
         if request.term != server.term or server.commit_index >= min(index, latest_index):
             return
-        if earlier.has_entry(request.prev_log_index, request.prev_log_term):
+        if earlier_state.has_entry(request.prev_log_index, request.prev_log_term):
             problem = f"does not commit index {index}, although its leader says to"
             self._report_inaction(receipt, problem, rule=14, attribute="commit_index")
 
@@ -297,8 +323,8 @@ class Reactions(ClockedProperty):
         Only confirmations that had arrived by the time of `receipt` count, because the leader may
         still be reacting to later ones.
         """
-        earlier, event, reply = receipt
-        if not (earlier.is_leader and server.is_leader and server.term == reply.term):
+        earlier_state, event, reply = receipt
+        if not (earlier_state.is_leader and server.is_leader and server.term == reply.term):
             return
         confirmations = self._confirmations[server.device, server.term].values()
         indices = sorted(index for index, time in confirmations if time <= event.time)
@@ -313,8 +339,10 @@ class Reactions(ClockedProperty):
 
     def _check_client_refused(self, server: ServerState, receipt: MessageReceipt) -> None:
         """Report a server that has been a follower all along, and has ignored a client."""
-        earlier, _, request = receipt
-        stayed_follower = earlier.role == server.role == "follower" and earlier.term == server.term
+        earlier_state, _, request = receipt
+        stayed_follower = (
+            earlier_state.role == server.role == "follower" and earlier_state.term == server.term
+        )
         if stayed_follower and not _is_answered(receipt, self._reply_times):
             problem = f"is not the leader, but does not refuse {request.operation}"
             self._report_inaction(receipt, problem, rule=19)
@@ -336,7 +364,7 @@ class Reactions(ClockedProperty):
         )
 
     def looked_at(self) -> str:
-        """Return how many messages were checked."""
+        """Return a summary of what was checked, such as "messages: 120"."""
         return f"messages: {self.check_count}"
 
 

@@ -40,9 +40,14 @@ def declare_rule_properties() -> list[Declared]:
 
 
 def _declare_with_task(property_class: type[ServerProperty]) -> Declared:
-    """Declare a property that takes the number of a task, as in ``--check vote_rules=2``."""
+    """Declare a property that takes the number of a task, as in ``--check vote_rules=2``.
+
+    With a task, the property reports only the mistakes that count in that task. The default of 0
+    reports all mistakes.
+    """
 
     def create_property(constants: object, task: int = 0) -> ServerProperty:
+        # Every factory is passed the program's constants, but this one has no use for them.
         checker = property_class()
         checker.task = task
         return checker

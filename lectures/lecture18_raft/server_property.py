@@ -132,6 +132,7 @@ class ServerProperty(SharingProperty):
 
         if kind == "change":
             if now := self.summary(device, _read_state_if_server):
+                # A server that has just started or restarted has no earlier state.
                 before = now if device in self.crashed else self.servers.get(device, now)
                 self.servers[device] = now
                 self._change_time_cell[0] = event.time
@@ -143,7 +144,8 @@ class ServerProperty(SharingProperty):
             self._last_receipts[device] = event
         if server := self.servers.get(device):
             envelope = event.envelope
-            # Handlers only read the message, so it can share its fields with the envelope.
+            # Rebuild the message without calling its constructor. Handlers only read it, so it can
+            # share its fields with the envelope.
             message = object.__new__(envelope.cls)
             object.__setattr__(message, "__dict__", envelope.fields)
             handler = _MESSAGE_HANDLERS[kind].get(envelope.cls)
@@ -201,7 +203,10 @@ class ServerProperty(SharingProperty):
 
 
 def blame_receipts(*events: Event | None) -> list[about.Subject]:
-    """Return subjects that make a report show how the messages of these events were handled."""
+    """Return a report subject for each receive event, skipping any None.
+
+    Such a subject makes the report show how the receiver handled that message.
+    """
     return [about.ignored(event) for event in events if event is not None]
 
 
@@ -210,7 +215,11 @@ def _read_state_if_server(device: object) -> ServerState | None:
 
 
 def _find_inherited_handler(event: Event) -> str:
-    """Return the name of the handler for a message of a class that the program has defined."""
+    """Return the name of the handler for a message of a student-defined class.
+
+    The handler is that of the nearest base class that has one. Every message has such a base,
+    because `MessageStub` has a handler.
+    """
     handlers = _MESSAGE_HANDLERS[event.kind]
     return next(handlers[base] for base in event.envelope.cls.__mro__ if base in handlers)
 

@@ -125,7 +125,7 @@ class ServerState(NamedTuple):
 
 def read_state(server: Any) -> ServerState:
     """Return the state of a server. Raises `Missing` if it lacks the template's attributes."""
-    # This is a hot path, so `required` is called only once something is known to be wrong.
+    # This is a hot path, so it reads the attributes directly, and diagnoses a failure afterward.
     try:
         role = server.role
         term = server.term
@@ -160,9 +160,13 @@ def read_state(server: Any) -> ServerState:
 
 
 def _raise_missing(server: Any) -> NoReturn:
-    """Raise `Missing` for the attribute that a server lacks, or else for a value's wrong type."""
+    """Raise `Missing` for a server whose state could not be read.
+
+    The error names the first required attribute that is absent. If all are present, one of them has
+    the wrong type, and the error describes the expected log.
+    """
     for name in _REQUIRED_ATTRIBUTES:
-        required(server, name)
+        required(server, name)  # This raises `Missing` if the attribute is absent.
     raise Missing(type(server).__name__, "log", "list `log` with integer indices and terms")
 
 

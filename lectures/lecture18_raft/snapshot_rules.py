@@ -196,9 +196,10 @@ class SnapshotRules(CommitProperty):
     ) -> None:
         """Report a stored snapshot that shares data with the live store.
 
-        `previous` and `current` are the server's storage at two consecutive sends. A part may
-        change along with `snapshot_index`, or because it is not a snapshot at all. If it has
-        changed when the server did nothing but apply a command, it is shared.
+        `previous` and `current` are the server's stable storage at two consecutive sends. A stored
+        part may change along with `snapshot_index`, or because it is not a snapshot at all. But if
+        a part has changed although the server only applied a command, the store must have modified
+        it.
         """
         server = current.server
         has_applied = _get_last_apply_call(server) != _get_last_apply_call(previous.server)
@@ -267,14 +268,16 @@ class SnapshotRules(CommitProperty):
         )
 
     def looked_at(self) -> str:
-        """Return how many snapshots were taken or installed."""
+        """Return a summary of what was checked, such as "snapshots: 4"."""
         return f"snapshots: {self.snapshot_count}"
 
 
 def _freeze_stable_parts(device: Any) -> dict[_PartPath, Hashable]:
     """Return frozen copies of everything in a server's stable storage that may be a snapshot.
 
-    That is each stable attribute which the template lacks, and each of its direct members.
+    The candidates are the attributes that the student has added to `stable`, and their direct
+    members. Scalars are left out, since they cannot be modified in place. Each key is an
+    attribute's name, followed by the member's key if there is one.
     """
     names = getattr(device, "stable", ())
     if not isinstance(names, (list, tuple)):

@@ -51,7 +51,7 @@ class StoreRules(CommitProperty):
             command = commit.entry.command
             if isinstance(command, Operation):
                 self._execute(command, self.executed_index + 1)
-            elif command is not None:  # Only the program knows what this does to the store.
+            elif command is not None:  # The effect of any other command is unknown, so stop here.
                 return
             self.executed_index += 1
 
@@ -65,7 +65,7 @@ class StoreRules(CommitProperty):
             return
         if name == "append":
             self.store[key] = self.store.get(key, "") + (value or "")
-        elif name != "get":
+        elif name != "get":  # a put
             self.store[key] = value or ""
         result = None if name == "put" else self.store.get(key, "")
         self.last_executions[client] = _Execution(number, result, log_index)
@@ -119,5 +119,5 @@ class StoreRules(CommitProperty):
         )
 
     def looked_at(self) -> str:
-        """Return how many answers were compared."""
+        """Return a summary of what was checked, such as "answers: 9"."""
         return f"answers: {self.answer_count}"

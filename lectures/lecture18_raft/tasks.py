@@ -23,9 +23,10 @@ _LAST_RULE_BY_TASK = {ELECTION: 8, REPLICATION: 17, RECOVERY: 18}
 
 
 def find_task_for_rule(rule: int | None) -> int:
-    """Return the first task in which a rule can count.
+    """Return the number of the first task in which breaking a rule costs points.
 
-    Rules after 18, and mistakes that break no numbered rule, cannot count before the store.
+    The rules after those on recovery belong to the task of the key-value store. So does a mistake
+    that breaks no numbered rule, for which `rule` is None.
     """
     if rule is not None:
         for task, last_rule in _LAST_RULE_BY_TASK.items():

@@ -32,7 +32,7 @@ def find_implied_vote(sender: ServerState, event: Event, message: _RaftMessage) 
 def check_stored_before_sending(
     checker: ServerProperty, sender: ServerState, event: Event, message: _RaftMessage
 ) -> None:
-    """Let a property report a message with a term or a vote that its sender has not stored."""
+    """Report, through `checker`, a message whose term or vote its sender has not stored yet."""
     vote = find_implied_vote(sender, event, message)
     if message.term > sender.term:
         problem = f"sends term {message.term} before it has stored it"
@@ -112,7 +112,11 @@ class TermRules(OpenRequestProperty):
     got_request_vote = got_append_entries = got_install_snapshot = _handle_request
 
     def got_other(self, server: ServerState, event: Event, message: object) -> None:
-        """Assume that a message of the program's own design carries the highest term so far."""
+        """Handle a message of a student-defined class, whose term cannot be read.
+
+        To avoid false reports, assume that it tells the receiver the highest term that any server
+        has had or seen.
+        """
         current_terms = [other.term for other in self.servers.values()]
         highest_term = max(0, *current_terms, *self.highest_seen_terms.values())
         self.highest_seen_terms[server.device] = highest_term
@@ -154,7 +158,7 @@ class TermRules(OpenRequestProperty):
         self._accepted_terms[device] = reply.term
 
     def sent_other(self, server: ServerState, event: Event, message: object) -> None:
-        """Assume that a server with messages of its own design holds pre-votes."""
+        """Record that a server may hold pre-votes, since it sends a student-defined message."""
         self.pre_voters.add(server.device)
 
     # -- changes of the term and the vote
@@ -190,7 +194,7 @@ class TermRules(OpenRequestProperty):
 
     def _diagnose_new_vote(self, before: ServerState, now: ServerState) -> ServerMistake | None:
         """Return the mistake of a server whose `voted_for` has changed within a term, or None."""
-        if not self._is_server(before.voted_for):
+        if not self._is_server(before.voted_for):  # Casting the first vote of a term is fine.
             return None
         verb = "changes" if self._is_server(now.voted_for) else "clears"
         return ServerMistake(
@@ -202,7 +206,11 @@ class TermRules(OpenRequestProperty):
     def _diagnose_new_term(
         self, before: ServerState, now: ServerState, asks_for_votes: bool
     ) -> ServerMistake | None:
-        """Return the first mistake that a server has made in entering another term, or None."""
+        """Return the first mistake that a server has made in entering another term, or None.
+
+        `asks_for_votes` says that the server is sending a `RequestVote`, which justifies its vote
+        for itself.
+        """
         has_voted_for_itself = now.voted_for == now.device
         # A server may adopt any term that it has seen, and go one further to start an election.
         max_term = max(before.term, self.highest_seen_terms[now.device])
@@ -231,7 +239,7 @@ class TermRules(OpenRequestProperty):
         return None
 
     def _is_server(self, voted_for: object) -> bool:
-        """Return whether a value of `voted_for` names a server, unlike None or -1, for example."""
+        """Return whether a value of `voted_for` is a server's index, and not a marker like None."""
         return isinstance(voted_for, int) and voted_for in self.servers
 
     def _has_outdated_vote(self, server: ServerState) -> bool:
@@ -270,7 +278,7 @@ class TermRules(OpenRequestProperty):
         )
 
     def looked_at(self) -> str:
-        """Return how many terms there were."""
+        """Return a summary of what was checked, such as "terms: 3"."""
         highest_term = max(server.term for server in self.servers.values())
         return f"terms: {highest_term}"
 

@@ -126,11 +126,16 @@ class TimerRules(ClockedProperty):
         device = server.device
         self._timer_starts[device].clear()
         self._deadlines[device].clear()
+        # A term restored after a crash must not be mistaken for a new election.
         self._candidacy_terms[device] = max(self._candidacy_terms.get(device, 0), server.term)
         self._extend_election_deadline(server, self._change_time, "begun", event=None)
 
     def _handle_new_role_or_term(self, before: ServerState, now: ServerState) -> None:
-        """Drop the messages that a server still owed, and set the deadlines of its new role."""
+        """Replace the deadlines of a server whose role or term has changed.
+
+        It no longer owes the messages of its old role. A new leader must send heartbeats and needs
+        no election timer, while a leader that steps down starts that timer again.
+        """
         device = now.device
         time = self._change_time
         deadlines = self._deadlines[device]
@@ -187,7 +192,11 @@ class TimerRules(ClockedProperty):
             self._record_start_at_vote(server.device, action, event)
 
     def sent_other(self, server: ServerState, event: Event, message: object) -> None:
-        """Record a possible pre-vote, after which a server may start an election at any time."""
+        """Treat a message of a student-defined class as a possible pre-vote.
+
+        A pre-vote restarts the election timer. If the timer can have fired by now, the server may
+        then start the real election at any time.
+        """
         self._extend_election_deadline(server, event.time, "sent a custom message", event)
         if self._find_recent_start(server.device, event.time) is None:
             self._pre_vote_terms[server.device] = server.term
@@ -261,7 +270,10 @@ class TimerRules(ClockedProperty):
     # -- messages that are sent too late
 
     def before_change(self, event: Event) -> None:
-        """Check the deadlines that have passed, before the event can meet, move or lift them."""
+        """Report the deadlines that have passed, before an event is handled.
+
+        Otherwise, a message that is sent too late would still meet its deadline.
+        """
         if event.time > self._next_deadline:
             self._check_deadlines(event.time)
 
@@ -270,13 +282,21 @@ class TimerRules(ClockedProperty):
     def _extend_election_deadline(
         self, server: ServerState, time: int, action: str, event: Event | None
     ) -> None:
-        """Allow a whole timeout from `time`, because `action` may have restarted the timer."""
+        """Give a server a whole election timeout from `time`, unless it is the leader.
+
+        `action` describes what may have restarted its timer, such as "granted its vote", and
+        `event` shows that action in a report.
+        """
         if not server.is_leader:
             deadline = _SendDeadline(time, _get_timeout_bounds(action).longest, action, event)
             self._set_deadline(server.device, _ELECTION_TIMER, deadline)
 
     def _expect_broadcast(self, device: int, action: str, event: Event | None) -> None:
-        """Require a server to send to every other server right after the change `action`."""
+        """Require a server to send a message to every other server right after its latest change.
+
+        `action` describes that change for a report, such as "become the leader". `event` is its
+        cause, if known.
+        """
         deadline = _SendDeadline(self._change_time, _REACTION_TIME, action, event)
         for destination in self.servers.keys() - {device}:
             self._set_deadline(device, destination, deadline)
@@ -354,7 +374,7 @@ class TimerRules(ClockedProperty):
         )
 
     def looked_at(self) -> str:
-        """Return how many elections were started."""
+        """Return a summary of what was checked, such as "elections: 3"."""
         return f"elections: {self.election_count}"
 
 
@@ -366,13 +386,16 @@ def _get_timeout_bounds(action: str) -> _TimeoutBounds:
 def _describe_missed_deadline(
     device: int, omission: str, deadline: _SendDeadline, time: int
 ) -> str:
-    """Say that a server is still late at `time`. `omission` is what it "has not" done."""
+    """Return the headline for a deadline that has been missed at `time`.
+
+    `omission` says what the server has failed to do, such as "started an election".
+    """
     delay = seconds(time - deadline.since)
     return f"device {device} has not {omission} {delay:.2f} s after it has {deadline.action}"
 
 
 def _blame_message(event: Event | None) -> list[about.Subject]:
-    """Return a list with the report's subject for a send or a receipt, or [] for no event."""
+    """Return the report subject for a send or receive event in a list, or [] for None."""
     if event is None:
         return []
     if event.kind == "receive":

@@ -50,7 +50,7 @@ class VoteSafety(ServerProperty):
     # -- asking for votes
 
     def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
-        """Record a candidate's vote for itself, and check what its request `sent` claims."""
+        """Record that a candidate votes for itself, and check `sent`, its `RequestVote`."""
         is_candidate = server.role == "candidate" and server.term == sent.term
         is_new_election = self._record_vote(server.device, sent.term, server.device, event)
         if is_new_election:
@@ -141,6 +141,7 @@ class VoteSafety(ServerProperty):
         if first_vote.candidate != candidate:
             first_choice = _name_candidate(first_vote.candidate, voter)
             second_choice = _name_candidate(candidate, voter)
+            # A server votes for itself with a `RequestVote`, which has no field `granted`.
             field = "term" if candidate == voter else "granted"
             self.report(
                 f"device {voter} votes twice in term {term}: "
@@ -221,7 +222,7 @@ class VoteSafety(ServerProperty):
         )
 
     def looked_at(self) -> str:
-        """Return how many votes were cast."""
+        """Return a summary of what was checked, such as "votes: 9"."""
         return f"votes: {len(self.votes)}"
 
 
@@ -263,9 +264,10 @@ class VoteRefusals(OpenRequestProperty):
 
 
 def _is_eligible(receipt: MessageReceipt, voter: ServerState) -> bool:
-    """Return whether a `RequestVote` is from the voter's term, and has an up-to-date log.
+    """Return whether the candidate that sent a `RequestVote` qualifies for the voter's vote.
 
-    The log must be up to date compared with the voter's both when the request arrived and now.
+    The request must be from the voter's current term. The candidate's log must be up to date,
+    compared with the voter's log both on arrival and now.
     """
     request = receipt.message
     return (

@@ -13,7 +13,10 @@ _ATTEMPTS_PER_SERVER = 4
 
 
 def _submit(device: BaseServer | BaseProposer, command: str) -> str:
-    """Submit a command at a server or through a proposer. Return why that failed, or ""."""
+    """Submit a command at a server or through a proposer.
+
+    Return an empty string on success, or else a phrase that tells the user why it failed.
+    """
     if not isinstance(device, BaseServer):
         return _submit_through_proposer(device, command)
     if device.submit(command):
@@ -22,7 +25,10 @@ def _submit(device: BaseServer | BaseProposer, command: str) -> str:
 
 
 def _submit_through_proposer(proposer: BaseProposer, command: str) -> str:
-    """Let a proposer offer a command to the servers in turn. Return why that failed, or ""."""
+    """Let a proposer offer a command to the servers in turn, until a leader accepts it.
+
+    Return an empty string on success, or else a phrase that tells the user why it failed.
+    """
     response = request(
         proposer,
         Submit(proposer.index, proposer.server, command),
@@ -33,14 +39,15 @@ def _submit_through_proposer(proposer: BaseProposer, command: str) -> str:
     )
     if response is None:
         return f"finds no leader that takes {command}"
-    proposer.server = response.source
+    proposer.server = response.source  # The next command goes to this leader first.
     proposer.done += 1
     return ""
 
 
 def _perform(name: str, client: BaseClient, key: str, value: str | None = None) -> None:
     """Let a client perform the operation `name`, which is "get", "put" or "append"."""
-    # A restart resets `done`, but the servers would skip an operation whose number they have seen.
+    # The count `done` numbers the operations, and a restart resets it. Restore it, because the
+    # servers would skip an operation whose number they have already seen.
     last_number = peek.attribute(client, "last_request_id", int) or 0
     client.done = max(client.done, last_number)
     client.do(name, key, value)

@@ -29,15 +29,18 @@ def _load_properties() -> Sequence[Declared]:
 
 
 def _load_workload() -> Workload:
+    """Return the workload for live runs. It is imported late, since few commands need it."""
     from lectures.lecture19_commit.workload import WORKLOAD
 
     return WORKLOAD
 
 
 def _select_scenario(constant: Constant) -> dict[str, Any]:
-    """Return the faults of a run: those that the student has put in `BLOCKING[SHOW]` for task 5.
+    """Return the network scenario that the student has selected for task 5.
 
-    `constant` reads a constant of the exercise file. If `SHOW` is empty, there are no faults.
+    `constant(name, default)` reads a constant of the exercise file. The scenario is
+    `BLOCKING[SHOW]`, or has no faults if `SHOW` is empty. Raises `UsageError` if `BLOCKING` has no
+    such scenario.
     """
     name = constant("SHOW", "")
     scenarios = constant("BLOCKING", {})

@@ -61,10 +61,13 @@ class AccountProperty(Property):
         """Override this to check a new journal entry, before it is stored in `last_entries`."""
 
     def list_banks_with(self, *entries: str | None) -> list[int]:
-        """Return the banks whose last journal entry is among `entries`, such as `NO_ENTRY`."""
+        """Return the banks whose last journal entry is one of `entries`.
+
+        Pass `NO_ENTRY` to select the banks that have logged nothing yet.
+        """
         return [bank for bank in self.banks if self.last_entries.get(bank, NO_ENTRY) in entries]
 
     def looked_at(self) -> str:
-        """Return how many accounts are in each state, as in "1 prepared, 2 committed"."""
+        """Return a summary of the accounts' states, such as "1 prepared, 2 committed"."""
         counts = {entry: len(self.list_banks_with(entry)) for entry in (PREPARED, *FINAL_ENTRIES)}
         return ", ".join(f"{count} {entry}" for entry, count in counts.items() if count)

@@ -23,7 +23,10 @@ class CommitMoments(KeyMoments):
         self._decisions_in_transit: dict[int, int] = {}  # the receiver, by serial number
 
     def read(self, device: Any) -> bool:
-        """Return whether a device is an uncertain bank, for `Turn.before` and `Turn.after`."""
+        """Return whether a device is an uncertain bank, which has voted yes and awaits the outcome.
+
+        The values at the start and the end of a turn become `Turn.before` and `Turn.after`.
+        """
         return _is_uncertain(device)
 
     def describe(self, turn: Turn) -> _Captions:
@@ -38,6 +41,7 @@ class CommitMoments(KeyMoments):
             yield from self._describe_release(turn)
 
     def _track_decisions_in_transit(self, turn: Turn) -> None:
+        """Record the decisions that are sent in a turn, and drop those that arrive or are lost."""
         for send in turn.sent("Decision"):
             self._decisions_in_transit[send.envelope.serial] = send.envelope.destination
         for event in turn.received() + turn.of_kind("lose"):
@@ -58,7 +62,8 @@ class CommitMoments(KeyMoments):
     def _describe_decision(self, turn: Turn) -> _Captions:
         """Yield a caption if the coordinator announces its decision in this turn.
 
-        Only the first announcement gets a caption, and the first repetition after a restart.
+        The first announcement gets a caption. A repetition gets a caption only if it is the first
+        since the coordinator has restarted.
         """
         sends = turn.sent("Decision")
         if not sends:

@@ -24,7 +24,10 @@ def _lay_out_devices(devices: Sequence[object]) -> list[tuple[float, float]]:
 
 
 def _annotate_device(device: object) -> dict[str, Any]:
-    """Show the coordinator's decision and yes votes. A bank has its own `appearance` instead."""
+    """Return annotations with the coordinator's decision and its count of yes votes.
+
+    A bank gets no annotations here, because its class defines its own `appearance`.
+    """
     if peek.index(device) != _COORDINATOR:
         return {}
     decision = peek.attribute(device, "decision", str)
@@ -42,6 +45,7 @@ def _annotate_device(device: object) -> dict[str, Any]:
 
 
 def _create_key_moments() -> KeyMoments:
+    """Create the finder of key moments. It is imported late, since few commands need it."""
     from lectures.lecture19_commit.key_moments import CommitMoments
 
     return CommitMoments()

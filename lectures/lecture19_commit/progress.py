@@ -107,7 +107,10 @@ class NoNeedlessAbort(FaultTrackingProperty):
             )
 
     def not_judged(self) -> str:
-        """Return why there was nothing to check, such as a fault that would justify an abort."""
+        """Return why the run had nothing to check, or an empty string if it was checked.
+
+        A run is not checked if it has a refusal or a fault, either of which justifies an abort.
+        """
         return self._excuse or super().not_judged()
 
 
@@ -140,7 +143,7 @@ class AllDecide(FaultTrackingProperty):
         return _STILL_PARTITIONED if self.partition_count else ""
 
     def suggest_cause(self, bank: int) -> str:
-        """Return a hint about a bank that stays uncertain, if the run has evidence for one."""
+        """Return a hint about why a bank stays uncertain. This default has no hint to offer."""
         return ""
 
     def _report_blocked_banks(self) -> None:
@@ -157,7 +160,7 @@ class AllDecide(FaultTrackingProperty):
     # -- during the run
 
     def on_send(self, event: Event) -> None:
-        """Check the silence before this send, if it was longer than the deadline."""
+        """Check for a stalled protocol if this send follows a silence longer than the deadline."""
         previous_send = self._last_send
         self._last_send = event
         if previous_send is None or self.has_own_clocks:
@@ -168,8 +171,8 @@ class AllDecide(FaultTrackingProperty):
     def _check_silence(self, previous_send: Event, send: Event) -> None:
         """Report an uncertain bank if no device has sent anything for longer than the deadline.
 
-        A silence that long is wrong even during a fault. Had the fault ended just as the silence
-        began, the bank would have decided too late.
+        Such a silence is wrong even during a fault. Devices cannot know when a fault ends, and if
+        it had ended just as the silence began, the bank would have missed its deadline.
         """
         silence = self._measure_silence(previous_send, send)
         waiting_banks = self._list_waiting_banks()
@@ -230,9 +233,13 @@ class AllDecide(FaultTrackingProperty):
         return ""
 
     def _has_had_enough_time(self, run: RunView) -> bool:
-        """Return whether a run went on for long enough after its faults for banks to decide."""
+        """Return whether the banks should have decided by the end of a run.
+
+        They get `DEADLINE` seconds after the last fault. A run that ends sooner after a device
+        fault still counts if no time limit stopped it, since more time would not have changed
+        anything.
+        """
         if not _has_deadline_passed(self._device_faults, run):
-            # Unless the run was cut short, more time would not have changed anything.
             return run.stopped_by not in ("time", "rounds")
         if not _has_deadline_passed(self._message_faults, run):
             return False
@@ -243,6 +250,7 @@ class AllDecide(FaultTrackingProperty):
         return self._message_faults[-1:] + self._device_faults[-2:]
 
     def _report_idle_bank(self, bank: int) -> None:
+        """Report a bank that has neither voted nor aborted by the end of the run."""
         self.violated(
             f"device {bank} neither votes nor aborts\n"
             "  rule 6: a participant aborts if Prepare does not arrive in time",
@@ -251,6 +259,7 @@ class AllDecide(FaultTrackingProperty):
         )
 
     def _report_uncertain_bank(self, bank: int) -> None:
+        """Report a bank that has prepared, but has not decided by the end of the run."""
         if COORDINATOR in self.down_devices:
             rule = "rule 10: it keeps asking the other participants, and they answer"
         else:
@@ -288,7 +297,10 @@ class AllDecide(FaultTrackingProperty):
         return [about.ignored(last_message), *stuck_devices]
 
     def not_judged(self) -> str:
-        """Return why there was nothing to check, if the run ended before any bank had to decide."""
+        """Return why the run had nothing to check, or an empty string if it was checked.
+
+        There is nothing to check if the run ended before any bank had to decide.
+        """
         if self.violation or self.explain_blocking() or self.list_banks_with(*FINAL_ENTRIES):
             return ""
         return "nobody has had time to decide"
@@ -298,7 +310,7 @@ class AllDecide(FaultTrackingProperty):
         return self._exemptions
 
     def looked_at(self) -> str:
-        """Return how many of the banks have decided."""
+        """Return a summary of what was checked, such as "2 of 3 have decided"."""
         decided_banks = self.list_banks_with(*FINAL_ENTRIES)
         return f"{len(decided_banks)} of {self.number_of_devices - 1} have decided"
 
@@ -311,7 +323,11 @@ class NoNeedlessBlocking(AllDecide):
     """
 
     def list_informed_devices(self) -> list[int]:
-        """Return the running banks that have decided, or that may abort as they have not voted."""
+        """Return the running banks from which an uncertain bank could learn the outcome.
+
+        These are the banks that have decided, and those that are free to abort because they have
+        not voted.
+        """
         certain_banks = self.list_banks_with(NO_ENTRY, *FINAL_ENTRIES)
         return [bank for bank in certain_banks if bank not in self.down_devices]
 
@@ -324,7 +340,10 @@ class NoNeedlessBlocking(AllDecide):
         return ""
 
     def suggest_cause(self, bank: int) -> str:
-        """Return a hint that names another bank that could have told this one the outcome."""
+        """Return a hint that names a bank which knows the outcome, or else an empty string.
+
+        The hint is the same for every uncertain `bank`.
+        """
         if informed_banks := self.list_informed_devices():
             return f"device {informed_banks[0]} is not uncertain and could tell it the outcome"
         return ""
@@ -343,6 +362,9 @@ def _has_late_message_in_transit(run: RunView) -> bool:
 
 
 def _has_deadline_passed(faults: list[Event], run: RunView) -> bool:
-    """Return whether a run has lasted `DEADLINE` seconds since the last fault, or its start."""
+    """Return whether a run has gone on for `DEADLINE` seconds after the last of `faults`.
+
+    Without any faults, the time counts from the start of the run.
+    """
     last_fault_time = faults[-1].time if faults else 0
     return run.time - last_fault_time >= ticks(DEADLINE)

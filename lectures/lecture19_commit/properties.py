@@ -43,13 +43,14 @@ class Atomicity(AccountProperty):
         if not event.envelope.is_a("Decision"):
             return
         outcome = event.envelope.field("outcome")
+        # The key uses the constant, because the student's equal value may be unhashable.
         if outcome == COMMIT:
             self._first_decisions.setdefault((event.device, COMMIT), event)
         elif outcome == ABORT:
             self._first_decisions.setdefault((event.device, ABORT), event)
 
     def on_restart(self, event: Event) -> None:
-        """Note that a device may have forgotten something, for the hint."""
+        """Record that a device has restarted, so that a hint can point to lost state."""
         self._restarted_devices.add(event.device)
 
     def check_entry(self, bank: int, entry: str, event: Event) -> None:
@@ -106,7 +107,11 @@ class Atomicity(AccountProperty):
         )
 
     def _suggest_cause_of_abort(self, aborting_bank: int) -> str:
-        """Return a hint that names a device that has contradicted itself, if there is one."""
+        """Return a hint about why a bank has aborted while another has committed.
+
+        The hint names a device that has sent ABORT although it had prepared or had sent COMMIT. The
+        result is an empty string if there is no such device.
+        """
         decisions = self._first_decisions
         for bank in self.list_banks_with(PREPARED, COMMITTED):
             if bank != aborting_bank and (bank, ABORT) in decisions:
@@ -137,7 +142,7 @@ class Atomicity(AccountProperty):
         return unprompted_entries + decisions
 
     def _find_first_decision(self, outcome: str) -> Event | None:
-        """Return the first event in which any device has sent a `Decision` with this outcome."""
+        """Return the first event in which any device sent a `Decision` with `outcome`, or None."""
         for (_sender, sent_outcome), send in self._first_decisions.items():
             if sent_outcome == outcome:
                 return send
@@ -173,6 +178,7 @@ class Validity(AccountProperty):
                 self._report_early_commit(event, min(unprepared_banks))
 
     def _report_early_commit(self, commit: Event, unprepared_bank: int) -> None:
+        """Report that a bank commits although `unprepared_bank` has not prepared."""
         subjects = []
         if vote := self._last_votes.get(unprepared_bank):
             subjects.append(about.ignored(vote))

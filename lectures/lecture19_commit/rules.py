@@ -52,9 +52,12 @@ def _read_outcome(envelope: Envelope) -> str:
     if not issubclass(envelope.cls, Decision):
         return ""
     outcome = envelope.field("outcome")
+    # Return the constant, because the student's equal value may be of another type.
     if outcome == COMMIT:
         return COMMIT
-    return ABORT if outcome == ABORT else ""
+    if outcome == ABORT:
+        return ABORT
+    return ""
 
 
 def _read_vote(envelope: Envelope) -> bool | None:
@@ -124,13 +127,16 @@ class CoordinatorRules(AccountProperty):
             self._report_changed_decision(self._first_decision, event, outcome)
 
     def _find_willing_banks(self) -> set[int]:
-        """Return the banks on whose yes the coordinator may rely."""
+        """Return the banks that count as having voted yes: those whose yes has arrived.
+
+        `SoundDecision` overrides this with a weaker condition.
+        """
         return self.yes_voters
 
     def _report_missing_yes(self, bank: int, decision: Event) -> None:
         """Report that the coordinator sends COMMIT in `decision` without a yes from `bank`."""
         subjects = [about.message(decision, "outcome")]
-        # A yes would have made the bank a willing one, so its votes are taken to be refusals.
+        # The bank's yes is missing, so any vote received from it is taken to be a no.
         no_votes = [vote for vote in self._received_votes if vote.envelope.sender == bank]
         if no_votes:
             problem = "voted no"
@@ -168,7 +174,7 @@ class CoordinatorRules(AccountProperty):
         )
 
     def looked_at(self) -> str:
-        """Return which decision the coordinator has sent."""
+        """Return a summary of what was checked, such as "it has sent COMMIT"."""
         return f"it has sent {self.outcome.upper()}"
 
 
@@ -262,6 +268,7 @@ class ParticipantRules(AccountProperty):
             self._check_overdue_votes(event.time)
         if sender == COORDINATOR:
             if issubclass(envelope.cls, Prepare):
+                # The entry becomes False at the first Prepare, and True from the second on.
                 was_sent_before = envelope.destination in self.is_prepare_resent
                 self.is_prepare_resent[envelope.destination] = was_sent_before
             return
@@ -291,7 +298,10 @@ class ParticipantRules(AccountProperty):
         self._first_votes.setdefault(bank, send)
 
     def _check_no_vote(self, bank: int, send: Event) -> None:
-        """Record a no vote, or report a bank that takes back its yes without an ABORT."""
+        """Record a no vote, or report it if the bank has voted yes before.
+
+        Changing the vote is allowed once the bank has learned that the decision is ABORT.
+        """
         if bank not in self.yes_voters:
             self._note_refusal(bank, send)
         elif (bank, ABORT) not in self.known_outcomes:
@@ -306,6 +316,7 @@ class ParticipantRules(AccountProperty):
             self._note_refusal(bank, send)  # An ABORT of its own binds it like a no vote.
 
     def _note_refusal(self, bank: int, send: Event) -> None:
+        """Record that a bank has refused the transaction with the message in `send`."""
         self.no_voters.add(bank)
         self._first_votes.setdefault(bank, send)
 
@@ -324,7 +335,11 @@ class ParticipantRules(AccountProperty):
                 )
 
     def end(self, run: RunView) -> None:
-        """Report a vote that is overdue, or that cannot come because nothing more will happen."""
+        """Report a bank that still owes an answer to a resent `Prepare`.
+
+        If the run has come to a standstill, the answer will never come, so the time counts as
+        infinite.
+        """
         self._check_overdue_votes(inf if run.standstill else run.time)
 
     # -- what a bank does with its account
@@ -341,15 +356,17 @@ class ParticipantRules(AccountProperty):
             outcome = COMMIT if entry == COMMITTED else ABORT
             if not self._may_choose(bank, outcome):
                 rule = _WAITING_RULE if self._is_uncertain(bank) else _OBEDIENCE_RULE
-                self._report(self._describe_guess(bank, f"{outcome}s", outcome), rule, event)
+                verb = f"{outcome}s"  # "commits" or "aborts"
+                self._report(self._describe_guess(bank, verb, outcome), rule, event)
 
     # -- the report
 
     def _has_refused_by_vote(self, bank: int) -> bool:
-        """Return whether one of the `no_voters` has sent a `Vote`, rather than a `Decision`."""
+        """Return whether a bank that has refused did so with a `Vote`, and not with an ABORT."""
         return issubclass(self._first_votes[bank].envelope.cls, Vote)
 
     def _describe_refusal(self, bank: int) -> str:
+        """Return a clause that says how a bank has refused the transaction."""
         if self._has_refused_by_vote(bank):
             return "it has voted no"
         return "it has answered with ABORT"
@@ -409,4 +426,4 @@ class KeptPromise(ParticipantRules):
             self._note_refusal(bank, send)
 
     def _check_overdue_votes(self, now: float) -> None:
-        """Accept a bank that does not answer a resent `Prepare`."""
+        """Do nothing, because this property allows a bank to ignore a resent `Prepare`."""

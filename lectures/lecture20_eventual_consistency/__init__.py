@@ -35,6 +35,7 @@ def _load_replica_properties(specification_name: str, is_exact: bool) -> Sequenc
 
 
 def _load_dynamo_properties() -> Sequence[Declared]:
+    """Return Dynamo's properties. They are imported late, since few commands need them."""
     from lectures.lecture20_eventual_consistency import quorum_properties, quorum_rules
 
     return [
@@ -51,6 +52,7 @@ def _load_dynamo_properties() -> Sequence[Declared]:
 
 
 def _load_workload() -> Workload:
+    """Return the workload for live runs. It is imported late, since few commands need it."""
     from lectures.lecture20_eventual_consistency.workload import WORKLOAD
 
     return WORKLOAD
@@ -91,7 +93,11 @@ _DYNAMO_ASSUMPTIONS = _ANTI_ENTROPY_ASSUMPTIONS._replace(
 
 
 def _declare_send_once(specification_name: str) -> Algorithm:
-    """Declare a data type on `SendOnce`, which sends whole states and cannot repair a loss."""
+    """Declare an algorithm that replicates a data type by sending its whole state only once.
+
+    Such an algorithm cannot repair a lost message. `specification_name` names the data type's class
+    in `specifications`.
+    """
     return Algorithm(
         _VALUE_PROMISES,
         survives=("delay", "duplicate"),
@@ -101,7 +107,11 @@ def _declare_send_once(specification_name: str) -> Algorithm:
 
 
 def _declare_anti_entropy(specification_name: str) -> Algorithm:
-    """Declare a data type on the student's anti-entropy, whose messages may carry anything."""
+    """Declare an algorithm that replicates a data type with the student's anti-entropy.
+
+    Its messages may carry any updates. `specification_name` names the data type's class in
+    `specifications`.
+    """
     load_properties = partial(_load_replica_properties, specification_name, is_exact=False)
     return Algorithm(properties=load_properties)
 

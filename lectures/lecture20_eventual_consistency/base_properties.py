@@ -38,7 +38,7 @@ class OperationObserver(Property):
         self._last_disturbance = 0  # The time of the last update, fault or repair, in ticks.
 
     def on_invoke(self, event: Event) -> None:
-        """Record a call. Unless it only reads, it disturbs the run."""
+        """Record a call. An update restarts the time that the replicas get to agree."""
         self._last_calls[event.device] = event
         if event.subject.name not in _QUERIES:
             self._last_disturbance = event.time
@@ -48,7 +48,7 @@ class OperationObserver(Property):
         self.last_results[event.device] = event.subject
 
     def on_receive(self, event: Event) -> None:
-        """Record a receipt. A late message disturbs the run."""
+        """Record a receipt. A late message restarts the time that replicas get to agree."""
         self._last_receipts[event.device] = event
         if _is_late(event.envelope):
             self._last_disturbance = max(self._last_disturbance, event.envelope.arrives)
@@ -84,8 +84,8 @@ class OperationObserver(Property):
         if destination in self.crashed_devices:
             return False
         for groups in self.partitions:
-            their_groups = [group for group in groups if sender in group or destination in group]
-            if len(their_groups) > 1:
+            occupied_groups = [group for group in groups if sender in group or destination in group]
+            if len(occupied_groups) > 1:
                 return False
         return True
 
@@ -101,7 +101,10 @@ class OperationObserver(Property):
         return seconds(run.time - last_disturbance) > duration + LOOK_EVERY
 
     def locate_wrong_value(self, device: int) -> list[about.Subject]:
-        """Return the subjects for a report: the last message that a device got, and its value."""
+        """Return what a report should blame for a device's wrong value.
+
+        That is its handling of the last message that it received, if any, and its method `value`.
+        """
         value_call = about.call(device, "value")
         if device in self._last_receipts:
             return [about.ignored(self._last_receipts[device]), value_call]
@@ -140,7 +143,7 @@ class EventualProperty(OperationObserver):
         return self.is_calm(run, CATCH_UP)
 
     def not_judged(self) -> str:
-        """Return why the run had nothing to check, or an empty string if it had."""
+        """Return why the run had nothing to check, or an empty string if it was checked."""
         if self._has_ended_too_early:
             return f"the run does not end with {CATCH_UP} seconds free of updates and faults"
         if not self._last_calls:

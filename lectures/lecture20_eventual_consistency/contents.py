@@ -27,7 +27,11 @@ _EMPTY_ENTRY = ("–",)
 
 
 def annotate_contents(data: object, value: object) -> dict[str, Any]:
-    """Return the annotations for a replica's `data`, leaving out what only repeats its `value`."""
+    """Return the annotations that draw the attributes of a replica's `data`.
+
+    A collection becomes a row of cells, and any other attribute a line of text. An attribute that
+    merely repeats the replica's `value`, which is already shown, is left out.
+    """
     inline_attributes: dict[str, object] = {}
     cells: dict[str, object] = {}
     for name, attribute in _iter_attributes(data):
@@ -40,8 +44,9 @@ def annotate_contents(data: object, value: object) -> dict[str, Any]:
 
     texts = {}
     for name, attribute in inline_attributes.items():
-        # Beside a collection, a single integer most likely just counts the tags.
-        if not cells or type(attribute) is not int:
+        # Next to a collection, an integer most likely just numbers the tags, so it is left out.
+        is_tag_counter = bool(cells) and type(attribute) is int
+        if not is_tag_counter:
             texts[name] = _format_inline(attribute)
     if cells:
         return {"cells": cells, "values": texts}
@@ -130,7 +135,7 @@ def _list_entries(collection: Any) -> list[Entry]:
     entries: list[Entry] = []
     for key, value in collection.items():
         if isinstance(value, _COLLECTIONS):
-            members = _list_entries(value) or [_EMPTY_ENTRY]
+            members = _list_entries(value) or [_EMPTY_ENTRY]  # An empty value still shows its key.
         else:
             members = [_flatten(value)]
         entries.extend(_flatten(key) + member for member in members)
@@ -138,7 +143,11 @@ def _list_entries(collection: Any) -> list[Entry]:
 
 
 def _flatten(value: Any, depth: int = 0) -> Entry:
-    """Return the simple values inside nested tuples, lists and objects, in order."""
+    """Return the simple values inside nested tuples, lists and objects, in order.
+
+    A set or a dictionary is not taken apart, but becomes a single string. The recursion stops at
+    `_MAX_DEPTH`, since objects may refer to each other.
+    """
     if isinstance(value, (set, frozenset, dict)):
         return (_format_inline(value),)
     if depth >= _MAX_DEPTH:

@@ -71,7 +71,10 @@ class ReplicaMoments(KeyMoments):
         self._winning_element: Any = None  # Of the last add to win since the replicas last agreed.
 
     def read(self, device: Any) -> Any:
-        """Return the values that a stand-in holds, or None for any other device."""
+        """Return the values that a stand-in node holds, or None for any other device.
+
+        The values at the start and the end of a turn become `Turn.before` and `Turn.after`.
+        """
         is_stand_in = isinstance(device, StorageNode) and device.index in STAND_INS
         return _peek_value(device) if is_stand_in else None
 
@@ -82,7 +85,7 @@ class ReplicaMoments(KeyMoments):
         elif isinstance(turn.device, Shopper):
             yield from _describe_siblings(turn)
         elif isinstance(turn.before, Elements) and isinstance(turn.after, Elements):
-            yield from _describe_stand_in(turn)
+            yield from _describe_stand_in(turn)  # `read` returns elements only for a stand-in.
 
     def _describe_replica(self, turn: Turn) -> Captions:
         """Track what a replica learns in a turn, and caption its updates and its last merge.
@@ -128,7 +131,11 @@ class ReplicaMoments(KeyMoments):
             yield call, caption
 
     def _explain_latest_update(self) -> str:
-        """Return a caption if the latest update conflicts with another, or ends an agreement."""
+        """Return a caption for the latest update, or an empty string if it is not notable.
+
+        An update is notable if it conflicts with a concurrent add or remove of the same element, or
+        if it is the first since all replicas agreed.
+        """
         *earlier_updates, update = self._updates
         verb = _VERB_BY_METHOD[update.method]
         action = f"device {update.replica} {verb} {in_words(update.argument)}"
@@ -142,7 +149,11 @@ class ReplicaMoments(KeyMoments):
         return ""
 
     def _explain_merge(self, turn: Turn, old_knowledge: Knowledge) -> str:
-        """Return a caption if a merge resolves a conflict, or makes all replicas agree."""
+        """Return a caption if a merge resolves a conflict or makes all replicas agree, or else "".
+
+        `old_knowledge` has the updates that the replica knew before this turn. If both captions
+        apply, a set gets the one about agreement, and a register the one about the conflict.
+        """
         data = peek.attribute(turn.device, "data")
         if isinstance(data, BaseSet):
             # This comes first because it records the winner, which an agreement then mentions.
@@ -165,7 +176,8 @@ class ReplicaMoments(KeyMoments):
         for update in new_updates:
             element = update.argument
             add = self._find_winning_add(element, knowledge)
-            if add is None or self._find_winning_add(element, old_knowledge) is not None:
+            had_won_before = self._find_winning_add(element, old_knowledge) is not None
+            if add is None or had_won_before:
                 continue
             if _has_element(_peek_value(turn.device), element):
                 self._winning_element = element
@@ -202,7 +214,11 @@ class ReplicaMoments(KeyMoments):
         return updates
 
     def _explain_winning_write(self, turn: Turn, old_knowledge: Knowledge) -> str:
-        """Return a caption if a merge has just made a register choose among concurrent writes."""
+        """Return a caption if a merge made a register choose among concurrent writes, or else "".
+
+        `old_knowledge` has the updates that the replica knew before this turn. There is no caption
+        if it already knew the same concurrent writes.
+        """
         writes = self._list_latest_writes(self._knowledge_by_replica[turn.actor])
         value = _peek_value(turn.device)
         losers = [write for write in writes if write.argument != value]

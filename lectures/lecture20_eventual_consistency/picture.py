@@ -25,7 +25,7 @@ _PROVIDED_FIELDS = ("index", "number_of_replicas")
 
 
 def _annotate_device(device: object) -> dict[str, Any]:
-    """Show the role of a device in Dynamo. Replicas have no role."""
+    """Return an annotation with the role of a device in Dynamo. A replica gets none."""
     if peek.is_a(device, "StorageNode"):
         index = peek.index(device) or 0
         is_home = index < len(_HOME_POSITIONS)
@@ -65,7 +65,8 @@ def _label_state(message: Any) -> str:
     data = message.data
     fields = {name: data[name] for name in data if name not in _PROVIDED_FIELDS}
     if any(_is_collection(value) for value in fields.values()):
-        # Beside a collection, a single integer most likely just counts the tags.
+        # Leave out empty fields. Leave out integers too, since next to a collection they most
+        # likely just number the tags.
         fields = {name: value for name, value in fields.items() if value and type(value) is not int}
     if not fields:
         return f"Empty {message.class_name.lower()}"
@@ -90,7 +91,11 @@ def _format_field(value: Any) -> str:
 
 
 def _list_tagged_elements(value: Any) -> list[str]:
-    """Return the elements in a collection of (element, tag) pairs. Any other value has none."""
+    """Return the elements in a collection of (element, tag) pairs.
+
+    `value` is an attribute of a student's data type, and may have any shape. The result is empty
+    unless it consists of pairs whose first items are strings.
+    """
     try:
         pairs = list(value)
         if any(isinstance(pair, str) for pair in pairs):

@@ -130,7 +130,8 @@ class UpdateHistory(OperationObserver):
     def examine_result(self, response: Event) -> None:
         """Check the value in a response against the updates that its replica may have seen.
 
-        A correct value may also prove that the replica has seen certain updates. Those become sure.
+        A wrong value is passed to `on_wrong_value`. A correct value may prove that the replica has
+        seen certain updates, which are then added to `surely_seen`.
         """
         device = response.device
         value = response.subject
@@ -149,14 +150,15 @@ class UpdateHistory(OperationObserver):
     def report_objection(
         self, who: str, objection: Objection, *last: Event, subjects: Sequence[about.Subject] = ()
     ) -> None:
-        """Report a violation that shows the updates in an objection, and then the events in `last`.
+        """Report a wrong value, and show the updates that prove it wrong.
 
-        `who` starts the sentence, as in "device 1". The report traces the first of `subjects` back
-        to the program, then the latest updates, and then the other subjects.
+        `who` starts the sentence, as in "device 1". `last` has further events to show after those
+        of the updates. The report blames the first of `subjects`, then the calls of the latest
+        updates, and then the remaining subjects.
         """
         events: list[Event] = []
         notes: list[str] = []
-        # An update has a call and a response. Its note goes beside the first that is shown.
+        # An update has two events, its call and its response. Only the first gets the note.
         for update, note in sorted(objection.notes.items()):
             update_events = self._update_events[update.number]
             earlier_events = [event for event in update_events if event not in last]
@@ -176,7 +178,7 @@ class UpdateHistory(OperationObserver):
         )
 
     def looked_at(self) -> str:
-        """Return how many updates there were."""
+        """Return a summary of what was checked, such as "5 updates"."""
         count = len(self.updates)
         return "1 update" if count == 1 else f"{count} updates"
 
@@ -187,7 +189,7 @@ def _locate_update(update: ReplicaUpdate) -> about.Subject:
 
 
 def _locate_unsent_update(update: ReplicaUpdate) -> list[about.Subject]:
-    """Return the subjects that ask why the replica of an update has not passed it on."""
+    """Return what a report should blame if the replica that made an update never sent it."""
     return [about.missing(update.device, "State"), about.device(update.device)]
 
 
@@ -197,7 +199,10 @@ class EventualUpdateHistory(UpdateHistory, EventualProperty):
     _has_lost_message = False
 
     def examine_result(self, response: Event) -> None:
-        """Learn from a value which updates a replica has seen, unless that is known exactly."""
+        """Infer from a returned value which updates its replica has seen.
+
+        With `is_exact`, those updates are already known, so there is nothing to do.
+        """
         if not self.is_exact:
             super().examine_result(response)
 
@@ -317,7 +322,10 @@ class Convergence(EventualUpdateHistory):
         self._first_responses: dict[UpdateNumbers, Event] = {}
 
     def examine_result(self, response: Event) -> None:
-        """Report a value that differs from an earlier value of exactly the same updates."""
+        """Report a value that differs from an earlier value that resulted from the same updates.
+
+        This needs `is_exact`, since otherwise it is unknown which updates a replica has seen.
+        """
         if not self.is_exact:
             return
         numbers = self.surely_seen[response.device]
@@ -335,6 +343,7 @@ class Convergence(EventualUpdateHistory):
         if len(rival_writes) == 2:
             hint += "; what breaks the tie between these two?"
 
+        # The first event of an update is its call.
         write_calls = [self._update_events[write.number][0] for write in rival_writes]
         replicas = {later.device, earlier.device}
         subjects = [about.call(replica, "merge") for replica in replicas]
@@ -351,7 +360,11 @@ class Convergence(EventualUpdateHistory):
         )
 
     def end(self, run: RunView) -> None:
-        """Check the final values, unless that could withdraw a violation found during the run."""
+        """Check the final values, unless a violation was already found during the run.
+
+        The base class withdraws any violation if the run ends too early, and must not do so with
+        that one.
+        """
         if self.violation is None:
             super().end(run)
 
@@ -461,7 +474,7 @@ class Available(Property):
         )
 
     def looked_at(self) -> str:
-        """Return how many operations were answered."""
+        """Return a summary of what was checked, such as "12 operations"."""
         return f"{self._response_count} operations"
 
 
@@ -495,5 +508,5 @@ class FewMessages(Property):
             )
 
     def looked_at(self) -> str:
-        """Return how many messages there were."""
+        """Return a summary of what was checked, such as "140 messages"."""
         return f"{self._message_counts.total():,} messages"

@@ -29,7 +29,7 @@ class PutHistory(OperationObserver):
         self._repeated_value = ""
 
     def on_request(self, event: Event) -> None:
-        """Remember that a person chooses the values, and so may put the same value twice."""
+        """Record that a person is making the requests, who may put the same value twice."""
         self._is_interactive = True
 
     def on_invoke(self, event: Event) -> None:
@@ -81,7 +81,10 @@ class PutHistory(OperationObserver):
         return about.call(self._put_calls[value].device, "put", value)
 
     def violated(self, *arguments: Any, **options: Any) -> None:
-        """Report a violation, unless a repeated value has made the history unreliable."""
+        """Report a violation, unless some value was put twice.
+
+        Puts are identified by their values, so the history is unreliable after such a repetition.
+        """
         if not self._repeated_value:
             super().violated(*arguments, **options)
 
@@ -92,6 +95,6 @@ class PutHistory(OperationObserver):
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Return how many puts there were."""
+        """Return a summary of what was checked, such as "4 puts"."""
         count = len(self.replaced_values)
         return "1 put" if count == 1 else f"{count} puts"

@@ -115,7 +115,10 @@ class SiblingsAtHome(PutHistory, EventualProperty):
                     self._check_absent_value(node, value, outcome)
 
     def _check_stored_value(self, node: int, value: str, outcome: str) -> None:
-        """Report a node's value if a completed put replaces it. `outcome` starts the sentence."""
+        """Report a node that still holds `value`, although a completed put replaces it.
+
+        `outcome` is the start of the report's sentence, and says what the node holds.
+        """
         for successor in self.list_successors(value, self.completed_puts):
             self.violated(
                 f"{outcome}, although {successor} replaces {value}",
@@ -127,7 +130,11 @@ class SiblingsAtHome(PutHistory, EventualProperty):
             )
 
     def _check_absent_value(self, node: int, value: str, outcome: str) -> None:
-        """Report a value that a node lacks, unless any put, even an unfinished one, replaces it."""
+        """Report a node that lacks `value`, although no put replaces it.
+
+        Even an unfinished put counts as a replacement. `outcome` is the start of the report's
+        sentence, and says what the node holds.
+        """
         if not self.list_successors(value, among=self.replaced_values):
             self.violated(
                 f"{outcome}, but lacks {value}",
@@ -176,7 +183,7 @@ class HandedOff(EventualProperty):
                 )
 
     def looked_at(self) -> str:
-        """Return how many stand-ins were used."""
+        """Return a summary of what was checked, such as "2 have held something"."""
         used_stand_ins = [node for node in STAND_INS if node in self.last_results]
         return f"{len(used_stand_ins)} have held something"
 
@@ -200,7 +207,7 @@ class Quorums(Property):
         self._response_count = 0
 
     def on_invoke(self, event: Event) -> None:
-        """Number a get or a put. So far, only its own client knows of it."""
+        """Give a new get or put a number, and record that its client is the first to know of it."""
         if event.subject.name not in _QUORUM_SIZES:
             return
         number = len(self._calls)
@@ -254,7 +261,7 @@ class Quorums(Property):
             )
 
     def looked_at(self) -> str:
-        """Return how many operations were answered."""
+        """Return a summary of what was checked, such as "12 operations"."""
         return f"{self._response_count} operations"
 
 
@@ -271,12 +278,16 @@ class SloppilyAvailable(OperationObserver):
         self._open_calls: dict[int, Event | None] = {}  # None for a client between two calls.
 
     def on_invoke(self, event: Event) -> None:
-        """Start to time a get or a put. Unlike a fault, it gives other clients no extra time."""
+        """Start to time a get or a put.
+
+        The base class is skipped on purpose. It would count a put as a disturbance, which would
+        extend the deadlines of all other clients.
+        """
         if event.subject.name in _QUORUM_SIZES:
             self._open_calls[event.device] = event
 
     def on_respond(self, event: Event) -> None:
-        """Check the open calls, and close that of the client that responds."""
+        """Check the deadlines of all open calls, and then mark this client's call as finished."""
         if event.device in self._open_calls:
             self._check_open_calls(event.time)
             self._open_calls[event.device] = None
@@ -311,5 +322,5 @@ class SloppilyAvailable(OperationObserver):
                 )
 
     def looked_at(self) -> str:
-        """Return how many clients there were."""
+        """Return a summary of what was checked, such as "2 clients"."""
         return f"{len(self._open_calls)} clients"

@@ -18,10 +18,10 @@ _MAX_TIMEOUT = 1.25
 
 
 def _read_value(node: Any) -> Any:
-    """Return the value of a copy of a node, or None if its `value` method fails on the copy."""
+    """Return what a node holds, or None if the student's `value` method raises an exception."""
     try:
         return snapshot(node.value())
-    except Exception:  # A real bug in the method is reported when the node's user calls it.
+    except Exception:  # `node` is only a copy. A real bug shows when the run calls `value`.
         return None
 
 
@@ -74,7 +74,10 @@ class NodeRules(NodeContentsRule):
                 )
 
     def _check_dropped_value(self, response: Event, value: str) -> None:
-        """Report a node that has dropped a value without a successor, unless it handed it off."""
+        """Report a node that has dropped `value`, although it holds no value that replaces it.
+
+        Only a stand-in may do that, and only after it has handed the value off to a home node.
+        """
         node = response.device
         if node in HOME:
             reason = f"device {node} drops {value}, but holds nothing that replaces it"
@@ -140,7 +143,11 @@ class GetRule(NodeContentsRule):
         self.responders[event.device] = set()
 
     def on_send(self, event: Event) -> None:
-        """When a stand-in replies to a get, stop requiring what it has handed off meanwhile."""
+        """Update what a stand-in's reply to a get has to contain.
+
+        The stand-in may have handed values off since the get began. Only the values that it still
+        holds are required.
+        """
         node = event.device
         values_by_node = self.required_values.get(event.envelope.destination, {})
         if node in STAND_INS and values_by_node.get(node):
@@ -229,7 +236,10 @@ class SloppyRule(Property):
     on_crash = on_respond
 
     def on_receive(self, event: Event) -> None:
-        """Check a client's wait and restart it, since a client may time each message separately."""
+        """Check how long a client has waited, and then restart its waiting time.
+
+        A client may restart its timeout whenever a message arrives.
+        """
         if event.device in self._wait_starts:
             self._check_wait(event)
             self._wait_starts[event.device] = event.time
@@ -255,7 +265,7 @@ class SloppyRule(Property):
             self._report(event, f"waits for {duration:.1f} seconds without retrying")
 
     def _may_have_timed_out(self, event: Event) -> bool:
-        """Return whether the call of an event's client has lasted long enough for a timeout."""
+        """Return whether, at this event, the device's call is old enough to have timed out."""
         call = self._last_calls[event.device]
         return self._measure_local_seconds(event, since=call.time) >= _MIN_TIMEOUT
 
@@ -276,5 +286,5 @@ class SloppyRule(Property):
         )
 
     def looked_at(self) -> str:
-        """Return how many clients there were."""
+        """Return a summary of what was checked, such as "2 clients"."""
         return f"{len(self._last_calls)} clients"

@@ -60,11 +60,19 @@ class Specification:
     """The value of a replica before any update."""
 
     def find_objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
-        """Return why a replica that has seen these updates cannot show `value`, or else None."""
+        """Return why a replica cannot show `value`, or None if it can.
+
+        `surely` has the updates that the replica must have seen, and `perhaps` has all updates that
+        it may have seen.
+        """
         raise NotImplementedError
 
     def infer_seen_updates(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
-        """Return the numbers of the updates that a replica reveals by showing a correct value."""
+        """Return the numbers of the updates that a replica must have seen to show `value`.
+
+        `surely` has the updates that the replica must have seen, and `perhaps` has all updates that
+        it may have seen. By default, a value reveals nothing.
+        """
         return ()
 
     def is_void(self, update: ReplicaUpdate, before: Any) -> bool:
@@ -78,7 +86,12 @@ class Sum(Specification):
     initial = 0
 
     def find_objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
-        """Object unless all updates in `surely`, plus any others in `perhaps`, sum to `value`."""
+        """Return why a counter cannot show `value`, or None if it can.
+
+        `surely` has the updates that the replica must have seen, and `perhaps` has all updates that
+        it may have seen. The value must be the sum of all sure updates and of any subset of the
+        others.
+        """
         sure_total = sum(_get_signed_amount(update) for update in surely)
         sure_numbers = {update.number for update in surely}
         # The replica may have seen any subset of the other updates, so collect every such sum.
@@ -109,7 +122,11 @@ class LastWrite(Specification):
     """A register, whose value comes from a write that no other write has seen."""
 
     def find_objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
-        """Object to a value that was never written, or that has surely been overwritten."""
+        """Return why a register cannot show `value`, or None if it can.
+
+        `surely` has the updates that the replica must have seen, and `perhaps` has all updates that
+        it may have seen. A value is wrong if it was never written, or has surely been overwritten.
+        """
         if value is None:
             if not surely:
                 return None
@@ -129,7 +146,9 @@ class LastWrite(Specification):
     def infer_seen_updates(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
         """Return the numbers of the write that has produced `value`, and of its predecessors.
 
-        If several writes have this value, it does not reveal which of them the replica has seen.
+        The write is looked up in `perhaps`, the updates that the replica may have seen; `surely` is
+        not needed. If several writes have this value, the result is empty, because any of them may
+        be the source.
         """
         writes = [write for write in perhaps if write.argument == value]
         if len(writes) != 1:
@@ -149,7 +168,10 @@ def _collect_predecessors(updates: Updates) -> set[int]:
 def _explain_overwritten_value(
     value: Any, stale_write: ReplicaUpdate, sure_writes: Updates
 ) -> Objection:
-    """Object to a register that shows `stale_write`, which one of `sure_writes` has replaced."""
+    """Return the objection to a register that shows the value of an overwritten write.
+
+    One of `sure_writes` must have seen `stale_write`, and is named as the write that replaced it.
+    """
     later_write = next(write for write in sure_writes if stale_write.number in write.surely_seen)
     return Objection(
         f"shows {in_words(value)}, although {in_words(later_write.argument)} was written after it",
@@ -165,7 +187,12 @@ class AddWins(Specification):
     initial = Elements()
 
     def find_objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
-        """Object to an element that cannot be in the set, or to the lack of one that must be."""
+        """Return why a set cannot show `value`, or None if it can.
+
+        `surely` has the updates that the replica must have seen, and `perhaps` has all updates that
+        it may have seen. Each element needs an add that may have survived, and each add that has
+        surely survived needs its element.
+        """
         if not isinstance(value, Elements):
             return Objection(f"shows {value}, which is not a set", _SET_RULE, notes={})
         for element in value:
@@ -181,7 +208,11 @@ class AddWins(Specification):
         return None
 
     def infer_seen_updates(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
-        """Return the number of each add that is the only explanation for an element of `value`."""
+        """Return the number of each add that is the only explanation for an element of `value`.
+
+        `surely` has the updates that the replica must have seen, and `perhaps` has all updates that
+        it may have seen.
+        """
         numbers = []
         for element in value:
             adds = _list_surviving_adds(element, surely, perhaps)
@@ -214,7 +245,7 @@ def _list_surviving_adds(element: Any, sure_updates: Updates, possible_updates: 
 def _explain_extra_element(
     element: Any, sure_updates: Updates, possible_updates: Updates
 ) -> Objection:
-    """Object to an element that was never added, or whose adds have all been undone."""
+    """Return the objection to an element that was never added, or whose adds were all undone."""
     adds = _select_updates(possible_updates, "add", element)
     if not adds:
         return Objection(f"shows {in_words(element)}, which was never added", _SET_RULE, notes={})
@@ -228,7 +259,10 @@ def _explain_extra_element(
 
 
 def _explain_missing_element(add: ReplicaUpdate, removes: Updates) -> Objection:
-    """Object to a set that lacks the element of `add`, although none of `removes` has seen it."""
+    """Return the objection to a set that lacks an added element.
+
+    `removes` are the removes of that element, none of which has seen `add`.
+    """
     element = in_words(add.argument)
     notes = {add: "is lost"} | dict.fromkeys(removes, "has not seen that add")
     if not removes:

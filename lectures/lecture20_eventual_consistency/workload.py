@@ -43,32 +43,39 @@ def _build_update_request(
 def _build_counter_request(method: str) -> ClientRequest:
     """Return the request to increment or to decrement a counter."""
     request = _build_update_request(method, (BaseCounter,), amount=_AMOUNTS)
-    return request._replace(words=f"{method} by {{amount}}", refuses=_check_amount)
+    return request._replace(words=f"{method} by {{amount}}", refuses=_explain_invalid_amount)
 
 
-def _check_amount(replica: Replica, amount: int) -> str:
-    """Return why an amount is refused, or an empty string if it is valid."""
+def _explain_invalid_amount(replica: Replica, amount: int) -> str:
+    """Return why an amount is refused, or an empty string if it is valid.
+
+    As a `refuses` callback, this also receives the replica, which it does not need.
+    """
     if amount < 1:
         return f"an amount must be at least 1, not {amount}"
     return ""
 
 
 def _suggest_elements_to_add(replica: Replica) -> Sequence[str]:
-    """Suggest new elements for a growing set, and otherwise always the same, to cause conflicts."""
+    """Return the elements that a user is offered for an add.
+
+    A set that supports removal is always offered the same element, so that adds and removes
+    conflict. A growing set is offered all elements.
+    """
     if isinstance(replica.data, GrowingSet):
         return _ELEMENTS
     return [_DEFAULT_ELEMENT]
 
 
 def _suggest_elements_to_remove(replica: Replica) -> Sequence[str]:
-    """Suggest the first element of a replica's set, if it has any."""
+    """Return the element to offer for a remove: the set's first, or a default if it is empty."""
     elements = list(snapshot(replica.value()))
     return [str(elements[0])] if elements else [_DEFAULT_ELEMENT]
 
 
 def _resend_data(replica: Replica) -> None:
     """Make a `SendOnce` replica send its whole state, as it does after an update."""
-    replica.updated(None)
+    replica.updated(None)  # There is no delta, since nothing has changed.
 
 
 def _get_cart(client: Shopper) -> None:
@@ -80,6 +87,7 @@ def _put_cart(client: Shopper, value: str) -> None:
 
 
 def _stop_random_updates(device: object) -> None:
+    """Keep a replica from making updates of its own, so that only the user makes any."""
     if isinstance(device, Replica):
         device.dismiss_user()
 

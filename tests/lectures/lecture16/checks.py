@@ -19,7 +19,8 @@ def everyone_enters_again_and_again(run):
     """Every device enters, and entries continue until the end of the run."""
     entries = list(run.trace.of("enter"))
     last_entry_time = max((entry.time for entry in entries), default=0)
-    if last_entry_time < run.statistics.time / 2:
+    has_stalled = last_entry_time < run.statistics.time / 2  # No entry in the second half.
+    if has_stalled:
         requests = list(run.trace.of("ask"))
         waiting_device = requests[-1].device if requests else 0
         return run.wrong(
@@ -76,6 +77,7 @@ def count_per_half(run, kind):
 
 def what_is_lost_is_sent_again(run):
     """A message that is not acknowledged is sent again, so that it arrives in the end."""
+    # The run starts with an outage, so a device can enter only if lost messages were resent.
     if has_entry(run):
         return None
     if any(run.trace.of("receive")):
@@ -89,7 +91,8 @@ def nobody_gives_up(run):
     """A message is resent until it is acknowledged, although the intervals may grow."""
     if has_entry(run):
         return None
-    # Nobody got in. A device whose last message was sent during the outage has stopped trying.
+    # The run starts with a long outage, and nobody has entered after it. A device whose last
+    # message was sent during the outage has stopped trying.
     last_sends = {send.device: send for send in run.trace.of("send")}
     for device, send in last_sends.items():
         if send.time < LONG_OUTAGE_ROUNDS * ROUND:

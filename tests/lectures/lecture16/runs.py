@@ -29,10 +29,10 @@ def build_outage_run(submission, outage_rounds):
 
 
 def require_quorums(submission):
-    """Fail a class in which a central server or the clock lets devices in.
+    """Fail a solution that uses a central server or the clock instead of quorums.
 
-    Six devices are cut into three pairs. No pair is a quorum, so a correct program lets nobody in.
-    A central server would still let the devices of its own pair in.
+    Six devices are cut into three pairs. No pair is a quorum, so a correct program lets nobody into
+    the critical section. A central server would still admit the devices of its own pair.
     """
     pairs = {"partition": [{"groups": [[0, 1], [2, 3], [4, 5]]}]}
     runs = submission.with_seeds(1).runs(
@@ -42,7 +42,11 @@ def require_quorums(submission):
 
 
 def require_channel(submission, example_runs):
-    """End the case unless the class has a channel. A failure shows the first of `example_runs`."""
+    """End the case unless the student's class acknowledges or resends messages.
+
+    Raises `NotYetImplemented` for an unfinished class. Otherwise the case fails, and the report
+    shows the first of `example_runs`.
+    """
     if has_channel(submission):
         return
     class_name = submission.name_of(submission.algorithm)
@@ -55,7 +59,11 @@ def require_channel(submission, example_runs):
 
 
 def has_channel(submission):
-    """Return whether messages are resent or acknowledged. If not, the class is just `Sanders`."""
+    """Return whether the student's class resends or acknowledges any message.
+
+    Resending shows in an entry after an outage, and acknowledging in a `Received` message during a
+    normal run.
+    """
     outage_run = build_outage_run(submission, SHORT_OUTAGE_ROUNDS).first_run()
     if has_entry(outage_run):
         return True

@@ -53,7 +53,8 @@ def locate_flood(run):
     """Return what a report should point to when a program sends too many messages.
 
     The message that is sent most often serves as the example. The result has the receipt that
-    should have stopped its copies, if there is such a receipt, and then the next copy that is sent.
+    should have stopped its resending, if there is one. After that comes the first copy that was
+    sent needlessly.
     """
     send_counts = Counter(identify_message(send) for send in run.trace.of("send"))
     key = max(send_counts, key=send_counts.get)
@@ -87,7 +88,7 @@ def find_ignored_receipt(run, key):
 
 
 def acknowledges(ack_receipt, key):
-    """Return whether an acknowledgment has the number of a message, and goes back to its sender."""
+    """Return whether a received acknowledgment is for the message with this `key`."""
     ack = identify_message(ack_receipt)
     goes_back = ack.sender == key.destination and ack_receipt.device == key.sender
     return goes_back and ack.number == key.number

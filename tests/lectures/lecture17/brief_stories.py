@@ -91,7 +91,7 @@ BRIEF_STORIES = (
 
 def wait_for_first_reply(story):
     """Name the replicas for the report, and wait up to a second for a reply to be sent."""
-    story.call("replica", REPLICAS)
+    story.call("replica", REPLICAS)  # The report calls these devices "replica 1" and so on.
     story.wait(1, until=lambda devices: story.sent(is_reply))
 
 

@@ -18,9 +18,10 @@ def is_reply(message):
 
 
 def start_call(story, client, *operation, within=CALL_TIME):
-    """Make a client call an operation such as `"put", "x", "a"`, and return the `PendingCall`.
+    """Make a client start an operation, and return a `PendingCall` without waiting for it.
 
-    The story goes on at once. When it waits for the answer, it allows `within` seconds.
+    `operation` is a name, a key and possibly a value, such as `"put", "x", "a"`. `within` is the
+    time limit in seconds for the call's `wait` method.
     """
     call = PendingCall(story, client, within)
     story.cue(client, "perform", *operation)
@@ -52,7 +53,7 @@ class PendingCall:
 
 
 def wait_for_all_clients(story, answer_count, seconds_per_call=CALL_TIME):
-    """Wait until each client has completed so many calls. The case fails if that takes too long."""
+    """Wait until each client has completed `answer_count` calls, or fail the case on a timeout."""
 
     def have_all_answers(devices):
         return all(client.calls_answered >= answer_count for client in list_clients(devices))
@@ -95,7 +96,7 @@ def wait_for_match(story, rule, within, situation):
     """Wait for up to `within` seconds until a `rule` has dropped or held back a message.
 
     `rule` is the result of `story.lose` or `story.hold`. A correct program need not send such a
-    message, so the case does not fail without one. The report only says whether the `situation`,
-    which is given in words, came about.
+    message, so a timeout does not fail the case. `situation` is a description for the report, which
+    says whether it came about.
     """
     story.reach(lambda devices: rule.events, within, situation)

@@ -107,9 +107,10 @@ def one_client_gets_no_reply(story):
 
 
 def all_comes_again(answer_count, pauses):
-    """Return a story in which the server receives all of its messages again after each pause.
+    """Return a story in which all earlier messages to the server are delivered again.
 
-    That begins once each client has `answer_count` answers. The pauses are in seconds.
+    The story waits until each client has `answer_count` answers. It then repeats the messages once
+    after each of the `pauses`, which are in seconds.
     """
 
     def old_messages_come_again(story):

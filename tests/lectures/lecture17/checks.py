@@ -28,6 +28,7 @@ def all_calls_are_made(run):
 
 def by_hand(run):
     """The client retries by itself."""
+    # The framework's helper `request` retries automatically, and would solve the task.
     for client in list_clients(run.devices):
         if uses_request(client):
             return run.wrong(
@@ -43,7 +44,7 @@ def nothing_is_sent_twice(run):
     first_sends = {}  # by client and number
     for send, request in run.messages(of="Request"):
         first_send = first_sends.setdefault((send.device, request.number), send)
-        if first_send is send:
+        if first_send is send:  # This is the first request with its number.
             continue
         if first_send.message.operation == request.operation:
             hint = "a reply may take 0.2 s, and nothing is resent once it has arrived"

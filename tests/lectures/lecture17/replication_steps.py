@@ -85,7 +85,10 @@ def isolate(story, device):
 
 
 def repeat_old_messages(story, receiver):
-    """Deliver one copy of each distinct message that a device has been sent, the newest first."""
+    """Deliver again each distinct message that was sent to `receiver`, the newest first.
+
+    The story then waits briefly, so that the copies arrive.
+    """
     distinct_sends = {}
     for send in story.sent(lambda message: message.destination == receiver):
         content = (send.device, send.envelope.cls, repr(send.envelope.fields))
@@ -103,9 +106,10 @@ def get_view_number(view):
 
 
 def wait_for_view(story, primary, backup, confirmed=True):
-    """Wait for a view with these replicas. The case fails if that takes too long.
+    """Wait for a view with this primary and backup, or fail the case on a timeout.
 
-    With `confirmed`, also wait until the primary has confirmed it, after which it may crash.
+    With `confirmed`, also wait until the primary has confirmed the view. Only then may the backup
+    take over if the primary crashes.
     """
     deadline = story.now + TAKEOVER_TIME
     while story.now < deadline and not has_view(story, primary, backup, confirmed):
@@ -138,7 +142,7 @@ def has_view(story, primary, backup, confirmed):
             confirmations.append((message.source, message.confirmed))
 
     number = get_view_number(view)
-    if view != (number, primary, backup):
+    if view != (number, primary, backup):  # A program may send the view as a plain tuple.
         return False
     return not confirmed or (primary, number) in confirmations
 

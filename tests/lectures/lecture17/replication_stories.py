@@ -30,7 +30,8 @@ from tests.lectures.lecture17.settings import SILENCE, TAKEOVER_TIME
 def two_crash(first_victim, second_victim, write):
     """Return a story in which two replicas crash in turn, each after a reply has been lost.
 
-    `write` is "put" or "append", the operation whose reply is lost first.
+    The victims are the first primary and the first backup, in either order. `write` is "put" or
+    "append", the operation whose reply is lost first.
     """
 
     def one_after_the_other(story):

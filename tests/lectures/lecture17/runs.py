@@ -52,7 +52,7 @@ def check_story(submission, story, guarantees, *, devices=2, settings=CALLS_ON_C
 
 
 def require_single_execution(submission):
-    """Require that the server executes no duplicate, whether it comes at once or minutes later."""
+    """Require that the server never executes a duplicate request, however late it arrives."""
     check_story(submission, the_first_replies_are_lost, STORE_GUARANTEES, devices=3)
     late_duplicates = all_comes_again(OPERATIONS, pauses=(1, 1, 300))
     check_story(submission, late_duplicates, STORE_GUARANTEES, settings=BUSY_CLIENTS)
@@ -65,7 +65,10 @@ def require_single_execution(submission):
 
 
 def build_short_run(submission, devices, **faults):
-    """Return `Runs` with one asynchronous run of a few calls, given a `network` or `adversary`."""
+    """Return `Runs` with one short asynchronous run.
+
+    `faults` are passed on to `Submission.runs`, and may be a `network` or an `adversary`.
+    """
     return submission.runs(
         types=ASYNC, devices=(devices,), seeds=1, settings=BUSY_CLIENTS, limits=SHORT, **faults
     )
@@ -84,14 +87,22 @@ def build_long_run(submission, devices, network=None):
 
 
 def check_replication(runs, *extra_guarantees):
-    """Check runs of the replicated store. Whatever rule it breaks, it must keep `BackupFirst`."""
+    """Check runs of the replicated store for its guarantees and its rules.
+
+    A program that breaks only rules keeps part of the points, provided that it still satisfies the
+    weaker property `BackupFirst`.
+    """
     runs.satisfy(
         *REPLICATION_GUARANTEES, *extra_guarantees, rules=REPLICATION_RULES, fallback=[BackupFirst]
     )
 
 
 def check_replication_story(submission, story):
-    """Run a story with the view server, three replicas and two clients, and check that run."""
+    """Run a story with the view server, three replicas and two clients, and check that run.
+
+    If the run fails, the brief stories are tried as well, in case one of them shows the same
+    mistake in a shorter report.
+    """
     brief_runs = [{"story": brief_story, "devices": (5,)} for brief_story in BRIEF_STORIES]
     runs = submission.runs(
         story=story, devices=(6,), types=ASYNC, seeds=1, settings=CALLS_ON_CUE, smaller=brief_runs

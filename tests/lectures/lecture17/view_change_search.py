@@ -28,18 +28,19 @@ RACING_LINKS = frozenset({(ADA, BACKUP), (BOB, BACKUP), (SERVER, BACKUP), (SERVE
 
 
 def search_change_of_view(submission):
-    """Check the orders of messages with which a new primary takes over during two appends.
+    """Search the orders in which messages can arrive while a new primary takes over.
 
-    There is no goal, because a correct program may need a timeout to answer a request.
+    Two appends are pending during the takeover. The search checks only safety, because no timer
+    fires in it, and a correct program may need a timeout to answer a request.
     """
     schedules = submission.schedules(
         story=requests_race_with_a_new_view,
         devices=7,
         settings={"OPERATIONS": 1, "PAUSE": 0.0},
         timers=0,
-        bounds=Bounds(most=1),
+        bounds=Bounds(most=1),  # The length of a timeout does not matter, because none expires.
         states=2_500,
-        moves=1_000,  # Random orders follow if a program has more states than that.
+        moves=1_000,  # for random orders, which are tried if `states` is exceeded
     )
     schedules.satisfy("backup_agrees", "server_rules", "linearizable=store")
 
@@ -57,9 +58,10 @@ def requests_race_with_a_new_view(story):
     lose_link(story, BOB, PRIMARY)
     # Without a first append, the spare would have the right state even before the transfer.
     cleo = story.device(CLEO)
-    if not story.reach(
+    is_answered = story.reach(
         lambda devices: cleo.calls_answered > 0, TAKEOVER_TIME, "a call is answered"
-    ):
+    )
+    if not is_answered:
         return
 
     held_views = story.hold(is_new_view_for_replica, "new views for the replicas")

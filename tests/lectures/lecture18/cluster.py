@@ -74,7 +74,8 @@ class Cluster:
 
     def choose_minority_with(self, server):
         """Return a group that starts with `server`, and is one server short of a majority."""
-        companions = self.list_others(server)[: self.majority - 2]
+        group_size = self.majority - 1
+        companions = self.list_others(server)[: group_size - 1]
         return [server, *companions]
 
     def choose_minority_without(self, *servers):
@@ -83,15 +84,18 @@ class Cluster:
 
     def repartition(self, group):
         """End all faults of the network, and cut a group off from the other devices."""
-        predicate = "can reach only each other" if len(group) > 1 else "is cut off"
-        with self.story.told_as(f"the network changes: {self.story.name(*group)} {predicate}"):
+        situation = "can reach only each other" if len(group) > 1 else "is cut off"
+        with self.story.told_as(f"the network changes: {self.story.name(*group)} {situation}"):
             self.story.heal()
             self.story.cut(group)
 
     # -- elections
 
     def expect_leader(self, group=None):
-        """Expect that a group of servers, by default all, settles on a leader. Return it."""
+        """Wait until a group of servers has settled on a leader, and return the leader's index.
+
+        The default group is all servers. The case fails if the election takes too long.
+        """
         if group is None:
             group = self.servers
         election = ElectionWatch(self, group)
@@ -105,17 +109,18 @@ class Cluster:
         return leader.index
 
     def elect_quickly(self, group):
-        """Make a group without a leader time out early, and return the first server that leads.
+        """Force an election in a group without a leader, and return the index of the winner.
 
-        The story must have set `SHORT_LATENCY`. The servers time out one after another. Each gets a
-        second try, because a voter may ignore candidates until its own timeout has passed.
+        The servers are made to time out one after another. Each gets a second try, because a voter
+        may ignore candidates until its own timeout has passed. The story must have set the latency
+        to `SHORT_LATENCY`.
         """
 
         def find_leader(devices):
             leaders = self.list_leaders(group)
             return self.story.device(leaders[0]) if leaders else None
 
-        for server in 2 * group:
+        for server in 2 * group:  # two passes
             self.story.time_out(server)
             if self.story.wait(SHORT_EXCHANGE, until=find_leader):
                 break
@@ -129,7 +134,10 @@ class Cluster:
         return leader.index
 
     def silence_rivals(self, server):
-        """Lose the requests of all candidates and leaders except `server`, and return the rule."""
+        """Drop the requests of all candidates and leaders except `server` from now on.
+
+        Return the rule, whose `end` method lets these requests through again.
+        """
 
         def is_from_rival(message):
             return isinstance(message, (RequestVote, AppendEntries)) and message.source != server
@@ -156,7 +164,11 @@ class Cluster:
         return has_won
 
     def canvass(self, server, voters):
-        """Let a server ask for votes in a term in which one of the `voters` has not voted yet."""
+        """Let a server ask for votes in a term that at least one of the `voters` has not reached.
+
+        Other candidates are silenced meanwhile, so that this voter has to decide on the server's
+        request. The server need not win.
+        """
         story = self.story
 
         def is_ahead_of_a_voter(devices):
@@ -202,7 +214,11 @@ class Cluster:
     # -- commands
 
     def submit(self, leader, commands=1):
-        """Submit a number of new commands to a leader, and return the last one."""
+        """Submit new commands to a leader, and return the name of the last command.
+
+        `commands` is their number. The case fails if the leader does not accept a command, unless
+        it has stepped down.
+        """
         names = list(islice(self._command_names, commands))
         if commands == 1:
             description = f"the command {names[0]}"
@@ -231,15 +247,16 @@ class Cluster:
         return leader
 
     def expect_applied(self, command, leader, group=None, times=1):
-        """Expect that a group, by default all servers, applies a command that `leader` has got.
+        """Wait until a group of servers has applied a command that was submitted to `leader`.
 
-        If the command has been submitted several `times`, they have to apply all of its entries.
+        The default group is all servers. If the same command was submitted several `times`, each of
+        its entries must be applied. The case fails if that takes too long.
         """
         if group is None:
             group = self.servers
 
         def list_late_servers():
-            """Return the servers that have not applied the command. The leader gives its index."""
+            """Return the servers that have not reached the command's index in the leader's log."""
             applied_commands = self.inspect(leader).applied_commands
             indices = [index for index, other in applied_commands if other == command]
             if len(indices) < times:
@@ -286,7 +303,7 @@ class Cluster:
         expect_answer()
 
     def _expect_answer(self, client, answer_count):
-        """Expect that a client which has had `answer_count` answers gets another one."""
+        """Wait until a client has more than `answer_count` answers, or fail the case."""
         self.story.until(
             lambda devices: self.story.device(client).done > answer_count,
             ANSWER_WITHIN,
@@ -356,7 +373,11 @@ class ElectionWatch:
         """By leader and term: when all servers were first seen to follow it."""
 
     def find_settled_leader(self, devices):
-        """Return the leader's device if all have followed it for `SETTLING_TIME`, or None."""
+        """Return the leader's device once the group has followed it for `SETTLING_TIME`, or None.
+
+        This is a condition for `Stage.until`, which passes `devices`. It also records when each
+        leader was first seen with the whole group in its term.
+        """
         story = self._cluster.story
         states = [self._cluster.inspect(server) for server in self._group]
         leaders = [state for state in states if state.is_leader]
@@ -369,7 +390,7 @@ class ElectionWatch:
         return story.device(leader.device) if story.now >= start_time + SETTLING_TIME else None
 
     def describe_failure(self, devices):
-        """Say why the group has no settled leader."""
+        """Return why the group has no settled leader. `Stage.until` passes the unused `devices`."""
         leaders = self._cluster.list_leaders(self._group)
         if len(self._start_times) > 2:
             return f"they have had {len(self._start_times)} leaders and kept none of them"

@@ -89,9 +89,10 @@ def no_message_arrives(story, cluster):
     story.wait(TIMEOUT_SAMPLING_TIME)
     timeouts_by_server = [measure_pauses(losses.events, server) for server in cluster.servers]
     timeouts = sorted(chain.from_iterable(timeouts_by_server))
-    if len(timeouts) < MIN_TIMEOUT_SAMPLES or timeouts[0] < SHORTEST_TIMEOUT - TIME_TOLERANCE:
-        return  # The program may resend its requests, in which case the pauses are not timeouts.
-
+    if len(timeouts) < MIN_TIMEOUT_SAMPLES:
+        return
+    if timeouts[0] < SHORTEST_TIMEOUT - TIME_TOLERANCE:
+        return  # The program seems to resend its requests, so the pauses are not timeouts.
     last_message = about.message(losses.events[-1])
     story.expect(
         measure_spread(timeouts) > MIN_SAMPLE_SPREAD,
@@ -108,7 +109,10 @@ def no_message_arrives(story, cluster):
 
 
 def measure_pauses(sends, server):
-    """Return the seconds between a server's bursts of messages, given everybody's send events."""
+    """Return the pauses, in seconds, between the bursts of messages that `server` has sent.
+
+    `sends` has the send events of all servers. Gaps within one burst are left out.
+    """
     times = [send.seconds for send in sends if send.device == server]
     gaps = [later - earlier for earlier, later in pairwise(times)]
     return [gap for gap in gaps if gap > TIME_TOLERANCE]
@@ -200,7 +204,7 @@ def two_candidates_share_a_term(story, cluster):
 
 
 def find_rival_requests(sends, term):
-    """Return the sends of vote requests for a term, or None unless two candidates have sent any."""
+    """Return the sends of vote requests for `term` if two candidates have sent any, or None."""
     vote_requests = [send for send in sends if isinstance(send.message, RequestVote)]
     requests = [send for send in vote_requests if send.message.term == term]
     candidates = {send.device for send in requests}

@@ -52,9 +52,10 @@ def a_snapshot_arrives_after_its_entries(story, cluster):
         state = cluster.inspect(follower)
         return state.commit_index < lost_snapshots[0].message.last_index < state.last_index
 
-    if story.reach(
+    is_ahead_of_snapshot = story.reach(
         has_more_entries, within=0, situation="a follower has more entries than a snapshot covers"
-    ):
+    )
+    if is_ahead_of_snapshot:
         for _ in range(SNAPSHOT_COPIES):
             story.repeat([lost_snapshots[0]], "the snapshot")
             story.wait(BEFORE_TIMEOUT)
@@ -89,6 +90,7 @@ def withhold_entries_and_snapshot(story, cluster, leader, follower):
         early_acks = wait_with_heartbeats(story, heartbeats, lambda: list_acks(acks, commit_index))
         request_once(story, [last_client], leader)
         wait_with_heartbeats(story, heartbeats, lambda: list_acks(acks, commit_index + 1))
+        # The leader has resent its entries, so keep only one send of each distinct message.
         updates_by_text = {str(send.message): send for send in updates.events}
 
         story.repeat(early_acks[:1], "a reply")  # This commits all entries but the last.
@@ -105,12 +107,12 @@ def list_last_heartbeat(story, follower):
 
 
 def list_acks(rule, index):
-    """Return the lost replies that confirm at least `index`. `rule` is what has lost them."""
+    """Return the sends of replies that a `lose` rule has dropped, and that confirm `index`."""
     return [send for send in rule.events if send.message.match_index >= index]
 
 
 def list_snapshots(rule):
-    """Return the sends of snapshots that a rule has caught."""
+    """Return the sends of snapshots among the messages that a `lose` rule has dropped."""
     return [send for send in rule.events if isinstance(send.message, InstallSnapshot)]
 
 
@@ -197,10 +199,11 @@ class SnapshotRace:
         return self._story.lose(is_lost, f"{description} to and from server {self._follower}")
 
     def offset_first_snapshots(self):
-        """Hide some commits from the follower, so that its first snapshot is after the leader's.
+        """Make the follower take its first snapshot at a later index than the leader.
 
-        Return the index of the leader's snapshot, or 0 if it takes none while it is busy. Return
-        None if its snapshots are too frequent for the story.
+        To that end, some of the leader's commits are hidden from the follower. The result says how
+        the program takes snapshots. It is the index of the leader's first snapshot, or 0 if the
+        leader takes none while it is busy, or None if its snapshots are too frequent for the story.
         """
         story = self._story
 

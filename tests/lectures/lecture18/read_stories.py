@@ -73,7 +73,10 @@ def new_leader_gets_a_read(story):
 
 
 def hide_next_commit(story, cluster, leader, follower):
-    """Keep a leader's next entries from `follower`, and the news of their commit from everybody."""
+    """Let a leader commit its next entries without any other server learning of the commit.
+
+    `follower` does not even receive these entries.
+    """
     state = cluster.inspect(leader)
 
     def is_withheld(message):

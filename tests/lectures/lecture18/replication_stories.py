@@ -144,6 +144,7 @@ def a_leader_returns_with_a_partly_right_log(story, cluster):
     cluster.submit(old_leader, commands=3)
 
     has_won = cluster.promote(heir)
+    # With `within=0`, this does not wait, but notes in the report whether the heir has won.
     story.reach(
         lambda devices: has_won,
         within=0,
@@ -218,11 +219,12 @@ def replies_arrive_in_a_later_term(story, cluster):
 
     story.cut([follower])
     has_won = cluster.promote(leader)
-    if story.reach(
+    is_ready = story.reach(
         lambda devices: has_won and bool(acks),
         within=0,
         situation="a former leader is elected again",
-    ):
+    )
+    if is_ready:
         fake_a_majority(story, cluster, leader, acks, old_length)
 
 
@@ -255,11 +257,13 @@ def figure_8(story, cluster):
     for entry_count in (1, MORE_THAN_A_BATCH, MANY_BATCHES):
         leader = cluster.expect_leader()
         ack = replicate_in_a_later_term(story, cluster, leader, entry_count)
-        if story.reach(
+        # With `within=0`, this does not wait, but notes in the report whether there is an ack.
+        is_ready = story.reach(
             lambda devices, ack=ack: ack,
             within=0,
             situation="a majority has only entries from an earlier term",
-        ):
+        )
+        if is_ready:
             cluster.submit(leader)
             story.repeat([ack], "the reply that confirms them")
             story.wait(2 * ROUND_TRIP)
@@ -303,7 +307,10 @@ def replicate_in_a_later_term(story, cluster, leader, entry_count):
 
 
 def depose_and_restore(story, cluster, leader, follower, term):
-    """Let a follower end a leader's `term`, and then make that leader the only candidate."""
+    """Make a follower time out to end the leader's `term`, and let that leader run again.
+
+    All other candidates are silenced, so only the former leader can win the next election.
+    """
     story.wait(ONE_WAY)
     story.time_out(follower)
     story.wait(SITUATION_TIMEOUT, until=lambda devices: story.device(leader).term > term)
@@ -354,7 +361,10 @@ def list_initial_refusals(replies, server):
 
 
 def expect_few_refusals(story, server, refusals):
-    """Expect that no term has too many of a server's `refusals`, which are send events."""
+    """Fail the case if a server has refused one leader more than `MOST_REFUSALS` times.
+
+    `refusals` are the events in which the server has sent its refusals.
+    """
 
     def locate_typical_refusal(devices):
         refusal = refusals[len(refusals) // 2]

@@ -32,9 +32,10 @@ def check_outcomes_and_rules(submission, runs, skipped=()):
 
 
 def check_story(submission, story, *, servers, clients=0, seeds=1, types=ASYNC, with_rules=True):
-    """Run a story with each number of `servers`, and check its outcomes and the task's rules.
+    """Run a story once for each cluster size in `servers`, and check these runs.
 
-    `story` is called with the `Stage` of each run, and a `Cluster` for that stage.
+    `story` is called with the `Stage` of each run, and a `Cluster` for that stage. The outcomes are
+    always checked, and the rules of the task only if `with_rules` is true.
     """
     runs = submission.runs(
         story=lambda stage: story(stage, Cluster(stage)),
@@ -44,7 +45,7 @@ def check_story(submission, story, *, servers, clients=0, seeds=1, types=ASYNC, 
         settings=build_idle_settings(clients),
         limits=STORY_LIMITS,
     )
-    skipped = list(FINAL_OUTCOMES)
+    skipped = list(FINAL_OUTCOMES)  # A story ends too early for these, and checks them itself.
     if clients > MAX_CLIENTS_FOR_LINEARIZABILITY:
         skipped.append(LINEARIZABILITY)
     if with_rules:
@@ -56,8 +57,9 @@ def check_story(submission, story, *, servers, clients=0, seeds=1, types=ASYNC, 
 def check_pending_read(submission, story, clients):
     """Check a get that is still pending at the end of a story, in all orders of the next messages.
 
-    The search lets no timer fire, which keeps it small. So an ordinary run continues the story too,
-    for servers that answer only at a heartbeat, or never. `story` returns that continuation.
+    `story` sets up the pending get, and returns a function that finishes the story. First a search
+    starts from the pending get, with no timer firing, which keeps it small. Then an ordinary run
+    finishes the story, which covers servers that answer only at a heartbeat, or never.
     """
     devices = READ_STORY_SERVERS + clients
     settings = build_idle_settings(clients)

@@ -39,14 +39,14 @@ def a_follower_needs_a_snapshot(story, cluster):
 def expect_short_logs(story, cluster):
     """Expect that no server has more committed entries in its log than an idle one may keep."""
     states = [cluster.inspect(server) for server in cluster.servers]
-    longest = max(states, key=lambda state: state.committed_log_length)
-    length = longest.committed_log_length
+    longest_log_server = max(states, key=lambda state: state.committed_log_length)
+    length = longest_log_server.committed_log_length
     story.expect(
         length <= LONGEST_LOG,
         f"no log has more than {LONGEST_LOG} committed entries",
-        otherwise=f"server {longest.device} keeps {length} committed entries in its log",
+        otherwise=f"server {longest_log_server.device} keeps {length} committed entries in its log",
         hint="every server takes its own snapshots and sets snapshot_index",
-        about=about.value(longest.device, "snapshot_index"),
+        about=about.value(longest_log_server.device, "snapshot_index"),
     )
 
 
@@ -63,7 +63,11 @@ def expect_catching_up(story, cluster, server):
 
 
 def serve_from_snapshot(story, cluster, server, restarting_servers):
-    """Restart some servers, make `server` the leader, and send it old and new requests."""
+    """Test that `server` can lead with the state that it has taken from a snapshot.
+
+    The `restarting_servers` crash and restart first. Then `server` is made the leader, and gets
+    duplicates of old requests, which it must not execute again, and a new get.
+    """
     story.crash(*restarting_servers)
     story.restart(*restarting_servers)
     cluster.promote(server)
@@ -122,7 +126,11 @@ def write_until_snapshot(story, cluster, client, group):
 
 
 def request_once(story, clients, leader):
-    """Let each client start an append at a leader, and lose all of its retries."""
+    """Let each client start an append at a leader, and deliver only its first request.
+
+    All requests of these clients are dropped from now on, and a single copy of each first request
+    is delivered instead.
+    """
     requests = story.lose(
         lambda message: isinstance(message, Request) and message.source in clients,
         f"the requests from {story.name(*clients)}",

@@ -7,6 +7,7 @@ docstring as what was expected.
 from emulators.api.lectures import about
 from lectures.lecture19_commit.given import ABORTED, COMMITTED, COORDINATOR, PREPARED, REFUSED
 from lectures.lecture19_commit.journal import get_journal_entry
+from tests.lectures.lecture19.stories import BANKS
 
 # -- tasks 4 and 6: runs against the adversary `CrashBeforeLastVote`
 
@@ -15,17 +16,17 @@ def the_uncertain_wait(run):
     """If all have voted yes and none has heard the decision, all wait for the coordinator."""
     crash = next(run.trace.of("crash"), None)
     if crash is None:  # The adversary strikes only once all accounts have prepared.
-        return describe_missing_prepare(run)
+        return build_missing_prepare_violation(run)
     # No bank may decide before the coordinator is back.
     for event in run.trace.of("log", "restart"):
         if event.kind == "restart":
             break
         if get_journal_entry(event) in (COMMITTED, ABORTED):
-            return describe_guess(run, crash, event)
+            return build_guess_violation(run, crash, event)
     return None
 
 
-def describe_missing_prepare(run):
+def build_missing_prepare_violation(run):
     """Return the violation for a run without faults in which some account has not prepared."""
     idle_banks = set(range(COORDINATOR + 1, run.config.devices))
     for event in run.trace.of("log"):
@@ -36,7 +37,7 @@ def describe_missing_prepare(run):
     return run.wrong(reason, about=subjects)
 
 
-def describe_guess(run, crash, entry_event):
+def build_guess_violation(run, crash, entry_event):
     """Return the violation for a bank that commits or aborts after the coordinator's `crash`."""
     entry = get_journal_entry(entry_event)
     alternative = "abort because a vote was lost" if entry == COMMITTED else "commit"
@@ -65,14 +66,14 @@ def blocked_beside_an_abort(run):
 
 def check_blocking_scenario(run, expected_entries):
     """Return a violation unless one bank ends up blocked, and the other with an expected entry."""
-    scenario = about.value(COORDINATOR, "BLOCKING")  # This finds a constant of the file, too.
+    scenario = about.value(COORDINATOR, "BLOCKING")  # The report points to the student's constant.
     if run.liars or any(run.trace.of("corrupt", "pause")):
         reason = "this scenario has lying or paused devices; use only crashes and cut links"
         return run.wrong(reason, about=scenario)
 
     journal = [event for event in run.trace.of("log") if get_journal_entry(event)]
     last_entries = {event.device: get_journal_entry(event) for event in journal}
-    bank_states = {bank: last_entries.get(bank, "done nothing") for bank in (1, 2)}
+    bank_states = {bank: last_entries.get(bank, "done nothing") for bank in BANKS}
     problem = explain_lack_of_blocking(bank_states, find_down_devices(run), expected_entries)
     if not problem:
         return None

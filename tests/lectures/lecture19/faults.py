@@ -42,7 +42,7 @@ def delay_message(seconds):
 
 
 def duplicate_message(after):
-    """Return a fault that sends a copy of the message `after` so many seconds."""
+    """Return a fault that sends a copy of the message `after` seconds later."""
 
     def fault(adversary, send):
         adversary.after(after, partial(adversary.repeat, send))
@@ -147,10 +147,15 @@ class MessageFaultAdversary(Adversary):
         self.stall_ends = {}  # by link, the time until which its messages are held back
 
     def on_log(self, event):
+        """Make all messages so far targets for faults, if an account logs a journal entry."""
         if get_journal_entry(event):  # Any earlier message may have led to this entry.
             self.targets.update(range(len(self.sends)))
 
     def on_send(self, event):
+        """Inject the fault that is planned for this message, and hold it back on a stalled link.
+
+        The first message of each class on each link also becomes a target for further faults.
+        """
         number = len(self.sends)
         self.sends.append(event)
         link = (event.device, event.envelope.destination)
@@ -179,6 +184,7 @@ class CrashBeforeLastVote(Adversary):
         self.prepared_banks = set()
 
     def on_log(self, event):
+        """Crash the coordinator when the last account logs that it has prepared."""
         if get_journal_entry(event) != PREPARED or event.device in self.prepared_banks:
             return
         self.prepared_banks.add(event.device)

@@ -63,17 +63,20 @@ def require_safety(submission, **options):
 
 
 def require_promises_under_stress(submission, runs, **bounds):
-    """Require all promises in so many `runs` with random faults. `bounds` go to `stress`."""
+    """Require all that the algorithm promises, in runs with random faults.
+
+    `runs` is the number of runs, and `bounds` are passed on to `Submission.stress`.
+    """
     stress_runs = submission.stress(runs=runs, settings={"SHOW": ""}, **bounds)
     check_with_rules(stress_runs, *list_guarantees(submission))
 
 
 def inject_at_each_message(submission, faults, then=(), guarantees=None, **options):
-    """Check a run without faults, and then one run for each of its messages and each of `faults`.
+    """Check a run without faults, and then try each of `faults` at each of its messages.
 
     `then` is a list of second faults. Each faulty run is repeated with each second fault, at each
     later message. `guarantees` are the properties to check; the default is all that the algorithm
-    promises.
+    promises. `options` are those of `build_runs`.
     """
     if guarantees is None:
         guarantees = list_guarantees(submission)
@@ -111,7 +114,11 @@ def check_fault_plan(runs, fault_plan, guarantees):
 
 
 def check_with_rules(runs, *guarantees):
-    """Check runs for some guarantees, and for the rules or, once one is broken, the invariants."""
+    """Check runs for some guarantees, and for the lecture's rules.
+
+    A program that breaks only rules keeps part of the points, provided that it still satisfies the
+    weaker `INVARIANTS`.
+    """
     runs.satisfy(*guarantees, rules=RULES, fallback=INVARIANTS)
 
 

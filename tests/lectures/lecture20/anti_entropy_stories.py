@@ -131,7 +131,10 @@ def updates_cross_faulty_links(story):
 
 
 def disrupt_random_links(story, links):
-    """Make each link lose its messages, hold them back, or work. Return the rules that do it."""
+    """Decide at random for each link whether it loses its messages, holds them back, or works.
+
+    Return the story's rules for the faulty links, so that the caller can end them.
+    """
     fault_by_link = {link: story.random.choice((story.lose, story.hold, None)) for link in links}
     rules = []
     for fault in (story.lose, story.hold):
@@ -142,7 +145,10 @@ def disrupt_random_links(story, links):
 
 
 def disrupt_links(fault, links):
-    """Apply `story.lose` or `story.hold` to (source, destination) pairs, and return the rule."""
+    """Disrupt some links, which are (source, destination) pairs, and return the story's rule.
+
+    `fault` is the method that creates the rule: `story.lose` or `story.hold`.
+    """
 
     def is_on_link(message):
         return (message.source, message.destination) in links

@@ -76,6 +76,7 @@ def the_replicas_write_in_random_turns(story):
     """Random replicas write, sometimes two at once. All messages arrive between two turns."""
     take_over_replicas(story)
     replicas = list(range(len(story.devices)))
+    # Sampling from this pool lets no replica write more than `MOST_UPDATES` times.
     writers = story.random.sample(replicas * MOST_UPDATES, k=RANDOM_WRITES)
     while writers:
         concurrent_writes = story.random.choice((1, 1, 2))  # One turn in three has two writes.

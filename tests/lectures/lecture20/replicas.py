@@ -49,6 +49,9 @@ def describe_values(replicas):
 
 
 def locate_wrong_value(story, device):
-    """Return the subjects for a report: the last message that a device got, and its value."""
+    """Return what a report should blame for the wrong value of the device with this index.
+
+    That is the last message that was sent to the device, and its method `value`.
+    """
     last_message = story.about_last(lambda message: message.destination == device)
     return [*last_message, about.call(device, "value")]

@@ -81,13 +81,20 @@ def require_script(submission, script):
 
 
 def require_operations(submission, devices):
-    """Require a short run to answer an operation. Sending few messages alone earns no point."""
+    """Require that the replicas answer operations in a short run.
+
+    Without this, a program that does nothing would earn the points for sending few messages.
+    """
     runs = build_runs(submission, devices=(devices,), limits=WHILE_BUSY, max_messages=2_000)
     runs.satisfy("available")
 
 
 def require_order_independence(submission, seeds):
-    """Fail a data type whose value depends on the order of its merges, or on their repetition."""
+    """Fail a data type whose value depends on the order of its merges, or on their repetition.
+
+    `seeds` is the number of seeds for the runs that reorder messages. The runs that also lose
+    messages get half as many.
+    """
     build_runs(submission, devices=(2,)).satisfy(*VALUE_CHECKS)
     for mix in (SIMULTANEOUS_UPDATES, ODD_VALUES):
         build_runs(submission, devices=(3,), mix=mix).satisfy(*VALUE_CHECKS)
@@ -108,13 +115,13 @@ def require_convergence_despite_faults(submission):
 
 
 def require_replica_story(submission, story, devices, seeds=1, mix=()):
-    """Fail unless this many replicas get through a story, and are safe at every step of it."""
+    """Run a story with `devices` replicas, and check safety throughout."""
     runs = build_runs(submission, devices=(devices,), seeds=seeds, story=story, mix=mix)
     runs.satisfy(*SAFETY_CHECKS)
 
 
 def require_dynamo_story(submission, story, clients, **options):
-    """Fail unless the nodes and this many clients get through a story, and are safe throughout."""
+    """Run a story with Dynamo's nodes and a number of `clients`, and check safety throughout."""
     devices = len(HOME) + len(STAND_INS) + clients
     runs = build_runs(submission, devices=(devices,), story=story, **options)
     runs.satisfy(*DYNAMO_SAFETY_CHECKS, rules=HOME_FIRST)
