@@ -45,9 +45,10 @@ class TextPiece(NamedTuple):
 
 
 def choose_name(index: int, declared_name: str, role: str) -> str:
-    """Return the name of a device: the one that it declares, or else its role with a number.
+    """Return the name that a device declares, or else its role followed by its index.
 
-    The result is empty if the device has neither.
+    A role that already ends in a number, such as "node 12", gets no index. The result is empty if
+    the device has neither a declared name nor a role.
     """
     if declared_name or not role:
         return declared_name
@@ -56,7 +57,7 @@ def choose_name(index: int, declared_name: str, role: str) -> str:
 
 
 def make_unique(names: Names) -> dict[int, str]:
-    """Leave out empty names, and add the index to those that are shared, as in "worker #2"."""
+    """Drop empty names, and append the index to each duplicate name, as in "worker #2"."""
     counts = Counter(names.values())
     return {
         index: name if counts[name] == 1 else f"{name} #{index}"
@@ -94,7 +95,11 @@ def name_with_index(index: int, names: Names) -> str:
 
 
 def explain_indices(indices: Iterable[int], names: Names) -> str:
-    """Return a sentence with the indices that the names of some devices hide, or "" if none do."""
+    """Return a sentence that gives the index of each device whose name does not show it.
+
+    An example is "In code and commands, master is device 0." The result is empty if every name
+    shows its index.
+    """
     hidden = [index for index in sorted(set(indices)) if hides_index(index, names)]
     if not hidden:
         return ""
@@ -108,28 +113,41 @@ def list_devices(indices: Iterable[int], names: Names) -> str:
 
 
 def _list_in_pieces(indices: Sequence[int], names: Names) -> list[TextPiece]:
-    shown = indices[:MAX_LISTED_ITEMS]
-    groups = [list(group) for _, group in groupby(shown, lambda index: _kind_of(index, names))]
-    if len(groups) > 1 and len(shown) <= _MAX_NAMED_SINGLY:
-        groups = [[index] for index in shown]
+    """Return a phrase such as "servers 0 and 2", with a separate piece for each device.
 
-    ending = []
-    if len(indices) > len(shown):
-        ending = [TextPiece(f" and {len(indices) - len(shown)} more")]
-    last_separator = ", " if ending else " and "
+    Consecutive devices of the same kind share a plural noun. A long list is cut short with "and 5
+    more".
+    """
+    listed_indices = indices[:MAX_LISTED_ITEMS]
+    groups = [
+        list(group) for _, group in groupby(listed_indices, lambda index: _kind_of(index, names))
+    ]
+    if len(groups) > 1 and len(listed_indices) <= _MAX_NAMED_SINGLY:
+        groups = [[index] for index in listed_indices]
+
+    suffix = []
+    if len(indices) > len(listed_indices):
+        suffix = [TextPiece(f" and {len(indices) - len(listed_indices)} more")]
+    last_separator = ", " if suffix else " and "
     phrases = [_name_group(group, names, last_separator) for group in groups]
-    return _join(phrases, last_separator) + ending
+    return _join(phrases, last_separator) + suffix
 
 
 def _kind_of(index: int, names: Names) -> str:
-    """Return "server" for "server 2". A name without a number is a kind of its own."""
+    """Return the noun under which a device is grouped in a list: "server" for "server 2".
+
+    A name without a number gets a unique result, so that the device is never grouped.
+    """
     name = _unlabeled_name(index, names)
     kind, _, number = name.rpartition(" ")
     return kind if kind and number.isdecimal() else f"{name} #{index}"
 
 
 def _name_group(indices: Sequence[int], names: Names, last_separator: str) -> list[TextPiece]:
-    """Name one device, or several of the same kind."""
+    """Return the pieces of a phrase such as "server 0" or "servers 0, 1 and 2".
+
+    All the devices must be of the same kind. `last_separator` goes before the last number.
+    """
     first = indices[0]
     if len(indices) == 1:
         return [TextPiece(_unlabeled_name(first, names), first)]
@@ -148,6 +166,7 @@ def _plural(noun: str) -> str:
 
 
 def _join(phrases: Sequence[list[TextPiece]], last_separator: str) -> list[TextPiece]:
+    """Concatenate phrases with commas between them, and `last_separator` before the last."""
     pieces: list[TextPiece] = []
     for position, phrase in enumerate(phrases, start=1):
         if pieces:
@@ -172,9 +191,10 @@ def with_names(text: str, names: Names) -> str:
 
 
 def report_with_names(report: str, names: Names) -> str:
-    """Return the report of a `Failure` with names in its headline and in its lines on devices.
+    """Replace each "device 0" in the report of a `Failure` by the name of the device.
 
-    Its other lines quote the program, or advise on its code.
+    Only the headline and the lines that begin with a device change. The other lines quote the
+    program or give advice on its code, where devices have only indices.
     """
     headline, *details = report.split("\n")
     lines = [with_names(headline, names)]
@@ -185,20 +205,23 @@ def report_with_names(report: str, names: Names) -> str:
 
 
 def _line_with_names(line: str, names: Names) -> str:
-    named = "".join(piece.text for piece in split_at_devices(line, names))
+    """Replace each "device 0" in a line by a name, and keep a table's columns aligned."""
+    new_line = "".join(piece.text for piece in split_at_devices(line, names))
     # In a row of a table, the first gap makes up for the length of a name in the first column.
     old_gap = re.search(_COLUMN_GAP, line)
-    new_gap = re.search(_COLUMN_GAP, named)
+    new_gap = re.search(_COLUMN_GAP, new_line)
     if old_gap is None or new_gap is None or re.search("['\"`]", line[: old_gap.start()]):
-        return named
+        return new_line
     width = max(2, old_gap.end() - new_gap.start())
-    return named[: new_gap.start()] + " " * width + named[new_gap.end() :]
+    return new_line[: new_gap.start()] + " " * width + new_line[new_gap.end() :]
 
 
 def split_at_devices(text: str, names: Names, labels: bool = False) -> Iterator[TextPiece]:
-    """Yield the pieces of what `with_names` returns, so that each device can get its color.
+    """Replace each "device 0" in a text by a name, and yield the result in pieces.
 
-    With `labels`, a single Byzantine device is labeled even if the text does not do that.
+    Each device is a separate piece, so that the caller can color it. Quotations and the texts of
+    exceptions stay as they are. With `labels`, a Byzantine device that is mentioned on its own is
+    always labeled as Byzantine.
     """
     error = re.search(_BEFORE_ERROR, text)
     prose = text if error is None else text[: error.end()]
@@ -214,8 +237,9 @@ def split_at_devices(text: str, names: Names, labels: bool = False) -> Iterator[
             indices = [int(number) for number in re.findall(r"\d+", match["indices"])]
             pieces = _list_in_pieces(indices, names)
         else:
-            continue
-        if match[0][0].isupper():
+            continue  # a quotation
+        is_capitalized = match.group()[0].isupper()
+        if is_capitalized:
             pieces[0] = pieces[0]._replace(text=capitalize_first(pieces[0].text))
         yield TextPiece(text[position : match.start()])
         yield from pieces

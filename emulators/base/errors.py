@@ -202,7 +202,10 @@ def make_warning(problem: str, place: SourceLocation | None, hint: str = "") -> 
 
 
 def format_grouped_failures(failures: Iterable[Failure]) -> list[str]:
-    """Return one report per mistake, which lists the other devices that failed in the same way."""
+    """Return one report for each distinct mistake among the failures.
+
+    If several devices failed in the same way, the first device's report lists the others.
+    """
     groups: dict[tuple[str, SourceLocation | None], list[Failure]] = {}
     for failure in failures:
         groups.setdefault(_grouping_key(failure), []).append(failure)

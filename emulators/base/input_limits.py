@@ -119,7 +119,7 @@ def too_large_error(path: Path, what: str, most: int) -> UsageError:
 
 
 def read_at_most(file: BinaryIO, most: int) -> bytes | None:
-    """Return the content of an open file, or None if it has more than `most` bytes."""
+    """Return the content of an open file, or None if it exceeds the limit of `most` bytes."""
     size = os.fstat(file.fileno()).st_size
     if size > most:
         return None
@@ -131,9 +131,10 @@ def read_at_most(file: BinaryIO, most: int) -> bytes | None:
 
 
 def read_bytes(path: Path, what: str, most: int = MAX_TEXT_BYTES) -> bytes:
-    """Return the content of a file of at most `most` bytes, or raise `UsageError`.
+    """Return the content of a file. Raises `UsageError` if it is unreadable or too large.
 
-    `what` names the purpose of the file for error messages, such as "scenario".
+    `most` is the limit in bytes. `what` names the purpose of the file for error messages, such as
+    "scenario".
     """
     try:
         with path.open("rb") as file:
@@ -202,7 +203,7 @@ def check_digits(text: str, where: str) -> None:
 
 
 def parse_literal(text: str, otherwise: Any, where: str) -> Any:
-    """Evaluate a text as a Python literal, or return `otherwise` if it is none, such as a word.
+    """Return the value of a Python literal, or `otherwise` if the text is not a literal.
 
     Raises `UsageError` if the literal is nested too deeply. `where` names the origin of the text.
     """
@@ -232,7 +233,7 @@ def _elements_of_containers(values: list[Any]) -> list[Any]:
 
 
 def is_nested_deeper_than(value: Any, most: int) -> bool:
-    """Return whether a value has more than `most` levels of nested containers."""
+    """Return whether the containers in a value are nested beyond the limit of `most` levels."""
     level = [value]
     for _ in range(most + 1):  # level by level, because recursion could overflow the stack
         level = _elements_of_containers(level)

@@ -67,9 +67,9 @@ def replace_unprintable(text: str) -> str:
 
 
 def remove_addresses(text: str) -> str:
-    """Replace each default `repr` in a text, such as ``<node.Entry object at 0x7f>``, by its name.
+    """Remove the memory addresses from a text that Python or the program has already formatted.
 
-    This is for a text that Python or the program has composed, so that the objects are gone.
+    A default `repr` such as ``<node.Entry object at 0x7f>`` becomes ``Entry``.
     """
     if " at 0x" not in text:
         return text

@@ -220,7 +220,10 @@ def is_method_code(code: CodeType) -> bool:
 
 
 def caller_locations(frame: FrameType | None, most: int = 3) -> list[SourceLocation]:
-    """Return up to `most` calls that have led to the innermost line outside the framework."""
+    """Return the callers of the innermost line outside the framework, nearest first.
+
+    Frames of the framework are skipped. `most` is the maximum number of callers to return.
+    """
     candidates = (first_student_location([line]) for line in _walk_stack(frame))
     locations = (location for location in candidates if location is not None)
     return list(islice(locations, 1, most + 1))  # the first one is the line itself, not a caller

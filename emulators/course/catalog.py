@@ -62,9 +62,10 @@ class Course(Mapping[int, Lecture]):
         return len(self._numbers)
 
     def lecture(self, number: int, exercises: Path | None = None) -> Lecture:
-        """Return a lecture of the course, or else a default one for a file in `exercises`.
+        """Return the lecture with this number. Raises `UsageError` if there is none.
 
-        Raises `UsageError` if there is neither.
+        If the course does not know the number, but the folder `exercises` has a file
+        ``exerciseN.py`` for it, return a lecture with default settings for that file.
         """
         if number in self:
             return self[number]

@@ -49,9 +49,10 @@ def _are_limits(value: object) -> bool:
 
 
 def _are_properties(value: Any) -> bool:
-    """Return whether a value is a sequence or a function, as opposed to a single property.
+    """Return whether a value is a sequence of properties, or a function that may return one.
 
-    A single property may be a class or a named tuple, which would otherwise pass for one of these.
+    A single property is rejected. It may be a named tuple or a class, which must not be mistaken
+    for a sequence or a function.
     """
     if isinstance(value, (tuple, list)) and not hasattr(value, "_fields"):
         return True
@@ -109,6 +110,7 @@ def _are_reasons(value: object) -> bool:
 
 
 def _is_reason(value: object) -> bool:
+    """Return whether a value is a function, or a text with no braces but {left} and {right}."""
     if not isinstance(value, str):
         return callable(value)
     remainder = re.sub("{(left|right)}", "", value)
@@ -159,7 +161,7 @@ def _find_invalid_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:
 
 
 def _dictionary_rule(item_type: type) -> FieldRule:
-    """Return the rule for a dictionary whose values are instances of a class."""
+    """Return a predicate and its description for a dictionary of `item_type` values."""
 
     def is_valid(value: object) -> bool:
         return isinstance(value, Mapping) and all(
@@ -201,7 +203,7 @@ _RULES: dict[str, FieldRule] = {
         'a dictionary of templates or functions, such as {"Vote": "Vote for {candidate}"}',
     ),
     "survives": (
-        lambda value: _are_names(value) and set(value) <= set(MODEL_FAULTS),
+        lambda value: _are_names(value) and set(value).issubset(MODEL_FAULTS),
         f"a tuple of some of {', '.join(MODEL_FAULTS)}",
     ),
     "devices": (
@@ -247,7 +249,11 @@ _RULES: dict[str, FieldRule] = {
 def find_invalid_fields(
     declared: Lecture | Algorithm | Assumptions | Picture | Measure,
 ) -> Iterator[tuple[str, str]]:
-    """Yield the name of each invalid field and what it must be, including in nested values."""
+    """Yield the name of each invalid field, with a phrase that says what the field must be.
+
+    Nested declarations, such as the algorithms of a lecture, are checked too. A field that has its
+    default value is not checked.
+    """
     defaults = declared._field_defaults
     for name, value in declared._asdict().items():
         is_default = name in defaults and value is defaults[name]

@@ -92,10 +92,10 @@ def _harness_fits(course_roots: tuple[str, ...], lecture: int, file: Path, sourc
         return False
     if parts.classes_extending_template:  # it gets the names from the template
         return True
-    return _interface(provided) <= _identifiers([parts.tree])
+    return _harness_interface_names(provided).issubset(_identifiers([parts.tree]))
 
 
-def _interface(provided: ProvidedCode) -> set[str]:
+def _harness_interface_names(provided: ProvidedCode) -> set[str]:
     """Return the names that connect the template's harness to the rest of the template.
 
     These are the names that the template defines, and that occur both inside and outside the
@@ -210,13 +210,13 @@ class _Restorer:
             # The statement stays, because it may bind other names as well.
             self._replace(statement, [statement, *_copy_to_line(originals, statement)])
 
-    def _replace(self, old: ast.stmt, new: list[ast.stmt]) -> None:
+    def _replace(self, statement: ast.stmt, replacements: list[ast.stmt]) -> None:
         """Replace a statement with a list of statements, wherever it is nested in the file."""
         for node in ast.walk(self.file.tree):
             for _, block in ast.iter_fields(node):
-                if isinstance(block, list) and old in block:
-                    index = block.index(old)
-                    block[index : index + 1] = new
+                if isinstance(block, list) and statement in block:
+                    index = block.index(statement)
+                    block[index : index + 1] = replacements
                     return
 
     def _insert_before_use(self, name: str, statements: list[ast.stmt]) -> None:

@@ -79,7 +79,10 @@ class LectureLayout:
         return roles
 
     def partners(self, device: Device | None) -> tuple[int, ...] | None:
-        """Return a device's partners as the lecture declares them, or else its `neighbors`."""
+        """Return a device's partners as the lecture declares them, or else its `neighbors`.
+
+        The result is None if there is no device, or if neither source gives a list of indices.
+        """
         if device is None:
             return None
         partners = None
@@ -95,7 +98,12 @@ class LectureLayout:
             return None
 
     def channels(self, devices: Sequence[Device]) -> tuple[tuple[int, int], ...] | None:
-        """Return the pairs of devices to connect: along a ring, or as partners; None if unknown."""
+        """Return the pairs of device indices between which the picture draws a line.
+
+        Devices with ring addresses are connected along the ring. Otherwise each device is connected
+        to its partners. The result is None if the partners of some device are unknown, or if there
+        are too many devices to draw their partners.
+        """
         if ring := self._ring(devices):
             successors = ring[1:] + ring[:1]
             return tuple(zip(ring, successors, strict=True))
@@ -113,7 +121,11 @@ class LectureLayout:
         return tuple(sorted(channels))
 
     def positions(self, devices: Sequence[Device]) -> Positions:
-        """Position the devices as declared, or else on a ring, or else by role, if any applies."""
+        """Return the position of each device, or an empty tuple for the default layout.
+
+        The positions that the lecture declares take precedence. Otherwise devices with ring
+        addresses form a ring, and failing that, the devices are grouped by role.
+        """
         if declared := self.declared_positions(devices):
             return declared
         if fractions := self.ring_fractions(devices):
@@ -223,7 +235,10 @@ class LectureLayout:
         return self.call_or_warn("address", read_addresses) or {}
 
     def _ring(self, devices: Sequence[Device]) -> list[int]:
-        """Return the indices of the addressed devices in ring order, if there are at least two."""
+        """Return the indices of the devices with a ring address, sorted by that address.
+
+        The list is empty if fewer than two devices have an address.
+        """
         addresses = self._addresses(devices)
         if len(addresses) < 2:
             return []

@@ -71,7 +71,7 @@ class ProvidedCode:
         ]
 
     def student_bindings(self, part: str, file: FileParts) -> list[Binding]:
-        """Return the student's own statements that define a part: those that no template has."""
+        """Return the statements that define a part differently from every template edition."""
         # Calls to the student's own helpers that only print do not count as changes. A name that
         # the template uses is not such a helper.
         printers = file.print_only_functions - self._names_in_template
@@ -107,10 +107,10 @@ class ProvidedCode:
             return owner in self.template.bindings  # a patch of something imported
         # A new method matters if a decorator registers it, or if it overrides an inherited name.
         is_registered = any(map(_is_registered, file.definitions(part)))
-        return is_registered or _member(part) in self._attributes(owner)
+        return is_registered or _member(part) in self._attribute_names(owner)
 
     def _replaces_harness(self, part: str, file: FileParts) -> bool:
-        """Return whether a part replaces some of the harness that is defined somewhere else."""
+        """Return whether a part patches the harness in a module, or overrides a harness member."""
         is_patched = any(binding.is_patch for binding in file.bindings.get(part, ()))
         if is_patched and _is_listed(part, self._harness_in_modules):
             return True
@@ -128,7 +128,7 @@ class ProvidedCode:
         return not any(_calls_base(node, member) for node in file.definitions(part))
 
     def _members_of_harness(self, name: str) -> list[str]:
-        """Return a class's own members, and those that it gets from the per-run modules."""
+        """Return the member names of a harness class, including those from per-run modules."""
         members = [_member(part) for part in self.template.members(name)]
         for definition in classes_in_lineage(self._path, name):
             if definition.name not in self.template.classes:
@@ -192,10 +192,11 @@ class ProvidedCode:
     def forbidden_changes(
         self, file: FileParts, graded: Collection[str], solution_edits: Collection[str]
     ) -> list[str]:
-        """Return the changes in a file that no task asks for.
+        """Return the parts that a file has changed although no task asks for that.
 
-        Cases award points for the classes in `graded`, and the reference solution changes the parts
-        in `solution_edits`.
+        `graded` names the classes for which a test case awards points. `solution_edits` names the
+        parts that the reference solution changes, which a student may also change unless they
+        belong to the harness.
         """
         changes = self.changed_parts(file)
         if not changes:
@@ -245,9 +246,10 @@ class ProvidedCode:
         return assigns_roles or name not in graded
 
     def _is_import(self, part: str) -> bool:
+        """Return whether the template imports this part."""
         return any(binding.is_import for binding in self.template.bindings[part])
 
-    def _attributes(self, name: str) -> set[str]:
+    def _attribute_names(self, name: str) -> set[str]:
         """Return the names that a class of the template defines or inherits."""
         names = set(dir(object))
         for ancestor in lineage_names(self._path, name):
@@ -291,14 +293,17 @@ def _per_run_modules_of(template: bytes) -> list[FileParts]:
 
 
 def per_run_sources(template: bytes) -> list[bytes]:
-    """Return the per-run modules that a template imports, followed by those that they import."""
+    """Return the source of each per-run module that a template imports, directly or not.
+
+    The modules that the template imports itself come first.
+    """
     sources = [template]
     for source in sources:  # The list grows as the loop finds more.
         for name in imported_lecture_modules(source):
             file = next(per_run_files(name), None)
             if file is not None and read_source(file) not in sources:
                 sources.append(read_source(file))
-    return sources[1:]
+    return sources[1:]  # without the template itself
 
 
 def _dependencies(file: FileParts, parts: Iterable[str]) -> set[str]:

@@ -42,13 +42,13 @@ def provided_template_path(lecture: int, file: Path) -> Path:
     """
     course = current_course()
     template = course.template_path(lecture)
-    homes = course.roots_of(lecture)
+    roots = course.roots_of(lecture)
     with suppress(OSError):
         on_disk = template.read_bytes()
         if template.samefile(file):
-            text = provided_template_text(template.name, file, homes)
+            text = provided_template_text(template.name, file, roots)
         else:
-            text = _edition_of(template.name, file, on_disk, homes)
+            text = _edition_of(template.name, file, on_disk, roots)
         if text is not None and normalize_text(text) != normalize_text(on_disk):
             return _write_temporary_copy(template.name, text)
     return template
@@ -57,9 +57,9 @@ def provided_template_path(lecture: int, file: Path) -> Path:
 def template_editions(course: Course, lecture: int) -> tuple[bytes, ...]:
     """Return all texts that a lecture's template has had, newest first. Raises OSError."""
     template = course.template_path(lecture)
-    homes = course.roots_of(lecture)
-    current = _current_text(template.name, template, homes) or template.read_bytes()
-    return (current, *released_editions(template.name, homes))
+    roots = course.roots_of(lecture)
+    current = _current_text(template.name, template, roots) or template.read_bytes()
+    return (current, *released_editions(template.name, roots))
 
 
 def template_edition_paths(course: Course, lecture: int) -> list[Path]:
@@ -70,10 +70,11 @@ def template_edition_paths(course: Course, lecture: int) -> list[Path]:
 
 
 def editions_for_updates(name: str, roots: Sequence[str]) -> bytes | None:
-    """Return a file of editions that has a template's released texts, and this version's own.
+    """Return an encoded manifest of all editions of the template `name`, oldest first.
 
-    An update needs the latter to tell a new edition from an instructor's change to an old one.
-    The result is None if no edition of the template `name` is on record.
+    It lists the released editions, followed by the edition of this version. An update needs the
+    last one to tell a new edition from an instructor's change to an old edition. The result is None
+    if the template has no released editions.
     """
     editions = list(reversed(released_editions(name, roots)))
     if not editions:
@@ -89,9 +90,13 @@ def editions_for_updates(name: str, roots: Sequence[str]) -> bytes | None:
     return encode_manifest(Manifest(entries, version=""))
 
 
-def _edition_of(name: str, file: Path | str, current: bytes, homes: Sequence[str]) -> bytes:
-    """Return the `current` text of a template, unless `file` is closer to a released one."""
-    released = released_editions(name, homes)
+def _edition_of(name: str, file: Path | str, current: bytes, roots: Sequence[str]) -> bytes:
+    """Return the edition of the template `name` that a student's `file` most resembles.
+
+    That is the `current` text, unless a released edition from the course's `roots` is closer. It is
+    also the `current` text if the file cannot be read.
+    """
+    released = released_editions(name, roots)
     if not released:
         return current
     try:
@@ -100,17 +105,17 @@ def _edition_of(name: str, file: Path | str, current: bytes, homes: Sequence[str
         return current
 
 
-def _current_text(name: str, file: Path | str, homes: Sequence[str]) -> bytes | None:
+def _current_text(name: str, file: Path | str, roots: Sequence[str]) -> bytes | None:
     """Return the unedited text of today's template `name`, or None if it cannot be recovered.
 
-    The text comes from a manifest or a template file in the course's root folders, `homes`. The
+    The text comes from a manifest or a template file in the course's root folders, `roots`. The
     student's `file` is never used, even if it is in the template's place.
     """
-    handout_manifest = Path(homes[0], MANIFEST_NAME)  # The first root is the course's own folder.
+    handout_manifest = Path(roots[0], MANIFEST_NAME)  # The first root is the course's own folder.
     text = _text_from_manifest(handout_manifest, name)
     if text is not None:
         return text
-    for root in homes:
+    for root in roots:
         text = _text_from_manifest(Path(root, TEMPLATE_MANIFEST), name)
         if text is not None:
             return text

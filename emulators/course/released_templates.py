@@ -56,13 +56,16 @@ def closest_edition(name: str, source: bytes, current: bytes, released: tuple[by
     That is the `current` text, unless the source is closer to one of the `released` texts. A file
     that imports its template is always based on the current one, because that is what it gets.
     """
-    own_lines = _distinct_lines(source)
+    student_lines = _distinct_lines(source)
     current_lines = _distinct_lines(current)
 
     def closeness(edition: bytes) -> tuple[int, bool]:
         lines = _distinct_lines(edition)
-        # If the current text only adds lines to an edition, a file without them is the older one.
-        return len(own_lines & lines), lines < current_lines
+        shared_line_count = len(student_lines & lines)
+        # This breaks ties. If the current text only adds lines to an edition, and the student's
+        # file has none of them, then the file is based on that older edition.
+        is_proper_subset_of_current = lines < current_lines
+        return shared_line_count, is_proper_subset_of_current
 
     # In a tie the first one wins: the current text, or else the shortest.
     closest = max([current, *sorted(released, key=len)], key=closeness)

@@ -53,9 +53,10 @@ def algorithms_and_parts(lecture: Lecture, path: Path | str) -> tuple[list[str],
 
 
 def default_algorithm(lecture: Lecture, algorithms: Sequence[str]) -> str:
-    """Return the algorithm of a file that runs by default, or an empty string if it has none.
+    """Return which of a file's `algorithms` runs by default, or "" if the list is empty.
 
-    One that needs a certain number of devices is preferred, and otherwise the first one.
+    An algorithm that needs a certain number of devices is preferred. Otherwise the first algorithm
+    is the default.
     """
     for name in lecture.fixed_size_algorithms:
         if name in algorithms:

@@ -20,7 +20,10 @@ class CourseSettings(NamedTuple):
 
 
 def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
-    """Read and validate course.toml, given the lecture numbers that exist. Raises `UsageError`."""
+    """Read and validate course.toml. Raises `UsageError` for a mistake in it.
+
+    `found` holds the numbers of the lectures that exist. The file may list only these.
+    """
     values = read_toml(file, "settings of a course")
     unknown_keys = values.keys() - CourseSettings._fields
     if unknown_keys:

@@ -49,7 +49,8 @@ def detect_template(lecture: int, file: Path) -> str:
     try:
         source = file.read_bytes()
         original_editions = traits_file.read_bytes()
-        # A file that has few lines of any edition may still have the structure of another one.
+        # The closest edition is chosen by shared lines, which says little about a heavily edited
+        # file. So the released editions, which follow the current one in the list, are tried too.
         closest = provided_template_path(lecture, file).read_bytes()
         for template in (closest, *template_editions(current_course(), lecture)[1:]):
             if _classify_source(source, template, original_editions) == CURRENT_TEMPLATE:
@@ -61,7 +62,11 @@ def detect_template(lecture: int, file: Path) -> str:
 
 @lru_cache(maxsize=64)  # Every test case and every run asks again.
 def _classify_source(source: bytes, template: bytes, editions: bytes) -> str:
-    """Decide which template a source is based on. `editions` is the content of `TRAITS_FILE`."""
+    """Return `ORIGINAL` or `CURRENT_TEMPLATE`, whichever a student's `source` resembles more.
+
+    `template` is an edition of the current template. `editions` is the content of `TRAITS_FILE`,
+    which describes the original template.
+    """
     template_lines = set(template.splitlines())
     shared_lines = template_lines.intersection(source.splitlines())
     if len(shared_lines) > _CLEAR_LINE_OVERLAP * len(template_lines):
@@ -100,15 +105,15 @@ def classes_with_removed_code(lecture: int, file: Path, names: Iterable[str]) ->
     """
     editions = _original_editions(lecture)
     file_traits = _traits_of_source(file.read_bytes())
-    shortened = []
+    shortened_classes = []
     for name in names:
         versions = [edition[name] for edition in editions if name in edition]
         if not versions or name not in file_traits:
             continue
         in_every_edition = set.intersection(*versions)
         if not in_every_edition.issubset(file_traits[name]):
-            shortened.append(name)
-    return shortened
+            shortened_classes.append(name)
+    return shortened_classes
 
 
 def _traits_file(lecture: int) -> Path | None:

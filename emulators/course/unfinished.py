@@ -33,8 +33,8 @@ def open_parts(
 ) -> list[str]:
     """Describe the unimplemented methods of a class, and of the classes that it uses.
 
-    A part is unimplemented in any of these cases: it is empty where the template has a `todo`, it
-    is an empty `run`, or it is still the stub of an earlier template.
+    A method is unimplemented if it is empty where the template has a `todo`, if it is an empty
+    `run`, or if it is still the stub of an earlier template.
 
     `algorithm` is the name of the class. If `reached` is given, only the methods that start on one
     of those lines count. The result is empty for a file that does not parse.

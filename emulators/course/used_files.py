@@ -69,8 +69,9 @@ def changed_paths(
 def _is_searching_for_modules(caller: FrameType) -> bool:
     """Return whether the code that lists a folder does so for an import.
 
-    Python lists every folder on the search path, and `importing` lists all folders beside the
-    suites. A result depends only on the modules that are then read.
+    Python lists every folder on the search path, and the module `importing` lists all folders
+    beside the suites. These listings are no dependencies of a result: only the modules that are
+    then read are.
     """
     for frame, _ in walk_stack(caller):
         module = str(frame.f_globals.get("__name__"))

@@ -120,7 +120,7 @@ def _are_suggestions(value: object) -> bool:
     if not isinstance(value, Sequence):
         return False
     item_types = {type(item) for item in value}
-    return len(item_types) == 1 and item_types <= {int, float, str}
+    return len(item_types) == 1 and item_types.issubset({int, float, str})
 
 
 def _has_valid_placeholders(text: str, values: Mapping[str, object]) -> bool:

@@ -95,9 +95,10 @@ class _Partners:
         self._second_ids: set[int] = set()
 
     def add(self, first: object, second: object) -> bool:
-        """Record two objects as partners, and return whether they are new.
+        """Record two objects as partners, and return whether this pair is new.
 
-        Raises `_Mismatch` if one of them already has another partner.
+        Raises `_Mismatch` if `first` already has another partner, or if `second` has one and
+        merging is not allowed.
         """
         if id(first) in self._pairs:
             if self._pairs[id(first)].second is not second:
@@ -239,7 +240,7 @@ class Comparer:
 
 
 def number_children(values: Iterable[object]) -> Children:
-    """Return some values by their positions."""
+    """Return a dictionary that maps the position of each value to the value."""
     return dict(enumerate(values))
 
 

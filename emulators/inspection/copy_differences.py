@@ -76,7 +76,11 @@ def _format_name(pair: ValuePair) -> str:
 
 
 def _is_imported(pair: ValuePair, script: str) -> bool:
-    """Return whether the nearest module, class or function on a path is outside the `script`."""
+    """Return whether the values of a pair belong to a module other than `script`.
+
+    The owner of a value is the nearest module, class or function through which the comparison has
+    reached it.
+    """
     ancestor: ValuePair | None = pair
     while ancestor is not None:
         value = ancestor.first
@@ -99,7 +103,11 @@ class _CopyComparer(Comparer):
         self._script = script
 
     def is_exempt(self, pair: ValuePair) -> bool:
-        """Skip the values of libraries, and compare the types of values only by their names."""
+        """Return whether a pair counts as equal without being compared.
+
+        That holds for the values of libraries. It also holds for the types of two values, whose
+        names have already been compared.
+        """
         return pair.key == TYPE_KEY or _belongs_to_library(pair.first)
 
     def has_same_keys(self, first: Children, second: Children) -> bool:
@@ -114,7 +122,11 @@ class _CopyComparer(Comparer):
         return _is_same_code(first.__code__, second.__code__, is_from_notebook)
 
     def is_same_object(self, first: Any, second: Any) -> bool:
-        """Compare enum members by their `repr`, collections by size, and classes by name."""
+        """Return whether two objects are equal, apart from their children.
+
+        Enum members are compared by `repr`, collections by size, and classes by name. Any other
+        objects can differ only in their children.
+        """
         if isinstance(first, Enum):
             return repr(first) == repr(second)
         if isinstance(first, _COLLECTION_TYPES):
@@ -202,10 +214,10 @@ def _is_same_code(original: CodeType, copy: CodeType, is_from_notebook: bool) ->
     if not is_from_notebook:
         return original.co_firstlineno == copy.co_firstlineno
     copy_has_all_names = set(original.co_names).issubset(copy.co_names)
-    return copy_has_all_names and _list_scalar_constants(original) == _list_scalar_constants(copy)
+    return copy_has_all_names and _scalar_constant_reprs(original) == _scalar_constant_reprs(copy)
 
 
-def _list_scalar_constants(code: CodeType) -> set[str]:
+def _scalar_constant_reprs(code: CodeType) -> set[str]:
     """Return the ``repr`` of each number, string or other scalar constant in a code object."""
     return {repr(constant) for constant in code.co_consts if type(constant) in SCALAR_TYPES}
 

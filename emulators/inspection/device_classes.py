@@ -44,10 +44,13 @@ _MIN_FACTORY_PARAMETERS = 4
 def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[str]:
     """Return the names of the device classes that an exercise file defines or imports.
 
-    These are the classes whose ``__new__`` makes devices, and all that extend these or Device.
-    Those from a lecture's per-run module come first, then the file's own, then those from other
-    files. Any other class from a lecture's folder is only there to be extended, and is left out. So
-    is a class of a per-run module with a name like `BaseClient`.
+    A device class extends `Device` or another device class, or has a ``__new__`` that creates
+    devices. The classes from a lecture's per-run modules come first, then the file's own, then
+    those from other files.
+
+    Classes that only serve as bases are left out. These are the classes from a lecture's other
+    modules, and those in a per-run module with a name like `BaseClient`.
+
     `importers` are the absolute paths of the files whose imports have led here, to break cycles.
     Raises SyntaxError and OSError.
     """
@@ -72,9 +75,9 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     # A dotted name, such as `helpers.Node`, belongs to an imported module and not to this file.
     excluded = {*defined, *_DEVICE_BASES, _SYSTEM}
     provided = _per_run_devices(lecture_imports, importers)
-    first = [name for name in provided if name not in excluded]
-    last = [name for name in imported if name not in excluded and "." not in name]
-    return list(dict.fromkeys(first + defined + last))
+    from_per_run_modules = [name for name in provided if name not in excluded]
+    from_other_files = [name for name in imported if name not in excluded and "." not in name]
+    return list(dict.fromkeys(from_per_run_modules + defined + from_other_files))
 
 
 def _per_run_devices(imports: list[ast.stmt], importers: tuple[str, ...]) -> Iterator[str]:
@@ -257,7 +260,10 @@ def find_bases(path: Path | str) -> dict[str, list[str]]:
 
 
 def docstring_title(path: Path | str) -> str:
-    """Return the first line of a file's docstring, without a prefix such as "Lecture N:"; or ""."""
+    """Return the first line of a file's docstring, without a prefix such as "Lecture N:".
+
+    The result is empty if the file has no docstring, or cannot be read.
+    """
     skipped = (tokenize.ENCODING, tokenize.COMMENT, tokenize.NL)
     try:  # tokenize instead of parsing, since the rest of the file may have a syntax error
         tokens = tokenize.tokenize(BytesIO(read_source(path)).readline)

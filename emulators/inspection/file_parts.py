@@ -42,7 +42,7 @@ class Binding(NamedTuple):
         return _fingerprint(self.statement)
 
     def fingerprint_without(self, printers: frozenset[str]) -> str:
-        """Return the `fingerprint` that it would have without calls to the named functions."""
+        """Return the statement's fingerprint, ignoring calls to the functions in `printers`."""
         return _fingerprint(self.statement, printers)
 
 

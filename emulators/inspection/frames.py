@@ -38,13 +38,15 @@ def local_variables(frame: FrameType) -> dict[str, Any]:
 
 
 def position_in_code(frame: FrameType) -> Hashable:
-    """Return a key for the point at which a function stands.
+    """Return a key that identifies the point in its code that a frame has reached.
 
-    That is the offset of its instruction. But rewritten code has each statement twice, with and
-    without hooks, so there it is the position in the source.
+    Normally the key is the offset of the current instruction. Code that the tracer has rewritten
+    contains each statement twice, with and without hooks. For such code, the key is the position in
+    the source, which is the same for both copies.
     """
     if not _hook_variables(frame.f_code):
         return frame.f_lasti
     if sys.version_info >= (3, 11):
-        return next(islice(frame.f_code.co_positions(), frame.f_lasti // 2, None))
+        instruction_index = frame.f_lasti // 2  # each instruction takes two bytes
+        return next(islice(frame.f_code.co_positions(), instruction_index, None))
     return frame.f_lineno

@@ -93,8 +93,8 @@ def complete_message_classes() -> None:
 def _complete(cls: Any) -> None:
     """Teach a message class with generated fields to store its source and destination.
 
-    This runs once, after the class's decorators. It replaces the temporary ``__new__``, links the
-    fields that are named like addresses to them, and wraps a generated ``__init__``.
+    This runs once, after the class's decorators. It replaces the temporary ``__new__``, makes any
+    fields named `source` and `destination` store the addresses, and wraps a generated ``__init__``.
     """
     _incomplete_classes.discard(cls)
     cls.__new__ = _create_instance  # Python does not let a class give up its `__new__`

@@ -83,7 +83,11 @@ class _LineageSearch:
         return self._cache[key]
 
     def _follow_statement(self, file: str, name: str, statement: ast.stmt, index: int) -> list[str]:
-        """Return the lineage that the statement at `index` gives to a name, or an empty list."""
+        """Return the class names in the lineage of `name`, if `statement` binds that name.
+
+        Otherwise the list is empty. `index` is the position of the statement in `file`: the names
+        that the statement uses are looked up only in the statements before it.
+        """
         match statement:
             case ast.ClassDef() if statement.name == name:
                 self.classes.append(statement)
@@ -105,7 +109,10 @@ class _LineageSearch:
     def _follow_import(
         self, file: str, name: str, statement: ast.stmt, alias: ast.alias
     ) -> list[str]:
-        """Return the lineage that one alias of an import gives to a name, or an empty list."""
+        """Return the class names in the lineage of `name`, if an import's `alias` binds it.
+
+        Otherwise the list is empty. `statement` is the import, and `file` is the importing file.
+        """
         from_module = getattr(statement, "module", None) or ""
         bound_name = alias.asname or alias.name
         is_star = bound_name == "*"

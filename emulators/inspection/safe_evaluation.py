@@ -223,7 +223,11 @@ def _require_collection(value: Any) -> Any:
 
 
 def _check_operands(*operands: Any) -> None:
-    """Raise `UnknownValue` if an operator on these might call the program, or take long."""
+    """Raise `UnknownValue` unless it is safe to apply an operator to these operands.
+
+    It is unsafe if any value within them has operators that the program defines, or if they contain
+    so many values that the operator might be slow.
+    """
     values = list(operands)  # the operands, followed by all that they turn out to contain
     seen = set()
     checked_count = 0
@@ -289,7 +293,7 @@ def _call(function: Any, arguments: list[Any], scope: EvaluationScope) -> Any:
 def _aggregate(function: Any, arguments: list[Any]) -> Any:
     """Call `min`, `max` or `sum`. Raises `UnknownValue` if that might have side effects."""
     # `sum` always iterates over its first argument; `min` and `max` only if it is the only one.
-    # Iterating would use up anything but a collection.
+    # The argument must then be a collection, because iterating would use up an iterator.
     summands = _require_collection(arguments[0]) if function is sum else None
     _check_operands(summands, *arguments)
     if len(arguments) == 1:

@@ -132,17 +132,17 @@ class _Extractor:
 
     def _add_mutations(self) -> None:
         """Add the statements that may change an object of the slice, until none are left."""
-        while mutations := [node for node in self._statements if self._affects_kept(node)]:
+        while mutations := [node for node in self._statements if self._may_mutate_slice(node)]:
             for node in mutations:
-                if not self._is_kept(node):  # It may be inside a loop that was just added.
+                if not self._is_in_slice(node):  # It may be inside a loop that was just added.
                     self._slice.add_statements([node])
 
-    def _affects_kept(self, node: ast.stmt) -> bool:
-        """Return whether a statement that is not kept yet may change an object that is.
+    def _may_mutate_slice(self, node: ast.stmt) -> bool:
+        """Return whether a statement outside the slice may change an object that the slice uses.
 
         A definition may do so by registering itself through a decorator or a base class.
         """
-        if self._is_kept(node):
+        if self._is_in_slice(node):
             return False
         if not isinstance(node, DefinitionNode):
             return not self._slice.names.isdisjoint(_names_mutated_by(node))
@@ -151,8 +151,8 @@ class _Extractor:
         bases = node.bases if isinstance(node, ast.ClassDef) else []
         return any(self._has_subclass_hook(base) for base in bases)
 
-    def _is_kept(self, node: ast.stmt) -> bool:
-        """Return whether a statement is kept, by itself or inside another one."""
+    def _is_in_slice(self, node: ast.stmt) -> bool:
+        """Return whether the slice has a statement, by itself or nested in another statement."""
         return any(inner is node for outer in self._slice.statements for inner in ast.walk(outer))
 
     def _has_subclass_hook(self, base: ast.expr) -> bool:
@@ -180,11 +180,11 @@ class _Extractor:
             if not self._is_imported_by_star(name, value):
                 self._share(name, value)
         elif isinstance(statement, ImportNode):
-            return self._repeat([statement])
+            return self._prepare_copies([statement])
         elif self._may_share and self._is_stateless(name, set()):
             self._share(name, value)
         else:
-            return self._repeat_definition(statement, name, value)
+            return self._prepare_definition_copy(statement, name, value)
         return []
 
     def _share(self, name: str, value: object) -> None:
@@ -235,8 +235,14 @@ class _Extractor:
             return all(self._is_stateless(used, in_progress | {name}) for used in used_names)
         return False
 
-    def _repeat_definition(self, statement: ast.stmt, name: str, value: object) -> list[ast.stmt]:
-        """Return the statements to add for the definition of `name`, whose value is now `value`."""
+    def _prepare_definition_copy(
+        self, statement: ast.stmt, name: str, value: object
+    ) -> list[ast.stmt]:
+        """Return the statements to copy for `name`, which `statement` has bound to `value`.
+
+        A full extraction also copies the earlier definitions of the name. A class is recorded as
+        copied, and the epilogue gets assignments that restore the current values of its constants.
+        """
         if isinstance(statement, ast.ClassDef) and isinstance(value, type):
             self._copied_classes.append(value)
             for attribute, current in vars(value).items():
@@ -246,14 +252,17 @@ class _Extractor:
         if self._in_full:
             writers = self._writers(name)
             earlier_definitions = [node for node in writers if node.lineno < statement.lineno]
-        return self._repeat([*earlier_definitions, statement])
+        return self._prepare_copies([*earlier_definitions, statement])
 
-    def _repeat(self, statements: list[ast.stmt]) -> list[ast.stmt]:
-        """Note the modules that some statements import, and return those that are not kept yet."""
+    def _prepare_copies(self, statements: list[ast.stmt]) -> list[ast.stmt]:
+        """Record the modules that the statements import, and return the statements to copy.
+
+        Statements that are already in the slice are left out.
+        """
         for node in statements:
             if isinstance(node, ImportNode):
                 self._imported_modules.update(_modules_imported_by(node))
-        return [node for node in statements if not self._is_kept(node)]
+        return [node for node in statements if not self._is_in_slice(node)]
 
     def result(self) -> ExtractedSource:
         """Assemble the extracted source, in which each statement keeps its line number.

@@ -40,7 +40,10 @@ def read_source(path: os.PathLike[str] | str) -> bytes:
 
 
 def decode_source_leniently(source: bytes) -> str:
-    """Decode a source as Python does, with line feeds as line ends; if that fails, as UTF-8."""
+    """Decode a source as Python does, and convert its line endings to line feeds.
+
+    If Python could not decode it, it is read as UTF-8 with replacement characters.
+    """
     if first_undecodable_line(source):
         text = source.decode("utf-8-sig", "replace")
         return text.replace("\r\n", "\n").replace("\r", "\n")
@@ -135,7 +138,10 @@ def parse_expression(text: str) -> ast.expr:
 
 
 def symbol_table_of(source: bytes | str, name: str = _UNNAMED) -> symtable.SymbolTable:
-    """Return the symbol table of a source, in half the time of a tree. Raises SyntaxError."""
+    """Return the symbol table of a source. Raises SyntaxError.
+
+    This takes half as long as building a syntax tree. `name` is the file name for errors.
+    """
     return _run_parser(symtable.symtable, source, name)
 
 

@@ -80,7 +80,7 @@ def _nodes_in(root: ast.AST) -> list[ast.AST]:
 
 
 def called_name(node: ast.AST) -> str:
-    """Return the name of the function or method that a call calls; "" for any other node."""
+    """Return the name of the function or method in a call node, or "" for any other node."""
     match node:
         case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name)):
             return name

@@ -77,10 +77,10 @@ def _describe_owner(owner: Any) -> str:
 
 
 def has_flag(owner: Any, words: str, value: bool = True) -> bool:
-    """Return whether an attribute that is named after one of the `words` has this value.
+    """Return whether an object has a Boolean attribute with a matching name and this `value`.
 
-    `words` is separated by spaces. Case, underscores and a leading "is" in the attribute's name
-    are ignored, so the word "down" matches ``is_down`` and ``_isDown``.
+    `words` lists the accepted names, separated by spaces. Case, underscores and a leading "is" in
+    the attribute's name are ignored, so the word "down" matches ``is_down`` and ``_isDown``.
     """
     for name, attribute_value in variables_of(owner).items():
         if attribute_value is not value:

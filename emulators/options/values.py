@@ -22,14 +22,14 @@ class BadValue(UsageError):
 
 
 def switch(value: object) -> bool:
-    """Return whether an option without a value is on."""
+    """Convert the value of an on/off option to a bool, or raise `BadValue`."""
     if value not in (True, False):
         raise BadValue(f"{value!r} is neither True nor False")
     return bool(value)
 
 
 def whole_number(text: object) -> int:
-    """Return an integer."""
+    """Parse an integer, or raise `BadValue`."""
     try:
         return int(str(text))
     except ValueError:
@@ -37,7 +37,7 @@ def whole_number(text: object) -> int:
 
 
 def natural_number(text: object) -> int:
-    """Return an integer of 0 or more."""
+    """Parse an integer of 0 or more, with at most 100 digits, or raise `BadValue`."""
     number = whole_number(text)
     if number < 0:
         raise BadValue(f"{text!r} is not a non-negative whole number")
@@ -47,7 +47,7 @@ def natural_number(text: object) -> int:
 
 
 def positive_number(text: object) -> int:
-    """Return an integer of 1 or more."""
+    """Parse an integer of 1 or more, with at most 100 digits, or raise `BadValue`."""
     number = whole_number(text)
     if number < 1:
         raise BadValue(f"{number} is not positive")
@@ -61,14 +61,14 @@ def number_of_seeds(text: object) -> int:
 
 
 def number_of_jobs(text: object) -> int:
-    """Return the number of processes in ``--jobs``."""
+    """Parse the number of processes in `--jobs`. Raises `UsageError` if it is invalid."""
     number = positive_number(text)
     input_limits.check_limit(number, input_limits.MAX_PROCESSES, "processes in --jobs")
     return number
 
 
 def devices(text: object) -> tuple[int, ...]:
-    """Return the indices of devices from a string such as `"0,2"`."""
+    """Parse a list of device indices such as `"0,2"`, or raise `BadValue`."""
     comma_separated = format_option_value(ensure_list(text))  # a script may pass a list or an int
     parts = [part.strip() for part in comma_separated.split(",")]
     if not all(part.isdecimal() for part in parts):
@@ -78,7 +78,7 @@ def devices(text: object) -> tuple[int, ...]:
 
 
 def seconds(text: object) -> float:
-    """Return a number of seconds."""
+    """Parse a duration of 0 or more seconds, or raise `BadValue`."""
     try:
         value = float(str(text))
     except ValueError:
@@ -91,7 +91,7 @@ def seconds(text: object) -> float:
 
 
 def probability(text: object) -> float:
-    """Return a number from 0 to 1."""
+    """Parse a number from 0 to 1, or raise `BadValue`."""
     try:
         value = float(str(text))
     except ValueError:
@@ -102,7 +102,10 @@ def probability(text: object) -> float:
 
 
 def time_range(text: object) -> tuple[float, float]:
-    """Return two numbers of seconds from `"LOW:HIGH"`, a pair, or a single number."""
+    """Parse `"LOW:HIGH"` or a pair as the bounds of a range of seconds, or raise `BadValue`.
+
+    A single number is both the lower and the upper bound.
+    """
     if isinstance(text, str):
         interval = text
     else:
@@ -129,21 +132,21 @@ def one_of(*names: str) -> Callable[[object], str]:
 
 
 def names(text: object) -> str:
-    """Return a name, or several names separated by commas."""
+    """Check a comma-separated list of names, and return it as a string. Raises `BadValue`."""
     if not all(name.strip().isidentifier() for name in str(text).split(",")):
         raise BadValue(f"{text!r} is not a name")
     return str(text)
 
 
 def dotted_name(text: object) -> str:
-    """Return a name that may have several parts, such as ``Node.log``."""
+    """Check a name such as ``Node.log``, and return it as a string. Raises `BadValue`."""
     if not all(part.isidentifier() for part in str(text).split(".")):
         raise BadValue(f"{text!r} is not the name of a variable")
     return str(text)
 
 
 def path(text: object) -> Path:
-    """Return a path."""
+    """Convert a value to a `Path`, which need not exist."""
     return Path(str(text))
 
 
@@ -154,7 +157,7 @@ def output_path(text: object) -> Path:
 
 
 def python_file(text: object) -> Path:
-    """Return the path of an existing Python file."""
+    """Return the path of an existing Python file, or raise `BadValue`."""
     if text == "":
         raise BadValue("the name of the file is empty")
     file = path(text)
@@ -166,7 +169,7 @@ def python_file(text: object) -> Path:
 
 
 def figure_file(text: object) -> Path:
-    """Return the path of a figure."""
+    """Return the path of a figure. Raises `BadValue` unless it ends in .svg, .png or .pdf."""
     file = path(text)
     if file.suffix.removeprefix(".").lower() not in FIGURE_FORMATS:
         raise BadValue(f"{str(text)!r} must end in .svg, .png or .pdf")

@@ -25,10 +25,12 @@ class EditionHistory:
         self._own = own
         self._new = normalize_text(new)
         self._recorded = recorded
-        # The manifest does not settle this: it also records versions that were never merged.
+        # The base is the edition that the student started from. It may differ from the recorded
+        # text, because the manifest also records versions that were never merged.
         self._base = self._closest_to(own, default=recorded or self._new)
 
     def _closest_to(self, text: bytes, default: bytes) -> bytes:
+        """Return the edition that `text` most resembles, or `default` if no edition is closer."""
         if not self._editions:
             return default
         return closest_edition(self._name, text, default, self._editions)
@@ -60,4 +62,6 @@ class EditionHistory:
         """Whether an earlier update has already offered a later edition than the student's."""
         if not self.is_superseded or self._recorded is None:
             return False
-        return self._recorded not in self._editions[self._editions.index(self._base) :]
+        # The editions are sorted newest first.
+        base_and_older = self._editions[self._editions.index(self._base) :]
+        return self._recorded not in base_and_older

@@ -15,14 +15,16 @@ def describe_broken_name(base: bytes, own: bytes, new: bytes, merged: bytes) -> 
     `base` is the version that the student started from, and `new` is the one that is merged in.
     """
     try:
-        lost = _undefined_names(merged) & (_global_names(own) | _global_names(new))
-        moved = _changed_names(base, own) & (_defined_names(base) - _defined_names(new))
+        # Names that one side defines, and that the merged file uses without defining them.
+        lost_names = _undefined_names(merged) & (_global_names(own) | _global_names(new))
+        # Names that the student has changed, and that the new version no longer defines.
+        moved_names = _changed_names(base, own) & (_defined_names(base) - _defined_names(new))
     except (SyntaxError, ValueError):
         return ""  # Only the merged file is valid Python, so there is nothing to compare it with.
-    if lost:
-        return f"merged with yours, it would use {min(lost)} without defining it"
-    if moved:
-        return f"it no longer defines {min(moved)}, so your change to that would be ignored"
+    if lost_names:
+        return f"merged with yours, it would use {min(lost_names)} without defining it"
+    if moved_names:
+        return f"it no longer defines {min(moved_names)}, so your change to that would be ignored"
     return ""
 
 
@@ -51,12 +53,12 @@ def _defined_names(source: bytes) -> set[str]:
     return {symbol.get_name() for symbol in symbols if symbol.is_assigned()}
 
 
-def _changed_names(base: bytes, own: bytes) -> set[str]:
+def _changed_names(base: bytes, student_source: bytes) -> set[str]:
     """Return the top-level names that the student has edited, defined again or patched."""
     provided = _statements_by_part(base)
     return {
         part.partition(".")[0]
-        for part, statements in _statements_by_part(own).items()
+        for part, statements in _statements_by_part(student_source).items()
         if statements != provided.get(part)
     }
 

@@ -110,7 +110,15 @@ class UpdatePlan:
     def _plan_changed_file(
         self, name: str, old: ProvidedFile | None, current: bytes | None, new: bytes
     ) -> str:
-        """Continue `_plan_file` for a file whose `current` content is not the recorded one."""
+        """Plan the update to `new` of a file that differs from its `old` manifest entry.
+
+        `current` is the file's content, or None if it is unreadable. An unedited earlier template
+        is replaced, and any other file is merged if possible. If the merge fails, `new` is saved
+        next to the file.
+
+        Returns the path of the side copy that the student has to merge by hand, or "" if there is
+        none. Work on a superseded template never has to be merged by hand.
+        """
         editions = () if current is None else self._source.editions_of(name)
         history = EditionHistory(name, editions, current or b"", new, old.text if old else None)
         if current is not None and history.is_untouched and not self._folder.is_link(name):
@@ -167,15 +175,17 @@ class UpdatePlan:
         return path
 
     def _plan_reference_copy(
-        self, name: str, old: ProvidedFile | None, new: bytes, was_told: bool
+        self, name: str, old: ProvidedFile | None, new: bytes, was_announced: bool
     ) -> None:
-        """Plan to save a new template next to work on an earlier one, which needs no merge.
+        """Plan to save the `new` template, for reference, next to a file based on an older one.
 
-        If an earlier update has told the student so, this only keeps its copy up to date.
+        The student's file still works, so nothing has to be merged. `was_announced` says that an
+        earlier update has already reported a newer template. In that case, the copy that it saved
+        is only refreshed, unless the student has edited or deleted the copy.
         """
         path = old.beside if old and old.beside else f"{name}.new"
         has_copy = old is not None and self._is_untouched(path, old)
-        if was_told:
+        if was_announced:
             if has_copy:
                 self._add_change(FileOutcome("replaced", path), new)
             return

@@ -35,7 +35,10 @@ class StudentFolder:
         return os.path.isfile(self.path / "emulators" / "__init__.py")
 
     def has_own_ruff_settings(self, given: Manifest) -> bool:
-        """Return whether ruff is configured by any file other than the one that was `given`."""
+        """Return whether the student has configured ruff with a file of their own.
+
+        `given` is the manifest of the provided files. A ruff.toml that it lists does not count.
+        """
         if self.exists(RUFF_FILE) and RUFF_FILE not in given.files:
             return True
         project_settings = self.content("pyproject.toml") or b""
@@ -115,7 +118,7 @@ class StudentFolder:
         evidence = matches_by_version[min(newest_match.values())]
         entries = {}
         for release, matches in zip(releases, matches_by_version, strict=False):
-            if matches >= evidence:
+            if matches.issuperset(evidence):
                 entries = {name: entry for name, entry in release.files.items() if name in present}
                 break
         for name, index in newest_match.items():
