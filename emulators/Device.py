@@ -221,10 +221,11 @@ def explain_missing_init(error: BaseException) -> BaseException:
 
 
 def _find_intended_run(cls: type[Device]) -> tuple[object, str]:
-    """Find what the author of a class without `run` meant as that method.
+    """Guess which function was meant to be the `run` method of a class that has no such method.
 
     Look for a `run` that is indented too much or too little, and then for a misspelled name. Return
-    the function or code object with a hint, or the constructor and no hint if nothing is found.
+    the function or its code object, and a hint for the student. If nothing is found, return the
+    constructor and an empty hint.
     """
     methods = _user_defined_methods(cls)
     for name, method in methods.items():

@@ -53,11 +53,11 @@ class System:
     @classmethod
     def classes(cls, number_of_devices: int) -> tuple[type[Device], ...]:
         """Return the class of each device by index. The number of devices must fit the roles."""
-        assigned = sum(count for count in cls.roles.values() if count is not ...)
-        remaining = number_of_devices - assigned
+        fixed_count = sum(count for count in cls.roles.values() if count is not ...)
+        remaining_count = number_of_devices - fixed_count
         classes: list[type[Device]] = []
         for role, declared_count in cls.roles.items():
-            count = remaining if declared_count is ... else declared_count
+            count = remaining_count if declared_count is ... else declared_count
             classes.extend([role] * count)
         return tuple(classes)
 
@@ -90,6 +90,7 @@ class System:
 
 
 def _overrides_create_device(system: type[System]) -> bool:
+    """Return whether a system, or one of its bases, replaces `System.create_device`."""
     return any("create_device" in vars(base) for base in system.__mro__ if base is not System)
 
 

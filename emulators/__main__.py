@@ -10,6 +10,8 @@ import sys
 from emulators.bootstrap.dependencies import ensure, library_first
 from emulators.bootstrap.hashing import fix_hashes
 
+_EXIT_USAGE_ERROR = 2
+
 _INFORMATION_FLAGS = {"--list", "--help", "-h", "--version"}
 """Without a subcommand, these flags only print something, and need no packages."""
 
@@ -48,7 +50,7 @@ def run_file(path):  # type: (str) -> int
     options = suggest_correction(path, known=()).split()
     if not options:
         sys.stderr.write("This file contains no devices to run\n")
-        return 2
+        return _EXIT_USAGE_ERROR
     print("This file contains devices. To run them, and for more options, type:")
     print("  %s\n" % command(*options))
     sys.argv[1:] = options

@@ -86,8 +86,11 @@ def _attempt(
     """Send a request once, and return an acceptable reply, or None if none arrives in time.
 
     `accepts` tests whether a reply is acceptable, and `others` handles messages that are not
-    replies. If the server that was asked sends an unacceptable reply, give up at once, so that the
-    next server can be asked. If it `is_last` in the list of servers, wait for the timeout instead.
+    replies.
+
+    If the server sends an unacceptable reply, return None at once, so that the next server can be
+    asked. `is_last` says that all other servers have been asked already. In that case, keep waiting
+    until the timeout.
     """
     medium.send(message)
     deadline = medium.now + timeout
@@ -127,7 +130,10 @@ def uses_request(device: Device) -> bool:
 
 
 def only_times_retries(code: CodeType) -> bool:
-    """Return whether this is the code in which `request` reads the clock, for its timeout."""
+    """Return whether `code` belongs to the function in which `request` waits for a reply.
+
+    That function reads the clock only to decide when to send the request again.
+    """
     return code is _attempt.__code__
 
 

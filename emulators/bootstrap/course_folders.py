@@ -48,7 +48,10 @@ def declaration_lecture_number(name: str) -> int | None:
 
 
 def declarations_in(folder: str) -> list[tuple[int, str]]:
-    """Return the number and the declaring file of each lecture in the folder of a course."""
+    """Return the lectures that the course in `folder` declares, as (number, path of the file).
+
+    A lecture is declared by a module or a package in the subfolder `lectures`.
+    """
     lectures_folder = os.path.join(folder, LECTURES_FOLDER)
     declarations = []
     for name in list_folder(lectures_folder):
@@ -64,7 +67,8 @@ def declarations_in(folder: str) -> list[tuple[int, str]]:
 def defines_lectures(folder: str) -> bool:
     """Return whether a folder is a course of its own, not just a student's copy of the exercises.
 
-    A course has settings, a lecture declaration, a test suite, or an additional exercise.
+    A folder is a course if it has a settings file, a lecture declaration, a test suite, or an
+    exercise that the provided course lacks.
     """
     if os.path.isfile(os.path.join(folder, COURSE_SETTINGS_FILE)) or declarations_in(folder):
         return True

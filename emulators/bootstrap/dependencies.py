@@ -123,7 +123,9 @@ class InstallOnImport:
     def find_spec(name, path=None, target=None):  # type: ignore[no-untyped-def]
         """Install one of the framework's packages if it is missing, and return its import spec.
 
-        Return None for any other module, which leaves it to Python's own finders.
+        Return None if the package cannot be installed. Also return None for any other module, which
+        leaves that module to Python's own finders. The import system passes `path` and `target`,
+        which are not needed here.
         """
         if name not in AUTO_INSTALLED_PACKAGES or name in _failed_modules:
             return None

@@ -93,8 +93,8 @@ def command(*arguments: object) -> str:
 def _add_course_option(arguments: "list[object]") -> "list[object]":
     """Return the arguments of a command, with ``--course`` added if a course was chosen.
 
-    It comes first, or right after the subcommand. Arguments that have no long option other than
-    ``--help`` are returned unchanged.
+    The option is inserted after the subcommand, or at the front if there is no subcommand. A
+    command that has no long option other than ``--help`` is returned unchanged.
     """
     course = os.environ.get(COURSE_VARIABLE)
     has_options = any(str(word).startswith("--") and word != "--help" for word in arguments)

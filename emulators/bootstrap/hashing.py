@@ -44,7 +44,7 @@ def _restart_with_fixed_hashes() -> None:
     if os.name == "nt":
         from emulators.bootstrap.restart import restart
 
-        restart(command, environment)
+        restart(command, environment)  # does not return
     import signal
 
     # Hold back Ctrl-C until `main` in the new process is ready to handle it.

@@ -32,7 +32,7 @@ def is_index_unreachable(output: str) -> bool:
     """Return whether pip's output shows a failure that would hit every other package too."""
     if _BAD_CERTIFICATE.search(output) or _NO_CONNECTION.search(output):
         return True
-    # pip lists no versions at all, and does not put that down to this particular package.
+    # If pip finds no versions at all, and does not blame the package, the index is at fault.
     return "from versions: none" in output and not _NO_VERSION.search(output)
 
 
@@ -89,7 +89,7 @@ def suggest_venv_elsewhere() -> str:
     python = venv / PYTHON_IN_VENV
     packages = list(PACKAGE_GROUPS["run"])
     if sys.version_info >= (3, 11):
-        packages.remove("tomli")
+        packages.remove("tomli")  # the standard library has tomllib instead
     base_python = getattr(sys, "_base_executable", sys.executable)
     steps = chain_commands(
         format_command_line([base_python, "-m", "venv", venv]),

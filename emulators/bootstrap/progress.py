@@ -64,9 +64,10 @@ class Progress:
 
     @property
     def fraction_done(self) -> float | None:
-        """The used fraction of the total or of the time budget, whichever is larger.
+        """How far the work has progressed, from 0 to 1, or None if that is unknown.
 
-        It is at most 1, and None if there is neither a total nor a budget.
+        This is the fraction of the pieces that are done, or the fraction of the time budget that is
+        used up, whichever is larger. It is unknown if there is neither a total nor a budget.
         """
         fractions = []
         if self.total:
@@ -103,7 +104,10 @@ class Progress:
         return f"[{bar}] {count}"
 
     def _describe_time(self, done: int) -> str:
-        """Return the elapsed time, with the budget or an estimate of the remaining time."""
+        """Describe the elapsed time, and add the budget or an estimate of the remaining time.
+
+        `done` is the number of finished pieces of work, on which the estimate is based.
+        """
         total = self.total
         elapsed = time.monotonic() - self._start_time
         elapsed_text = _format_duration(elapsed)

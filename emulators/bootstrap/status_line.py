@@ -32,7 +32,7 @@ class _StatusLine:
 
     def __init__(self, terminal: TextIO) -> None:
         self.text_sources: list[Callable[[], str]] = []
-        """A stack of functions that return a status. The line shows that of the last one."""
+        """A stack of functions that return a status text. Only the last function is used."""
         self.is_at_line_start = True
         """Whether the cursor is in a line without other text, where the status may be drawn."""
         self._terminal = terminal
@@ -114,6 +114,7 @@ class _StatusLine:
                     self._draw_current_status()
 
     def _draw_current_status(self) -> None:
+        """Draw the status of the innermost context, or an empty line if no context is left."""
         width = os.get_terminal_size(self._terminal.fileno()).columns or _DEFAULT_TERMINAL_WIDTH
         try:
             get_text = self.text_sources[-1]
@@ -130,7 +131,10 @@ class _StatusLine:
         return True
 
     def _draw(self, text: str) -> None:
-        """Replace the content of the line, writing to the terminal past the patched stream."""
+        """Replace the content of the status line with `text`.
+
+        This writes to the file descriptor, because the stream's patched `write` erases the line.
+        """
         if text == self._drawn_text:
             return
         self._drawn_text = text

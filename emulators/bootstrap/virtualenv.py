@@ -135,7 +135,7 @@ def _is_interactive() -> bool:
 def _is_venv_usable() -> bool:
     """Return whether `.venv` has a Python that starts and is new enough.
 
-    This fails for an environment that came in a zip file, or whose base Python is gone.
+    An environment is unusable if, for example, it came in a zip file or its base Python is gone.
     """
     try:
         config = _read_venv_config()
@@ -164,7 +164,10 @@ def _read_venv_config() -> dict[str, str]:
 
 
 def _is_too_old(version: str) -> bool:
-    """Return whether a Python version such as "3.9.2" is unsupported. An unknown one is not."""
+    """Return whether a Python version such as "3.9.2" is older than the minimum.
+
+    Return False if the text does not contain a usable version number.
+    """
     numbers = re.findall(r"\d+", version)
     major_and_minor = tuple(int(number) for number in numbers[:2])
     is_known = major_and_minor not in ((), (0,))  # neither a text without numbers, nor just "0"
@@ -240,9 +243,9 @@ def _install(python: str, requirements: list[str], purpose: str = "") -> None:
 
 
 def _install_separately(python: str, requirements: list[str], options: list[str]) -> dict[str, str]:
-    """Run pip once per requirement, and return its output for each required one that failed.
+    """Run pip once per requirement. Return a map from each failed requirement to the output.
 
-    The failure of an optional requirement is only printed.
+    If an optional requirement fails, the failure is printed and left out of the result.
     """
     outputs = {requirement: _pip(python, [*options, requirement]) for requirement in requirements}
     errors = {}
@@ -407,7 +410,7 @@ def _package_name(requirement: str) -> str:
 
 
 def _list_names(requirements: list[str]) -> str:
-    """Return the package names of requirements as a phrase, such as ``a, b and c``."""
+    """Return the package names of one or more requirements, as in ``a`` or ``a, b and c``."""
     *others, last = [_package_name(requirement) for requirement in requirements]
     if not others:
         return last
@@ -417,7 +420,8 @@ def _list_names(requirements: list[str]) -> str:
 def _describe_installation(requirements: list[str], purpose: str, destination: str) -> str:
     """Return the line that announces an installation: which packages, how large, and what for.
 
-    Without a `purpose`, use that of the first package.
+    If `purpose` is empty, the purpose of the first package in `ALL_PACKAGES` that is being
+    installed is used.
     """
     total_size = 0
     for requirement, size, package_purpose in ALL_PACKAGES.values():

@@ -44,7 +44,7 @@ from emulators.monitor.zeromq_sockets import (
 
 log = logging.getLogger("emulators.monitor")
 
-_TICK = 0.1
+_TICK_SECONDS = 0.1
 """The longest that the background thread sleeps, in seconds, and so how late a timeout can be."""
 
 _HEARTBEATS_PER_DETECTION = 4
@@ -236,7 +236,12 @@ class DistributedMonitor(Generic[S]):
     def _wait_for_access(
         self, ticket: Ticket, mailbox: _Mailbox, predicate: Callable[[S], bool] | None
     ) -> S:
-        """Wait until the ticket has exclusive access and the predicate holds. Return the state."""
+        """Wait until the ticket has exclusive access and the predicate holds. Return the state.
+
+        Each time the protocol grants access, the local state object is brought up to date and the
+        predicate is tested. If the predicate is false, access is given up and the wait starts over.
+        Raises `MonitorError` if the monitor is closed or fails in the meantime.
+        """
         while True:
             answer = mailbox.get()
             if isinstance(answer, MonitorError):
@@ -251,7 +256,11 @@ class DistributedMonitor(Generic[S]):
             self._call_algorithm(lambda: self._algorithm.refused(ticket, monotonic()))
 
     def _commit(self, ticket: Ticket, mailbox: _Mailbox, new_bytes: bytes) -> None:
-        """End exclusive access with a new state, and wait until a majority has a copy of it."""
+        """End exclusive access with a new state, and wait until a majority has a copy of it.
+
+        Raises `UpdateLost` if the other processes have continued without the change, and
+        `MonitorError` if the monitor is closed or fails in the meantime.
+        """
         self._state_bytes = new_bytes
         self._call_algorithm(lambda: self._algorithm.executed(ticket, new_bytes, monotonic()))
         answer = mailbox.get()
@@ -289,7 +298,7 @@ class DistributedMonitor(Generic[S]):
         """Wait for network events or the next timeout, and pass them to the protocol."""
         with self._lock:
             timeout = self._algorithm.deadline() - monotonic()
-        events = self._sockets.poll(min(timeout, _TICK))
+        events = self._sockets.poll(min(timeout, _TICK_SECONDS))
         with self._lock:
             for event in events:
                 if isinstance(event, FrameArrived):
@@ -306,7 +315,7 @@ class DistributedMonitor(Generic[S]):
             for index in self._algorithm.peers:
                 if self._algorithm.peers[index].last_heard is None:
                     log.warning("waiting for process %d at %s", index, self.addresses[index])
-        if now >= self._subscribers_checked_at + _TICK:
+        if now >= self._subscribers_checked_at + _TICK_SECONDS:
             self._subscribers_checked_at = now
             for index in self._sockets.new_subscribers():
                 self._algorithm.on_subscribed(index, now)

@@ -121,9 +121,10 @@ class TokenRecovery:
 
     @property
     def is_pending(self) -> bool:
-        """Whether this process has taken part in a poll, and does not know the result yet.
+        """Whether this process has taken part in a poll for the token, and awaits the result.
 
-        A poll ends with a token whose epoch is the poll's ballot. Until then, the ballot is ahead.
+        A poll ends with a token whose epoch equals the poll's ballot. So the result is still
+        unknown while the promised ballot is larger than the epoch of the newest known token.
         """
         return self.promised_ballot > epoch_of(self._protocol.newest)
 
@@ -156,8 +157,9 @@ class TokenRecovery:
     def on_token_handed_on(self, index: int, now: float) -> None:
         """Record that process `index` has left the group without the token.
 
-        If it was the last known holder, it has either passed the token on, or left while the token
-        was still on its way to it. So the token gets another detection time to turn up.
+        If that process was the last known holder, the token is probably in transit: the process has
+        either passed the token on, or left before the token arrived. So the timer that declares the
+        token missing starts over.
         """
         if index == self.holder:
             self.holder = None
@@ -181,10 +183,10 @@ class TokenRecovery:
         self._token_missing_at = now + self._detection_time
 
     def _poll_start_time(self, now: float) -> float:
-        """Return when this process should start a poll for the token.
+        """Return the time at which this process should start a poll for the lost token.
 
-        It leaves one detection time to each living process with a lower index, so that usually only
-        one process polls.
+        After the token goes missing, each living process with a lower index gets one detection time
+        to poll first. So usually only one process polls.
         """
         peers = self._protocol.peers
         holder_timeout = peers.silent_since(self.holder) + self._detection_time
@@ -230,7 +232,7 @@ class TokenRecovery:
         The ballots of a process equal its index modulo the number of processes.
         """
         protocol = self._protocol
-        # Ordinary use can carry the token into the next epoch, so that one counts as taken too.
+        # Ordinary use can carry the token into the next epoch, so the ballot must skip that epoch.
         largest_known = max(self.promised_ballot, epoch_of(protocol.newest) + 1)
         next_round = largest_known // protocol.process_count + 1
         return next_round * protocol.process_count + protocol.index
@@ -296,31 +298,35 @@ class TokenRecovery:
             self._regenerate_token(newest.body, now)
 
     def _has_enough_replies(self, token_is_found: bool, now: float) -> bool:
-        """Return whether our poll can be decided.
+        """Return whether our poll for the lost token can be decided.
 
-        It can if all voters have replied. A majority is enough if the token has been found, if only
-        silent processes are missing, or if the detection time is over.
+        The poll can be decided if all voters have replied. A majority is enough if the token has
+        been found, if only silent processes have not replied, or if the detection time is over.
         """
         assert self._replies is not None
         voters = self._find_voters(self._replies)
-        replied = voters & set(self._replies)
-        if replied == voters:
+        responders = voters & set(self._replies)
+        if responders == voters:
             return True
-        has_majority = 2 * (len(replied) + 1) > len(voters) + 1  # this process counts too
+        has_majority = 2 * (len(responders) + 1) > len(voters) + 1  # this process counts too
         if not has_majority:
             return False
-        still_expected = (voters - replied) & set(self._protocol.peers.alive(now))
+        still_expected = (voters - responders) & set(self._protocol.peers.alive(now))
         return token_is_found or not still_expected or now >= self._majority_suffices_at
 
     def _find_voters(self, replies: dict[int, RecoveryReply]) -> set[int]:
-        """Return the other members that we or any of the replies know of, except dead ones."""
+        """Return the indices of the other processes whose replies count in our poll.
+
+        The voters are the members that this process knows, the senders of the replies, and the
+        members that those replies list. Dead processes are left out.
+        """
         peers = self._protocol.peers
-        known = set(peers.members())
+        candidates = set(peers.members())
         for sender, reply in replies.items():
-            known.add(sender)
-            known.update(reply.members)
-        known.discard(self._protocol.index)
-        return {index for index in known if not peers[index].is_dead}
+            candidates.add(sender)
+            candidates.update(reply.members)
+        candidates.discard(self._protocol.index)
+        return {index for index in candidates if not peers[index].is_dead}
 
     def _regenerate_token(self, body: TokenState, now: float) -> None:
         """Create a new token from `body`, the newest known state of the lost one."""

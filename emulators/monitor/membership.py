@@ -17,10 +17,10 @@ class PeerState:
     """What this process knows about another one."""
 
     not_subscribed: bool = False
-    """Whether our frames may not reach it yet."""
+    """Whether the process has yet to subscribe, so that our frames may not reach it."""
     last_heard: float | None = None
     incarnation: int | None = None
-    """A number that changes whenever it restarts. Only this library announces one."""
+    """A number that changes whenever the process restarts. Third-party programs have none."""
     is_dead: bool = False
     has_left: bool = False
     """Whether it has said goodbye."""
@@ -58,7 +58,7 @@ class Membership:
     def mark_heard(self, index: int, now: float) -> None:
         """Record that a frame has arrived from a process.
 
-        That revives a process that was taken for dead, but not one that has left the group.
+        A process that was taken for dead counts as alive again, unless it has left the group.
         """
         peer = self._peers[index]
         peer.last_heard = now
@@ -109,9 +109,11 @@ class Membership:
         return [index for index in self.members() if self._was_heard_recently(index, now)]
 
     def silent_since(self, index: int | None) -> float:
-        """Return when a peer that uses this library was last heard from.
+        """Return the time at which the last frame from process `index` arrived.
 
-        For any other index the result is infinity, because no heartbeats are expected from it.
+        Return infinity if no heartbeats are expected, so that a timeout computed from the result
+        never expires. That is the case if `index` is None, is this process, or is a process that is
+        not known to use this library.
         """
         peer = None if index is None else self._peers.get(index)
         if peer is None or not peer.uses_this_library or peer.last_heard is None:

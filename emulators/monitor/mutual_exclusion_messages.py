@@ -250,6 +250,7 @@ def _pack_control(frame: ControlFrame) -> tuple[_ControlKind, bytes]:
 
 
 def _pack_recovery_reply(reply: RecoveryReply) -> bytes:
+    """Pack the fields of a reply in the order in which `_read_recovery_reply` reads them."""
     holders = [] if reply.holder is None else [reply.holder]  # an optional value is sent as a list
     return (
         _pack_longs(reply.ballot, reply.promised_ballot, reply.holds)
@@ -261,6 +262,7 @@ def _pack_recovery_reply(reply: RecoveryReply) -> bytes:
 
 
 def _pack_token_state(body: TokenState) -> bytes:
+    """Pack a token's queue, its served request numbers (LN), and the shared state."""
     return _pack_indices(body.queue) + _pack_ints(*body.ln) + body.state
 
 
@@ -295,6 +297,7 @@ class _FrameReader:
         self._process_count = process_count
 
     def _read_bytes(self, count: int) -> bytes:
+        """Read the next `count` bytes. Raise `MalformedFrame` if the frame is too short."""
         end = self._offset + count
         if count < 0 or end > len(self._data):
             raise MalformedFrame(f"{len(self._data)} bytes are too few")
@@ -426,6 +429,7 @@ def _read_control_fields(reader: _FrameReader, kind: _ControlKind, sender: int) 
 
 
 def _read_recovery_reply(reader: _FrameReader, sender: int) -> RecoveryReply:
+    """Read the fields that `_pack_recovery_reply` has written, and return the reply."""
     ballot = reader.read_long()
     promised_ballot = reader.read_long()
     holds = reader.read_flag()

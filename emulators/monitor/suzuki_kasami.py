@@ -108,11 +108,11 @@ class Protocol:
         self.recovery = TokenRecovery(self)
         self._incarnation = incarnation
         self._waiting_tickets: list[Ticket] = []
-        self._active_ticket: Ticket | None = None  # it has exclusive access
+        self._active_ticket: Ticket | None = None  # the ticket that has exclusive access
         self._request_sent_at: float | None = None  # None unless a request is open
         self._unconfirmed_token: _UnconfirmedToken | None = None
-        self._received_age = _NO_AGE  # of the token when it last arrived here
-        self._sent_age = _NO_AGE  # of the token when it last left
+        self._received_age = _NO_AGE  # the token's age when it last arrived here
+        self._sent_age = _NO_AGE  # the token's age when it last left this process
         self._commits = PendingCommits()
         self._start_deadline = now + self.timing.start
         self._next_heartbeat_at = now
@@ -230,7 +230,7 @@ class Protocol:
     def handle(self, frame: ProtocolFrame, now: float, sender: int | None) -> None:
         """Handle a decoded frame, and then do whatever it has made possible."""
         self._dispatch(frame, now, sender)
-        self._check_ready(now)
+        self._become_ready_if_due(now)
         self.advance(now)
 
     def _dispatch(self, frame: ProtocolFrame, now: float, sender: int | None) -> None:  # noqa: C901
@@ -274,14 +274,14 @@ class Protocol:
         """Handle all timeouts that are due. Call this no later than at the `deadline`."""
         for index in self.peers.presume_silent_dead(now):
             self._process_ended(index, now)
-        self._check_ready(now)
+        self._become_ready_if_due(now)
         if now >= self._next_heartbeat_at:
             self._send_heartbeat(now)
         self._retransmit(now)
         self.recovery.tick(now)
         self.advance(now)
 
-    def _check_ready(self, now: float) -> None:
+    def _become_ready_if_due(self, now: float) -> None:
         """Start to take part once all processes have answered, or after a timeout."""
         if not self.ready and (self.peers.all_answered() or now >= self._start_deadline):
             self.ready = True
@@ -337,8 +337,8 @@ class Protocol:
     def _can_advance(self) -> bool:
         """Return whether this process is free to use, request or pass on the token.
 
-        It is not while it is starting, while a thread has access, during a poll for a lost token,
-        or while it waits for the answer to its request.
+        The process is not free while it is starting, while a thread has access, during a poll for a
+        lost token, or while it waits for the answer to its request.
         """
         if not self.ready or self._active_ticket is not None or self.recovery.is_pending:
             return False
@@ -442,7 +442,10 @@ class Protocol:
         return already_queued + newcomers
 
     def _pass_token_to_waiter(self, now: float) -> bool:
-        """Send the token to the first waiting process that can take it. Return whether it went."""
+        """Send the token to the first waiting process that can receive it, if there is one.
+
+        Return whether the token was sent.
+        """
         if self.recovery.is_pending:  # the token must stay until the poll for it is decided
             return False
         for index in self._waiting_processes():
@@ -497,11 +500,14 @@ class Protocol:
         return True
 
     def adopt_token_state(self, body: TokenState) -> None:
-        """Store `body` as the newest known state of the token, and drop whatever it outdates.
+        """Store `body` as the newest known state of the token, and discard what is now out of date.
 
-        That can be our own token, a sent token that awaits its acknowledgment, changes of ours that
-        `body` lacks, and our open request. `rn` and `ln` hold each process's last request number
-        and its last served one.
+        A newer state invalidates the token that this process holds, and a sent token that still
+        awaits its acknowledgment. Our changes that `body` lacks are reported as lost. Our open
+        request is closed if `body` has served it.
+
+        `rn` holds the last request number of each process, and `ln` the last number that was
+        served.
         """
         if self.holds and body.age > self.newest.age:
             self.drop_stale_token()
@@ -546,6 +552,7 @@ class Protocol:
             self.holds = False
 
     def _uses_this_library(self, index: int | None) -> bool:
+        """Return whether process `index` is known to use this library (False for None)."""
         return index is not None and self.peers[index].uses_this_library
 
     def _acknowledge(self, sender: int | None) -> None:
@@ -559,8 +566,8 @@ class Protocol:
 
     def _on_copy(self, copy: TokenCopy, now: float) -> None:
         """Store a copy of the token unless it is out of date, and acknowledge it."""
-        # Only a copy that is newer than ours shows who holds the token. After any other, the sender
-        # may have passed it on.
+        # Only a copy that is newer than ours shows who holds the token. If the copy is not newer,
+        # its sender may have passed the token on since then.
         sender_is_holder = copy.holds and copy.body.age > self.newest.age
         was_adopted = self.adopt_if_newer(copy.body)
         if was_adopted and sender_is_holder:

@@ -172,7 +172,10 @@ class MonitorSockets:
     # -- opening
 
     def _create_socket(self, socket_type: int, host: str) -> Any:
-        """Create a ZeroMQ socket for a host, with our keys, without binding or connecting it."""
+        """Create a ZeroMQ socket that suits `host`, without binding or connecting it.
+
+        If the monitor has keys, the socket gets the key pair of this process.
+        """
         new_socket = self._context.socket(socket_type)
         new_socket.setsockopt(self._zmq.LINGER, _LINGER_MS)
         if _is_ipv6(host):
@@ -253,7 +256,7 @@ class MonitorSockets:
             if link.event_socket in ready:
                 self._handle_connection_events(link)
         for link in self._links:
-            if link.needs_probing and self._probe_finds_dead(link):
+            if link.needs_probing and self._probe_for_death(link):
                 events.extend(self._receive_frames(link))  # its last frames precede its death
                 events.append(ProcessDied(link.index))
         return events
@@ -289,7 +292,7 @@ class MonitorSockets:
             if not link.needs_probing:
                 link.close_probe()
 
-    def _probe_finds_dead(self, link: _Link) -> bool:
+    def _probe_for_death(self, link: _Link) -> bool:
         """Take the next step in probing a broken link. Return whether its process is dead.
 
         A probe is a plain TCP connection, which is opened without blocking and so may take several

@@ -99,7 +99,10 @@ def blocking_ctrl_c() -> Iterator[None]:
 
 
 def make_socket_folder(platform: str = sys.platform) -> Path | None:
-    """Create a folder for Unix sockets. Return None on systems whose sockets need no files."""
+    """Create a temporary folder for the files of Unix sockets, and return its path.
+
+    Return None on Linux and Windows, where the sockets need no files.
+    """
     if platform in ("linux", "win32"):
         return None
     # The path of a socket has a length limit, which the usual temporary folder may exceed.

@@ -195,7 +195,10 @@ class Codec:
         return self._encode(self._pack(value, depth=0))
 
     def _pack_field(self, name: str, value: Any) -> Any:
-        """Prepare a field of a message for MessagePack, or tell the student why it is unfit."""
+        """Convert a field of a message to types that MessagePack can write.
+
+        Raises a `StudentError` that names the field if its value cannot be sent.
+        """
         try:
             return self._pack(value, depth=0)
         except NotSerializable as error:

@@ -223,11 +223,15 @@ class GlobalHistory:
         self._fill_in_latencies()
         self.entries = self._merge_entries()
         last_time = max((entry.time for entry in self.entries), default=0)
-        # Each device owns one tick in every `number_of_devices`, so all get one more tick.
+        # The devices take turns in owning the ticks, so this gives each device one more tick.
         self.end_time = last_time + number_of_devices
 
     def _choose_kill_time(self, incarnation: Incarnation, observed_time: int) -> int:
-        """Return a time for a crash that is later than all the entries of the incarnation."""
+        """Return the time in ticks at which the crash of an incarnation is recorded.
+
+        The result is `observed_time`, when the supervisor noticed the crash, or a little later. It
+        is always later than all the entries of the incarnation.
+        """
         last_time = max((entry.time for entry in incarnation.entries), default=0)
         time = max(observed_time, last_time + 1)
         # Round up to a tick of this device: its ticks equal its index modulo the number of devices.
@@ -236,8 +240,8 @@ class GlobalHistory:
     def _fill_in_latencies(self) -> None:
         """Compute the latency of each message from the arrival that its receiver has recorded.
 
-        A message without an arrival never arrives. Nor does one that was due after its receiver
-        crashed, because it was lost with the process.
+        The latency is `NEVER` if no arrival was recorded. It is also `NEVER` if the message was due
+        after its receiver crashed, because such a message was lost with the process.
         """
         arrival_times: dict[MessageId, int] = {}
         for receiver in self.incarnations:
@@ -339,13 +343,14 @@ class GlobalHistory:
             if entry.event_kind not in CLOCKED_KINDS or not entry.clock:
                 continue
             event_counts[entry.device] += 1
-            ahead = [
+            devices_ahead = [
                 device for device, count in enumerate(entry.clock) if count > event_counts[device]
             ]
             own_count_differs = entry.clock[entry.device] != event_counts[entry.device]
-            if ahead or own_count_differs:
+            if devices_ahead or own_count_differs:
                 return (
-                    f"event {number} of device {entry.device} knows what device {ahead} does later"
+                    f"event {number} of device {entry.device} "
+                    f"knows what device {devices_ahead} does later"
                 )
         return ""
 
@@ -355,13 +360,13 @@ class GlobalHistory:
         That can happen because a process that is killed cannot report its last events. Return a
         description of the cut, or "" if nothing is missing.
         """
-        sent: set[MessageId] = set()
+        sent_messages: set[MessageId] = set()
         for position, entry in enumerate(self.entries):
             if entry.line is None or entry.message_id is None:
                 continue
             if entry.event_kind in _SENDING_KINDS:
-                sent.add(entry.message_id)
-            elif entry.message_id not in sent:
+                sent_messages.add(entry.message_id)
+            elif entry.message_id not in sent_messages:
                 del self.entries[position:]
                 sender, _ = entry.message_id
                 when = f"{seconds(entry.time):.2f} s"

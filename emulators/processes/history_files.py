@@ -108,7 +108,8 @@ def _read_journal_header(file: BinaryIO) -> RecordingHeader | None:
 def _read_journal_entries(file: BinaryIO) -> Iterator[Any]:
     """Yield the entries that follow the header of a journal, as [device, incarnation, piece].
 
-    Each is stored after its length. One that is cut off or exceeds the size limit is left out.
+    Each entry is preceded by its length. An entry that is cut off, or that exceeds the size limit,
+    is left out.
     """
     while True:
         prefix = file.read(_LENGTH_BYTES)
@@ -223,7 +224,7 @@ def join_history_parts(
     for device in range(header.devices):
         if device not in path_by_device:
             raise UsageError(f"the part of device {device} is missing")
-    # The run is "done" only if it is on every machine.
+    # The run counts as "done" only if every machine says so. Otherwise the first other reason wins.
     ended = next((part.ended for part in parts if part.ended != "done"), "done")
     histories = {(part.index, 0): part.pieces for part in parts}  # each is incarnation 0
     return header, ended, histories

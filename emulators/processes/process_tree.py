@@ -62,7 +62,10 @@ class ProcessTree:
         return ResourceUsage(cpu_seconds, memory)
 
     def kill(self, patience: float = 0.0) -> None:
-        """Kill the root process, and any descendants that outlive it by `patience` seconds."""
+        """Kill the root process at once, and then its descendants.
+
+        `patience` is the number of seconds that the descendants get to exit by themselves.
+        """
         self.update()
         deadline = time.monotonic() + patience
         for member in self._members:

@@ -76,7 +76,7 @@ class RealTimeScheduler(Scheduler):
 
         The owner of the scheduler replaces this placeholder once it can receive messages.
         """
-        self.actual_duration = self._measure_duration  # a hook of the base class
+        self.actual_duration = self._choose_actual_duration  # a hook of the base class
         self._log = log
         if log is not None:
             self.choices = InterceptedDecisions(choices, self._draw_and_log)
@@ -151,9 +151,10 @@ class RealTimeScheduler(Scheduler):
         return self._last_arrival
 
     def advance_to(self, time: int) -> bool:
-        """Move `now` to `time`, the arrival of a message, and return whether it was moved.
+        """Try to move `now` forward to `time`, when a message arrives. Return whether it was moved.
 
-        It is not moved if something else must run first, or if that time has not come yet.
+        `now` stays as it is if a task or timer must run first, or if the real clock has not reached
+        `time` yet.
         """
         if self.current_task() is not None:
             # The task is sending to its own device, and the clock stands still while it runs.
@@ -172,10 +173,11 @@ class RealTimeScheduler(Scheduler):
 
     # -- waiting
 
-    def _measure_duration(self, duration: int) -> int:
-        """Return how long a wait of `duration` ticks really takes, and log that.
+    def _choose_actual_duration(self, duration: int) -> int:
+        """Return how many ticks after `now` a wait of `duration` ticks ends, and log the result.
 
-        It takes longer than requested, because the real clock has run on since `now`.
+        The result is longer than `duration`, because the wait starts at the real time, and the real
+        clock has kept running since `now` was set.
         """
         end_time = self.unique_time(max(self.clock(), self.now) + duration)
         actual_duration = end_time - self.now

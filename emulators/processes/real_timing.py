@@ -154,7 +154,10 @@ class RealTiming(ProcessTiming):
             super().begin()
 
     def _update_storage(self) -> None:
-        """Save the stable attributes of the device if they have changed."""
+        """Save the stable attributes of the device if they have changed.
+
+        An attribute that cannot be stored is reported as a failure of the device.
+        """
         if self._storage is None:
             return
         device = self.simulation.ports[self.index].device
@@ -260,7 +263,11 @@ class RealTiming(ProcessTiming):
     # -- rendezvous with devices on other machines
 
     def wait_for_others(self, patience: float) -> None:
-        """Wait at most `patience` seconds for the devices on all other machines to connect."""
+        """Wait until the devices on all other machines have connected.
+
+        `patience` is the timeout in seconds. After the timeout, the run begins without the missing
+        devices. This does nothing if all devices are on this machine.
+        """
         rendezvous = self._setup.rendezvous
         if rendezvous is None:
             return

@@ -29,7 +29,7 @@ class GreetingKind(IntEnum):
 _encode = msgspec.msgpack.encode
 _decode_digest: Callable[[Any], str] = msgspec.msgpack.Decoder(str).decode
 _MAX_REPORTED_PEERS = 20
-"""The number of refused addresses that are reported."""
+"""At most this many refused addresses are reported."""
 
 
 class Rendezvous:

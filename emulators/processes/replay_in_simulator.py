@@ -262,6 +262,9 @@ class ReplayedTiming(ProcessTiming):
         self.simulation.transmit(target, decoded)
 
     def take(self, port: Port) -> RawEnvelope | None:
-        """Remove and return the message that arrived first, or None if there is none."""
+        """Remove and return the message that arrived first, or None if there is none.
+
+        A device whose recorded history is used up is suspended before it can take a message.
+        """
         self._stop_at_end_of_history(port.index)
         return super().take(port)

@@ -94,9 +94,10 @@ class IsolatedDeviceFactory:
     def _build_placeholder(
         self, device_factory: Callable[..., Any], index: int, number_of_devices: int
     ) -> None:
-        """Construct a device that never runs, for its constructor's effect on shared variables.
+        """Construct a placeholder for device `index`, which never runs.
 
-        Errors in the constructor are ignored, because the process of the real device reports them.
+        The constructor is called only for its side effects, such as setting class variables. Its
+        errors are ignored, because the process of the real device reports them.
         """
         seed = derive_seed(self._seed, index)
         emulator = _PlaceholderEmulator(number_of_devices, seed, self.graph)

@@ -340,15 +340,15 @@ class Supervisor:
         if self._servers_are_done(living):
             return True
         if not self.stopped_by:
-            self.stopped_by = self._reached_limit()
+            self.stopped_by = self._find_reached_limit()
         return bool(self.stopped_by)
 
-    def _reached_limit(self) -> str:
+    def _find_reached_limit(self) -> str:
         """Return the name of the limit that the run has reached, or an empty string if none."""
         if self.now() >= self._deadline:
             return self._deadline_reason
-        sent = sum(child.statistics.get("messages", 0) for child in self.children.values())
-        if self._max_messages is not None and sent >= self._max_messages:
+        message_count = sum(child.statistics.get("messages", 0) for child in self.children.values())
+        if self._max_messages is not None and message_count >= self._max_messages:
             return "messages"
         return ""
 
@@ -356,8 +356,10 @@ class Supervisor:
         """Return whether only servers are left, and the run need not wait for them any longer.
 
         A server is a device that need not end by itself. Once only servers are left, the run
-        continues until they are all idle, or for the longest of their `lingers` times. That wait
-        restarts with each call while other devices run, or might still do so.
+        continues until they are all idle, or for the longest of their `lingers` times.
+
+        As a side effect, this resets `_only_servers_since`, the start of that wait, as long as
+        other devices are running or could still give the servers work.
         """
         running = [child for child in living if not child.ended]
         # Only servers have a time to linger.
@@ -381,10 +383,11 @@ class Supervisor:
                 self._missing_since[child.index] = now - silence
 
     def _is_deadlocked(self) -> bool:
-        """Return whether all devices wait for a message while none is in transit.
+        """Return whether all devices wait for a message while no message is in transit.
 
-        That is so if no device did anything between two pings, because a message would have arrived
-        in that time. A remote or missing device, or a planned crash, could still end the wait.
+        No message is in transit if no device did anything between two pings, because any message
+        would have arrived in that time. The result is False while a remote device, a missing device
+        or a planned crash could still end the wait.
         """
         if self._has_remote_devices or self._crash_plan or self._missing_since:
             return False
@@ -477,10 +480,10 @@ class Supervisor:
                 f"Device {child.index} did not answer from {since:.1f} s to {self.now():.1f} s"
             )
         child.update(report)
-        self._steer_run(child, report)
+        self._handle_run_report(child, report)
         self._handle_output(child, report)
 
-    def _steer_run(self, child: ChildProcess, report: pipes.ChildReport) -> None:
+    def _handle_run_report(self, child: ChildProcess, report: pipes.ChildReport) -> None:
         """React to a report that affects the course of the run, or its recorded history."""
         # A restarted device goes through the steps of `start` and `run` on its own.
         is_restarted = child.incarnation > 0
@@ -658,6 +661,7 @@ def _write_device_output(text: str, is_error: bool) -> None:
 
 
 def _print_fault(kind: str, index: int) -> None:
+    """Print a line that says that device `index` crashes or restarts, as `kind` selects."""
     sentence = WORDINGS[kind].sentence.format(device=f"Device {index}")
     _print_line(f"\t{sentence}")
 

@@ -72,18 +72,18 @@ class _IncomingChannel:
                 return [data[_LENGTH_BYTES:]]
         buffer += data
         frames = []
-        consumed = 0
-        while len(buffer) - consumed >= _LENGTH_BYTES:
-            frame_start = consumed + _LENGTH_BYTES
-            length = int.from_bytes(buffer[consumed:frame_start], "big")
+        offset = 0
+        while len(buffer) - offset >= _LENGTH_BYTES:
+            frame_start = offset + _LENGTH_BYTES
+            length = int.from_bytes(buffer[offset:frame_start], "big")
             if length > MAX_FRAME_BYTES:
                 raise ValueError("frames over the size limit")
             frame_end = frame_start + length
             if frame_end > len(buffer):
                 break
             frames.append(bytes(buffer[frame_start:frame_end]))
-            consumed = frame_end
-        del buffer[:consumed]
+            offset = frame_end
+        del buffer[:offset]
         return frames
 
 
@@ -161,13 +161,13 @@ class SocketTransport:
         The timeout restarts whenever the receiver reads something. After a timeout, the channel is
         marked as stuck. Later calls then give up at once, unless the receiver has read something.
         """
-        unsent = len(channel.unsent)
+        unsent_bytes = len(channel.unsent)
         deadline = time.monotonic() + (0 if channel.is_stuck else SEND_TIMEOUT)
-        while unsent > max_unsent:
+        while unsent_bytes > max_unsent:
             timeout = _POLL_INTERVAL if time.monotonic() < deadline else 0
             self._handle_ready_sockets(timeout)  # this sends whatever the socket takes
-            if len(channel.unsent) < unsent:
-                unsent = len(channel.unsent)
+            if len(channel.unsent) < unsent_bytes:
+                unsent_bytes = len(channel.unsent)
                 deadline = time.monotonic() + SEND_TIMEOUT
             elif time.monotonic() >= deadline:
                 channel.is_stuck = True
@@ -246,9 +246,9 @@ class SocketTransport:
         """Wait at most `timeout` seconds for frames, and return them as (sender, bytes)."""
         # Frames may have arrived already, while `send` was waiting.
         self._handle_ready_sockets(0 if self._arrived else timeout)
-        arrived = self._arrived
+        frames = self._arrived
         self._arrived = []
-        return arrived
+        return frames
 
     def _handle_ready_sockets(self, timeout: float | None) -> None:
         """Wait at most `timeout` seconds for sockets to become ready, and call their handlers."""
@@ -307,7 +307,11 @@ class SocketTransport:
                 return
 
     def _authenticate(self, channel: _IncomingChannel, frame: bytes) -> bool:
-        """Identify the sender of a channel by its first frame. Return False if it is a stranger."""
+        """Check the secret in the first frame of a channel, and store the index of its sender.
+
+        Return False, and count the connection as dropped, if the frame lacks the secret of this
+        run.
+        """
         try:
             hello = _decode_hello(frame)
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):

@@ -135,7 +135,10 @@ class ZeroMQTransport:
         return socket
 
     def _listen(self, address: str) -> str:
-        """Bind the incoming socket, and return its address with the port that was chosen."""
+        """Bind the incoming socket, and return its address with the port that was chosen.
+
+        If the address cannot be used, close the transport and raise `UsageError`.
+        """
         try:
             self._incoming.bind(address)
         except zmq.ZMQError as error:
@@ -394,7 +397,11 @@ class _Gatekeeper:
         return True
 
     def _handle_connection_event(self, index: int, monitor: zmq.Socket[bytes]) -> None:
-        """Read an event of the connection to device `index`, and report it if it is a change."""
+        """Read one event from the monitor of the connection to device `index`.
+
+        Call the matching callback if the keys do not match, or if the connection has just been lost
+        or restored. An event that repeats the known state is ignored.
+        """
         event = zmq.utils.monitor.recv_monitor_message(monitor)["event"]
         if event & _HANDSHAKE_FAILED:
             if self._index_by_key:  # without keys, the failure has another cause

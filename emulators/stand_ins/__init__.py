@@ -59,6 +59,7 @@ class StandInModules:
         return name in _REPLACEMENT_FACTORIES or name in REFUSED_BY_MODULE
 
     def __getitem__(self, name: str) -> ModuleType:
+        """Return the stand-in for the module `name`, and create it on first use."""
         if name not in self._modules:
             real_module = import_module(name)
             real_globals = _globals_without_dunders(real_module)
@@ -88,7 +89,11 @@ def overlay_module(real: ModuleType, names: dict[str, Any]) -> ModuleType:
 
 @cache
 def replaced_objects() -> dict[Any, tuple[str, str]]:
-    """Map each real function or class that has a stand-in to its module's name and its own name."""
+    """Return the real functions and classes that have stand-ins, and where to find them.
+
+    The result maps each real object to (module name, attribute name). For example, the real
+    ``time.sleep`` maps to ``("time", "sleep")``.
+    """
     origins = {}
     for module_name, make_replacements in _REPLACEMENT_FACTORIES.items():
         real_module = import_module(module_name)

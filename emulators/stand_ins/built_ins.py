@@ -29,7 +29,10 @@ _TUPLE_LENGTH_SALT = _XXHASH_PRIME_5 ^ 3527539
 
 
 def emulate_hash64(value: Any) -> int:
-    """Return the hash that 64-bit CPython gives an integer or a tuple; else the native hash."""
+    """Return the hash that 64-bit CPython computes for an integer or a tuple.
+
+    Any other value gets the result of this Python's own `hash`.
+    """
     if type(value) is int:
         return _hash_int(value)
     if type(value) is tuple:
@@ -60,7 +63,7 @@ hash64: Callable[[Any], int] = hash if sys.hash_info.width == 64 else emulate_ha
 
 
 def _current_device_index() -> int | None:
-    """Return the index of the running device, or None outside one, as while a file is loaded."""
+    """Return the index of the running device, or None if no device is running."""
     emulator = active_emulator()
     if emulator is None or emulator.scheduler is None:
         return None
@@ -132,6 +135,8 @@ class BuiltIns:
             digest = blake2b(value, digest_size=8).digest()
             return hash64(int.from_bytes(digest, "big", signed=True))
         if type(value) in (tuple, frozenset):
-            item_hashes = type(value)(map(cls.hash, value))
+            # The items may be strings, so replace each item with its reproducible hash first.
+            container_type = type(value)
+            item_hashes = container_type(map(cls.hash, value))
             return hash64(item_hashes)
         return hash64(value)

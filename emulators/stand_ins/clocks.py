@@ -27,9 +27,9 @@ class _Time:
 
     @classmethod
     def _now(cls) -> int | None:
-        """Return the virtual time in ticks, after other tasks have had a chance to run.
+        """Let other tasks run, and then return the virtual time in ticks, or None outside a run.
 
-        Return None outside a run.
+        Reading the clock takes a little virtual time, so that a loop that polls the clock ends.
         """
         scheduler = active_scheduler()
         if scheduler is None:
@@ -135,6 +135,7 @@ class _TimeStamps(_Time):
 
     @classmethod
     def _now(cls) -> int | None:
+        """Return the virtual time in ticks without letting time pass, or None outside a run."""
         scheduler = active_scheduler()
         return None if scheduler is None else scheduler.time_stamp()
 
@@ -223,7 +224,10 @@ _REAL_DATE_CLASSES: dict[type, type] = {date: dt.date, datetime: dt.datetime}
 
 
 def time_replacements(functions: type[_Time] = _Time) -> dict[str, Any]:
-    """Return the stand-ins for the names of ``time``, with the methods of `functions`."""
+    """Return the stand-ins for the contents of the module ``time``, by name.
+
+    `functions` is the class whose methods replace the functions of that module.
+    """
     replacements: dict[str, Any] = {}
     for name in vars(_Time):
         if not name.startswith("_") and hasattr(real_time, name):

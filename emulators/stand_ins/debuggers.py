@@ -20,12 +20,18 @@ from emulators.base.source_locations import SourceLocation, location_of_frame
 _skipped_locations: dict[SourceLocation, None] | None = None
 """The lines that have called a debugger, or None outside `skipping_debuggers`."""
 around_prompt: list[Callable[[], AbstractContextManager[object]]] = []
-"""Whoever has changed the mode of the terminal adds a context here that restores the usual one."""
+"""Factories of context managers that are entered around each prompt of a debugger.
+
+Code that changes the mode of the terminal adds a factory here, to restore the usual mode.
+"""
 
 
 @contextmanager
 def skipping_debuggers() -> Iterator[dict[SourceLocation, None]]:
-    """Skip calls to debuggers within the block. Yields an ordered set of the lines that call."""
+    """Skip all calls to debuggers within the block.
+
+    Yields a dictionary whose keys are the source locations of the skipped calls, in order.
+    """
     global _skipped_locations
     previous_locations = _skipped_locations
     previous_hook = sys.breakpointhook
@@ -90,8 +96,8 @@ def may_call_debugger(code: CodeType) -> bool:
     """Return whether some code, or a function within it, uses the name of any debugger."""
     if any(name == "breakpoint" or name in _REPLACEMENTS for name in code.co_names):
         return True
-    inner = (constant for constant in code.co_consts if isinstance(constant, CodeType))
-    return any(map(may_call_debugger, inner))
+    nested_code = (constant for constant in code.co_consts if isinstance(constant, CodeType))
+    return any(map(may_call_debugger, nested_code))
 
 
 def stand_in(name: str) -> ModuleType | None:
@@ -112,14 +118,15 @@ def _stand_in_module(name: str) -> ModuleType:
 def _look_up_other_attribute(name: str, attribute: str) -> Any:
     """Return an attribute that the stand-in for the module `name` does not replace.
 
-    It is the stand-in for a submodule, or comes from the real module if that is installed.
+    If the attribute names a submodule that has a stand-in, return that stand-in. Otherwise take the
+    attribute from the real module, and raise `AttributeError` if that is not installed.
     """
     if attribute.startswith("__"):  # the import system asks for such names
         raise AttributeError(attribute)
     if f"{name}.{attribute}" in _REPLACEMENTS:
         return _stand_in_module(f"{name}.{attribute}")
     try:
-        real = import_module(name)
+        real_module = import_module(name)
     except ModuleNotFoundError as error:
         raise AttributeError(f"{name}.{attribute} is not available: {error}") from None
-    return getattr(real, attribute)
+    return getattr(real_module, attribute)

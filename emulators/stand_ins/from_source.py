@@ -44,7 +44,10 @@ def is_reloaded_per_run(name: str) -> bool:
 
 @cache
 def find_module_code(name: str) -> tuple[Path, CodeType, bool] | None:
-    """Return a module's file, its code and whether it is a package; None if it has no source."""
+    """Return (path, compiled code, is_package) for a standard module.
+
+    Return None if the module does not exist or is not written in Python.
+    """
     try:
         spec = find_spec(name)
     except ModuleNotFoundError:  # its parent is not a package
@@ -66,8 +69,9 @@ def find_module_code(name: str) -> tuple[Path, CodeType, bool] | None:
 def import_overrides(name: str) -> dict[str, ModuleType]:
     """Return the modules that the standard module `name` imports instead of the usual stand-ins.
 
-    They keep it from leaving hooks behind in the process. They also keep logging from waiting or
-    advancing the clock, so that adding a log line does not change a run.
+    These overrides keep the module from leaving fork and exit hooks behind in the process. They
+    also keep logging from waiting or advancing the clock, so that adding a log line does not change
+    a run.
     """
 
     def cpu_count() -> int:
@@ -124,9 +128,10 @@ def _is_worth_logging(record: Any) -> bool:
 
 
 def _adjust_logging(logging: Any) -> None:
-    """Make a fresh copy of ``logging`` fall back on the process's own ``logging``.
+    """Make a run's fresh copy of ``logging`` fall back on the real ``logging`` module.
 
-    A script may have configured that one, and its settings apply unless the program has its own.
+    A script may have configured the real module. Its level and its handlers then apply, unless the
+    program configures logging itself.
     """
     process_logging = import_module("logging")
 
@@ -152,6 +157,8 @@ def _forget_handlers_of_earlier_devices(logger_class: Any) -> None:
         """Add a handler, and drop those that devices have added under other schedulers."""
         scheduler = active_scheduler()
         if scheduler is not None and scheduler.current_owner() is not None:
+            # `_added_in` is the scheduler under which a device added the handler. A handler
+            # without this attribute was not added by a device, and is kept.
             self.handlers[:] = [
                 handler
                 for handler in self.handlers
@@ -165,7 +172,11 @@ def _forget_handlers_of_earlier_devices(logger_class: Any) -> None:
 
 @cache
 def _live_logging_modules() -> WeakSet[Any]:
-    """Return the living copies of ``logging``, whose handlers are flushed when Python ends."""
+    """Return the set of the copies of ``logging`` that are still in use.
+
+    The first call creates the set, and registers a hook that shuts down each copy when Python
+    exits. That flushes their handlers.
+    """
     copies: WeakSet[Any] = WeakSet()
 
     def shut_down_copies() -> None:

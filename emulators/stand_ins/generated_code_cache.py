@@ -43,13 +43,13 @@ _OVERRIDES = (
 @contextmanager
 def caching_generated_code() -> Iterator[None]:
     """Make ``dataclasses`` and ``collections`` use the cache within the block. Blocks may nest."""
-    installed = []
+    added_globals = []
     for module_globals, name, replacement in _OVERRIDES:
-        if name not in module_globals:
+        if name not in module_globals:  # otherwise an outer block has added it, and removes it
             module_globals[name] = replacement
-            installed.append((module_globals, name))
+            added_globals.append((module_globals, name))
     try:
         yield
     finally:
-        for module_globals, name in installed:
+        for module_globals, name in added_globals:
             module_globals.pop(name, None)

@@ -82,9 +82,9 @@ _substitute: RewrittenProgram | None = None
 
 @contextmanager
 def substituting(program: RewrittenProgram) -> Iterator[None]:
-    """Within the block, every run compiles its files as `program` does.
+    """Within the block, make every run compile its files with the compiler of `program`.
 
-    This also reaches the runs of a test case, which their caller has no means to configure.
+    This also affects the runs that a test case starts, which the caller cannot configure directly.
     """
     global _substitute
     previous = _substitute
@@ -96,7 +96,10 @@ def substituting(program: RewrittenProgram) -> Iterator[None]:
 
 
 def is_substituting() -> bool:
-    """Return whether the running code is not the student's, so that nothing of it may be shown."""
+    """Return whether a `substituting` block is active.
+
+    The running code then differs from the student's, and must not be shown to the user.
+    """
     return _substitute is not None
 
 
@@ -109,7 +112,11 @@ class ProgramRewriter:
 
 
 def program_for(observers: Iterable[object], program: ProgramCode | None) -> ProgramCode | None:
-    """Return the program that a run with these observers executes: usually `program` itself."""
+    """Return the program that a run with these observers executes.
+
+    The first observer that is a `ProgramRewriter` gets to rewrite `program`. If there is no such
+    observer, or if `program` is already rewritten, it is returned unchanged.
+    """
     if not isinstance(program, RewrittenProgram):
         for observer in observers:
             if isinstance(observer, ProgramRewriter):
@@ -210,7 +217,7 @@ class Loader:
         return module
 
     def _load_afresh(self, shared: ModuleType) -> ModuleType:
-        """Return this run's copy of a lecture's module that Python has imported."""
+        """Return this run's own copy of `shared`, a lecture's module that Python has imported."""
         file = str(shared.__file__)
         self._lecture_files.add(file)
         return self._load(Path(file), shared.__name__)
@@ -225,7 +232,12 @@ class Loader:
         fromlist: Any = (),
         level: int = 0,
     ) -> ModuleType:
-        """Replacement for ``__import__``, which every import statement in a loaded file calls."""
+        """Replacement for ``__import__``, which every import statement in a loaded file calls.
+
+        If this run has its own version of the module, such as a stand-in or a student's file, that
+        version is used. Otherwise Python imports the module. As with ``__import__``, the result is
+        the top-level package unless `fromlist` names something to import from the module.
+        """
         importer_globals = globals or {}
         imported_names = fromlist or ()
         if level:
@@ -334,9 +346,10 @@ class Loader:
         return module
 
     def _load_module(self, name: str, student_file: Path | None) -> ModuleType | None:
-        """Return the stand-in for `name`, the student's module, or a merge of both if both exist.
+        """Return this run's module for `name`: a stand-in, or the module in `student_file`.
 
-        Return None if there is neither.
+        If both exist, they are merged into one module. If neither exists, return None, or raise
+        `ImportError` for a module that would block real threads.
         """
         stand_in = self._find_overlay(name) or self.stand_in_module(name)
         if student_file is not None:
@@ -397,8 +410,9 @@ class Loader:
     def _candidate_stems(self, name: str, importer: str) -> list[str]:
         """Return the paths, without a suffix, at which an import looks for the student's files.
 
-        The framework and the lectures are never the student's, even if they lie in the same folder,
-        and they never import the student's files.
+        `name` is the imported module, and `importer` is the path of the importing file. The list is
+        empty if `name` belongs to the framework or a lecture, or if `importer` belongs to a library
+        or a lecture. Such imports never refer to a student's file.
         """
         is_provided = f"{name}.".startswith((f"{_FRAMEWORK_PACKAGE}.", _LECTURES_PREFIX))
         if is_provided or is_library_file(importer) or importer in self._lecture_files:
@@ -449,7 +463,11 @@ class Loader:
         return self._packages[folder]
 
     def _load_student_module(self, path: Path, name: str) -> ModuleType:
-        """Load a student's file, under a name that hides no standard module in ``sys.modules``."""
+        """Load a student's file as the module `name`.
+
+        If a standard module has the same name, the student's module is put into the package
+        ``exercises``, so that it does not hide the standard module in ``sys.modules``.
+        """
         if name.partition(".")[0] in sys.stdlib_module_names:
             name = f"{_EXERCISES_PACKAGE}.{name}"
         return self._load(path, name, is_package=path.name == "__init__.py")
@@ -488,7 +506,11 @@ def _exercise_folders(folders: tuple[str, ...]) -> list[Path]:
 
 
 def _is_installed(name: str) -> bool:
-    """Return whether Python can import `name` as anything but a plain folder of the user's."""
+    """Return whether `name` is a module or package that Python can import.
+
+    Python can import any folder as a namespace package. Such a package counts only if it lies in a
+    library folder.
+    """
     try:
         spec = find_spec(name)
     except ValueError:  # it is already imported, and was created without a spec
@@ -539,18 +561,19 @@ def _unregister_module(module: ModuleType) -> None:
     """Undo `_register_module`, and make the newest remaining module of that name visible."""
     name = module.__name__
     stack = _module_stacks[name]
+    # Search from the top, because nested blocks can register the same module more than once.
     index = len(stack) - 1
     while stack[index] is not module:
         index -= 1
     del stack[index]
 
-    visible = stack[-1]
+    newest_module = stack[-1]
     if len(stack) == 1:  # only the original entry is left
         _module_stacks.pop(name, None)
-    if visible is None:
+    if newest_module is None:
         sys.modules.pop(name, None)
     else:
-        sys.modules[name] = visible
+        sys.modules[name] = newest_module
 
 
 def _compile(source: bytes, file: str) -> CodeType:
@@ -564,7 +587,10 @@ def compile_file(path: Path, compiler: Callable[[bytes, str], CodeType] = _compi
 
 
 def compile_program_file(path: Path, tree: ast.Module | None = None) -> CodeType:
-    """Return the compiled code of a file whose functions run as tasks, or of a tree for it."""
+    """Compile a file of a program, with the checks that let the scheduler end its tasks.
+
+    If `tree` is given, that syntax tree is compiled in place of the source in the file.
+    """
     if tree is not None:
         return _compile_tree_cached(path, tree)
     return compile_file(path, catch_all.compile_program)

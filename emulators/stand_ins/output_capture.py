@@ -70,7 +70,7 @@ class _ListenedOutput(TextCapture):
 
 @contextmanager
 def listening_to_output(listener: OutputListener) -> Iterator[None]:
-    """Let a listener know what is written to each capture that begins within the block."""
+    """Call `listener` with all text that is written to the captures started within the block."""
     global _listener
     previous_listener, _listener = _listener, listener
     try:
@@ -81,7 +81,10 @@ def listening_to_output(listener: OutputListener) -> Iterator[None]:
 
 @contextmanager
 def capture_output(output: TextCapture | None = None) -> Iterator[TextCapture]:
-    """Capture stdout and stderr within the block, and give ``input`` an empty stdin."""
+    """Capture stdout and stderr within the block, and give ``input`` an empty stdin.
+
+    Yields the stream that collects the text, which is `output` or else a new `TextCapture`.
+    """
     if output is None:
         output = TextCapture()
     stream = output if _listener is None else _ListenedOutput(output, _listener)

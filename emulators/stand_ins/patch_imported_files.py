@@ -62,7 +62,10 @@ class StandInResolver:
     def __init__(self) -> None:
         self._loader = Loader()
         self._locks: dict[int, tuple[Any, Any]] = {}
-        """By the id of a real lock or queue: its stand-in, and itself to keep the id unique."""
+        """Maps the id of a real lock or queue to (its stand-in, the real object).
+
+        The real object is kept alive so that Python cannot reuse its id.
+        """
 
     def resolve(self, value: Any) -> Any:
         """Return the stand-in for the value of a global, or the value itself if it needs none."""
@@ -117,7 +120,10 @@ def _queued_items(value: Any) -> list[Any]:
 
 
 def _origin_of(value: Any) -> tuple[str, str] | None:
-    """Return the module name and name of a function or class that may have a stand-in, or None."""
+    """Return where to look for the stand-in of a function or class of the standard library.
+
+    The result is (module name, attribute name), or None if `value` cannot have a stand-in.
+    """
     try:
         origin = replaced_objects().get(value)
     except TypeError:  # it is not hashable, so it is neither a function nor a class
@@ -174,7 +180,11 @@ class GlobalsPatch:
 
 
 def _find_swaps(factories: Iterable[Any], stand_ins: StandInResolver) -> Iterator[_Swap]:
-    """Yield the swaps that give the stand-ins to the files behind some device factories."""
+    """Yield the swaps that install the stand-ins in the student's modules.
+
+    `factories` are the device classes or factory functions, through which these modules are found.
+    A swap exchanges one attribute of a module or class for the duration of a run.
+    """
     seen: set[ModuleType] = set()
     modules: list[ModuleType] = []
     for factory in factories:
@@ -235,8 +245,9 @@ def _swaps_in_class(cls: type, stand_ins: StandInResolver) -> Iterator[_Swap]:
 def _student_modules_of(factory: Any, seen: set[ModuleType]) -> Iterator[ModuleType]:
     """Yield the student's modules that a device class or factory function depends on.
 
-    They define the factory, its base classes or the values in its closure, or are imported by a
-    module that does. Modules in `seen` are skipped, and the others are added to it.
+    These are the modules that define the factory, its base classes or the values in its closure,
+    and the modules that they import. Modules in `seen` are skipped, and each module that is yielded
+    is added to `seen`.
     """
     if isinstance(factory, partial):
         factory = factory.func
@@ -252,19 +263,23 @@ def _student_modules_of(factory: Any, seen: set[ModuleType]) -> Iterator[ModuleT
 
 
 def _imported_student_modules(module: ModuleType, seen: set[ModuleType]) -> Iterator[ModuleType]:
-    """Yield the student's modules that `module` imports and that belong to its program.
+    """Yield the student's modules that `module` imports and that are part of the same program.
 
-    A module belongs to it if it is in the same folder, or if `module` imports a subclass of a
-    framework class from it, such as a device. Modules in `seen` are skipped, and those that are
-    yielded are added to it.
+    An imported module is part of the program if it is in the same folder as `module`, or if it
+    provides `module` with a subclass of a framework class, such as a device. Modules in `seen` are
+    skipped, and each module that is yielded is added to `seen`.
     """
     for _, value in _global_items(module):
-        imported = _defining_module(value)
-        if imported is None or imported in seen or not _is_student_file(imported):
+        imported_module = _defining_module(value)
+        if (
+            imported_module is None
+            or imported_module in seen
+            or not _is_student_file(imported_module)
+        ):
             continue
-        if _folder_of(imported) == _folder_of(module) or _extends_framework_class(value):
-            seen.add(imported)
-            yield imported
+        if _folder_of(imported_module) == _folder_of(module) or _extends_framework_class(value):
+            seen.add(imported_module)
+            yield imported_module
 
 
 def _global_items(module: ModuleType) -> list[tuple[str, Any]]:
@@ -287,7 +302,10 @@ def _extends_framework_class(value: Any) -> bool:
 
 
 def _defining_module(value: Any) -> ModuleType | None:
-    """Return the module in which a class or function is defined, or the value if it is a module."""
+    """Return the module that defines a class or function, or None if that is unknown.
+
+    If `value` is itself a module, it is returned unchanged.
+    """
     if isinstance(value, ModuleType):
         return value
     return sys.modules.get(getattr(value, "__module__", None) or "")

@@ -24,10 +24,13 @@ from emulators.stand_ins.provided_programs import install_stand_ins
 def lecture_module_for_run(
     name: str, imported_names: Sequence[str], load_afresh: Callable[[ModuleType], ModuleType]
 ) -> ModuleType:
-    """Return what a program gets for an import from a lecture, which Python has just carried out.
+    """Return the module that a program gets when it imports from a lecture.
 
-    `name` is the module in the import statement, and `imported_names` are those after
-    ``from name import``. `load_afresh` returns the current run's copy of a module.
+    Python must have carried out the import already. `name` is the module in the import statement,
+    and `imported_names` are the names after ``from name import``.
+
+    A module with ``__per_run__`` is replaced by the current run's copy, which `load_afresh`
+    returns. Any other module is shared between runs, and gets the stand-ins.
     """
 
     def for_run(shared: ModuleType) -> ModuleType:

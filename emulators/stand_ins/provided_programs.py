@@ -21,11 +21,11 @@ _visited_modules: WeakSet[ModuleType] = WeakSet()
 
 
 def install_stand_ins(value: object) -> None:
-    """Replace the globals of a provided program, and of those that it imports, with stand-ins.
+    """Permanently put the stand-ins into the globals of a program that the course provides.
 
-    A provided program is one that comes with the course. A stand-in is the simulated version of a
-    module or function, such as ``time.sleep``. `value` is the program's module, or one of its
-    classes or functions. Anything else is ignored.
+    A stand-in is the simulated version of a module or function, such as ``time.sleep``. `value` is
+    the program's module, or one of its classes or functions. Any other value is ignored. The
+    provided programs that the module imports get the stand-ins too.
     """
     if isinstance(value, (type, FunctionType)):
         value = sys.modules.get(value.__module__)

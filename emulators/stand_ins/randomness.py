@@ -58,7 +58,11 @@ class RunRandom(Random):
             self._seeded.seed(a, version)
 
     def _source(self) -> DecisionSource | real_random.Random:
-        """Return where the next number comes from: a seeded generator, the run, or a real one."""
+        """Return the source of the next random number.
+
+        If the program has chosen a seed, the source is the seeded generator. Otherwise it is the
+        scheduler's recorded decisions during a run, and an ordinary generator outside a run.
+        """
         if self._seeded is not None:
             return self._seeded
         scheduler = active_scheduler()

@@ -15,7 +15,7 @@ from emulators.inspection.source import read_source, symbol_table_of
 
 
 def _names_defined_in(path: Path) -> frozenset[str]:
-    """Return the global names that a file assigns or defines; none if it does not parse."""
+    """Return the global names that a file defines, or an empty set if it has a syntax error."""
     try:
         symbols = symbol_table_of(read_source(path))
     except SyntaxError:

@@ -110,16 +110,17 @@ def switch_point(deed: str) -> None:
 
 
 def current_task() -> object:
-    """Return the running task, or one fixed value for all code outside tasks."""
+    """Return the running task, or the placeholder `_OUTSIDE_TASKS` if no task is running."""
     scheduler = active_scheduler()
     task = None if scheduler is None else scheduler.current_task()
     return _OUTSIDE_TASKS if task is None else task
 
 
 def _is_being_killed() -> bool:
-    """Return whether the running task is on its way out, as when its device crashes.
+    """Return whether the scheduler is killing the running task, as when its device crashes.
 
-    A wait for a condition may then fail to get its lock back, which is not the program's fault.
+    Such a task may release a lock that it does not hold, because its wait for a condition was cut
+    short. That is not the program's fault, so it must not raise an error.
     """
     task = current_task()
     return isinstance(task, Task) and not task.alive
@@ -193,11 +194,11 @@ class RLock:
         if self._owner is not None and self._owner is current_task():
             self._depth += 1
             return True
-        acquired = self._lock.acquire(blocking, timeout)
-        if acquired:
+        was_acquired = self._lock.acquire(blocking, timeout)
+        if was_acquired:
             self._owner = current_task()
             self._depth = 1
-        return acquired
+        return was_acquired
 
     def release(self) -> None:
         """Undo one `acquire`; after the last one the lock is free."""

@@ -100,7 +100,10 @@ class Thread(SerialHashMixin):
 
     @classmethod
     def _of_task(cls, task: Task | None) -> Thread:
-        """Return a thread for a task that no `Thread` started, such as a device's ``run()``."""
+        """Return a new `Thread` object for a task that the program has not started as a thread.
+
+        An example is the task of a device's ``run()``. None stands for code outside all tasks.
+        """
         thread = cls(name=_MAIN_THREAD_NAME if task is None else task.name)
         thread.__task = task
         return thread
@@ -312,7 +315,11 @@ def thread_of(task: Task) -> Thread | None:
 
 
 def tasks_running_methods_of(owner: object) -> list[Task]:
-    """Return the tasks of the threads whose target is a method of `owner`, or that are `owner`."""
+    """Return the tasks of the threads that run a method of `owner`.
+
+    A thread counts if its target is a bound method of `owner`. A thread with any other target, or
+    with no target, counts only if it is `owner` itself.
+    """
     tasks = []
     for task, thread in _threads_by_task.items():
         # A target that is a method belongs to its object. Any other thread stands for itself.
@@ -348,6 +355,7 @@ class local:  # noqa: N801
         return instance
 
     def __getattribute__(self, name: str) -> Any:
+        """Look up an attribute among those of the running thread, and then in the usual way."""
         if name == "__dict__":
             return _thread_attributes(self)
         try:
@@ -356,6 +364,7 @@ class local:  # noqa: N801
             return object.__getattribute__(self, name)
 
     def __setattr__(self, name: str, value: Any) -> None:
+        """Set an attribute for the running thread only, unless it is a property or a slot."""
         values = _thread_attributes(self)
         if hasattr(getattr(type(self), name, None), "__set__"):  # a property or a slot
             object.__setattr__(self, name, value)

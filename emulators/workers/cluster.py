@@ -116,7 +116,8 @@ class ClusterPool(ThreadPool):
     def fall_back(self, error: BaseException) -> None:
         """Raise a `UsageError` for a job that has failed only because it ran on the cluster.
 
-        Other pools let the caller fall back on doing the work itself, but this one always raises.
+        Other pools may return from this method, so that the caller does the work itself. A cluster
+        pool never does.
         """
         if isinstance(error, _ClusterError):
             raise error
@@ -171,7 +172,9 @@ class ClusterPool(ThreadPool):
     def _run_on_dask(self, call: Callable[[], _Result], is_retry: bool = False) -> _Result:
         """Run a function in a thread of a Dask worker, and return its result.
 
-        Raises `CancelledError` if the pool is aborted first, and `UsageError` if the call fails.
+        Raises `CancelledError` if the pool is aborted first, and `UsageError` if the call fails. A
+        `TypeError` may come from Dask itself, so the call is then repeated once, with `is_retry`
+        set.
         """
         try:
             future: Future[_Result] = self._executor.submit(call)
@@ -184,7 +187,7 @@ class ClusterPool(ThreadPool):
                 return self._run_on_dask(call, is_retry=True)
             self._check_connection()  # if that is lost, it is the better explanation
             raise self._job_failed_error(error) from None
-        raise CancelledError
+        raise CancelledError  # the wait has ended because the pool was aborted
 
     def _broadcast(self, function: Callable[..., object], *arguments: object) -> None:
         """Call `function(pool_id, *arguments)` on each reachable Dask worker, beside its jobs."""

@@ -74,7 +74,7 @@ class FileBundle:
         checks = _parse_file_checks(config)
         named_files = {main_file} | {reference.path for reference in checks.values()}
 
-        # A worker generates such data itself, so it does not need our working directory.
+        # If the lecture generates its data files, a worker does not need our working directory.
         directory = None if _generates_data(config) else Path.cwd()
         folders = {path.parent for path in named_files}
         if directory is not None:
@@ -208,24 +208,26 @@ class BundleSender:
         self._warn_once = cache(warn)  # the cache skips a text that it has seen before
 
     def verify_or_extend(self, sent: FileBundle, uses: Collection[FileUse]) -> bool:
-        """Return True if a job's result stands, or extend the bundle and return False.
+        """Check that a job had the right files, and return whether its result is valid.
 
         The job ran with the bundle `sent`, and used the files in `uses`. If it lacked files that
-        can be sent, they are added to `bundle`, and the job must run again. Files that differ but
-        cannot be sent only cause a warning. Raises `UsageError` if the missing files are unreadable
-        or too large.
+        can be sent, they are added to `self.bundle`. The result is then False, and the job must run
+        again.
+
+        Files that differ but cannot be sent only cause a warning. Raises `UsageError` if the
+        missing files are unreadable or too large.
         """
-        differing = [Path(path) for path in changed_paths(uses, self._fingerprint)]
-        missing = {path for path in differing if self._may_send(path)}
-        if not missing.issubset(sent.added_paths):
+        differing_paths = [Path(path) for path in changed_paths(uses, self._fingerprint)]
+        missing_paths = {path for path in differing_paths if self._may_send(path)}
+        if not missing_paths.issubset(sent.added_paths):
             # A job that has listed a folder and read one file in it will usually read the others.
             used_paths = {Path(path) for path, _ in uses}
-            listed_folders = {path.parent for path in missing if path.parent in used_paths}
-            self._extend_bundle((missing | listed_folders) - self.bundle.added_paths)
+            listed_folders = {path.parent for path in missing_paths if path.parent in used_paths}
+            self._extend_bundle((missing_paths | listed_folders) - self.bundle.added_paths)
             return False
 
         # What still differs has been sent already, or lies outside the folders that may be sent.
-        for path in differing:
+        for path in differing_paths:
             is_template = path.suffix == ".py" and path.parent.name == "exercises"
             if path.is_file() and not is_template:
                 self._warn_once(f"{display_path(str(path))} differs on a worker; copy it there")
@@ -242,11 +244,11 @@ class BundleSender:
         """
         bundle = self.bundle
         try:
-            wanted = set(paths)
+            wanted_paths = set(paths)
             for path in paths:
                 if path.is_dir():
-                    wanted.update(path.iterdir())
-            new_files = {path for path in wanted if path.is_file()} - bundle.files.keys()
+                    wanted_paths.update(path.iterdir())
+            new_files = {path for path in wanted_paths if path.is_file()} - bundle.files.keys()
             size = sum(file.stat().st_size for file in new_files.union(bundle.files))
             input_limits.check_limit(
                 size, input_limits.MAX_BUNDLE_BYTES, "bytes to send to the workers"
@@ -255,7 +257,7 @@ class BundleSender:
         except OSError as error:
             raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
 
-        new_folders = {f"{path}{os.sep}" for path in wanted if path.is_dir()}
+        new_folders = {f"{path}{os.sep}" for path in wanted_paths if path.is_dir()}
         self.bundle = replace(
             bundle,
             files={**bundle.files, **new_contents},

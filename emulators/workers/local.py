@@ -111,8 +111,10 @@ class WorkerSupervisor:
         """Make the jobs with these numbers return at their next checkpoint, or not start at all."""
         with self._lock:
             self._stopped_jobs.update(numbers)
-            affected = [(worker, worker.job) for worker in self._workers if worker.job in numbers]
-        for worker, number in affected:
+            running_jobs = [
+                (worker, worker.job) for worker in self._workers if worker.job in numbers
+            ]
+        for worker, number in running_jobs:
             # The initializer must be a worker's first order. If it has not been sent yet,
             # `_send_job` will send the order to stop along with the job.
             if not worker.needs_initializer:
@@ -153,9 +155,9 @@ class WorkerSupervisor:
                 return None
             self._discard_dead_workers()
             idle_workers = [worker for worker in self._workers if worker.job is None]
-            reusable = [worker for worker in idle_workers if worker.group == group]
-            if reusable and not must_be_new:
-                worker = reusable[-1]
+            reusable_workers = [worker for worker in idle_workers if worker.group == group]
+            if reusable_workers and not must_be_new:
+                worker = reusable_workers[-1]
             else:
                 worker = _Worker(fork=None, group=group)
                 self._workers.append(worker)
@@ -211,7 +213,10 @@ class WorkerSupervisor:
         return report
 
     def _release_worker(self, worker: _Worker, is_reusable: bool) -> None:
-        """Mark a worker as idle after its job, or dispose of it if it will get no other."""
+        """Mark a worker as idle after its job.
+
+        The worker is ended instead if it is not reusable, or if the pool has been closed.
+        """
         with self._lock:
             worker.job = None
             pool_is_closed = self._is_closed
@@ -224,15 +229,18 @@ class WorkerSupervisor:
 
 
 def _dismiss_workers(workers: list[_Worker]) -> None:
-    """Ask the workers that can take orders to exit, and wait for them for the grace period."""
-    listening = [
+    """Order the workers to exit, and wait until they have done so or the grace period is over.
+
+    A worker that is still starting cannot take orders yet, and is skipped.
+    """
+    ready_workers = [
         worker for worker in workers if worker.has_started and not worker.needs_initializer
     ]
     deadline = time.monotonic() + SHUTDOWN_GRACE_SECONDS
-    for worker in listening:
+    for worker in ready_workers:
         worker.send(None)  # the order to exit
     while time.monotonic() < deadline:
-        if all(worker.process.poll() is not None for worker in listening):
+        if all(worker.process.poll() is not None for worker in ready_workers):
             return
         time.sleep(_EXIT_POLL_SECONDS)
 
@@ -260,7 +268,10 @@ class LocalPool(ThreadPool):
         return self._supervisor.checkpoint_count
 
     def capacity(self) -> int:
-        """Return several jobs for each worker, so that short jobs do not leave workers idle."""
+        """Return how many unfinished jobs it takes to keep the pool busy.
+
+        That is several jobs for each worker, so that short jobs do not leave workers idle.
+        """
         return _JOBS_PER_WORKER * self._size
 
     def wait(self, pending: Collection[Future[_Result]]) -> set[Future[_Result]]:
@@ -318,7 +329,8 @@ class ElasticPool(LocalPool):
     def capacity(self) -> int:
         """Return how many jobs may run now. With 0, the caller must do the work itself.
 
-        The number doubles each time a worker could have started, up to the size of the pool.
+        The number doubles whenever the start-up time of one worker has passed, up to the size of
+        the pool. So work that is over quickly starts only a few processes.
         """
         elapsed = time.monotonic() - self._start_time
         if not self._uses_workers or elapsed < self._head_start:
@@ -328,7 +340,10 @@ class ElasticPool(LocalPool):
         return min(self._size, 1 << doublings)
 
     def fall_back(self, error: BaseException) -> None:
-        """Stop using workers after a job has failed only on one. The caller does the rest."""
+        """Stop using workers, because a job has failed only for running on a worker.
+
+        The caller does the remaining work itself, so `error` is ignored.
+        """
         self._uses_workers = False
 
     def _make_task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:

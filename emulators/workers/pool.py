@@ -131,7 +131,10 @@ class ThreadPool(Pool):
         self._unfinished: dict[Future[Any], int] = {}  # the number of each unfinished job
 
     def capacity(self) -> int:
-        """Return one more than the number of threads, so that none has to wait for its next job."""
+        """Return how many unfinished jobs it takes to keep the pool busy.
+
+        That is one job for each thread, and one more that is ready for the next free thread.
+        """
         return self._size + 1
 
     def submit(
@@ -161,10 +164,14 @@ class ThreadPool(Pool):
             futures.wait(self._running_futures(), _ABORT_INTERVAL_SECONDS)
 
     def _make_task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
-        """Return the function that a thread calls to run a job. Subclasses send it elsewhere."""
+        """Return the function that a thread calls to run a job, which here is the job itself.
+
+        Subclasses override this to send the job to another process, where `number` identifies it.
+        """
         return job
 
     def _running_futures(self) -> list[Future[Any]]:
+        """Return the futures of the jobs that have started and not finished."""
         # Iterate over a copy, because other threads remove jobs as they finish.
         return [future for future in list(self._unfinished) if future.running()]
 

@@ -127,7 +127,10 @@ class PoolWorker:
             self._file_tracker.watch_existence()
 
     def used_files(self) -> list[FileUse]:
-        """Return the files that were used so far, by the paths that they have for the sender."""
+        """Return the files that the jobs have used, with their paths on the sender's machine.
+
+        The list is empty unless `watch_files` has been called.
+        """
         if self._file_tracker is None:
             return []
         return self.paths.with_original_paths(self._file_tracker.uses())
@@ -186,7 +189,10 @@ class PoolWorker:
         signal.set_wakeup_fd(-1)
 
     def _read_orders(self) -> None:
-        """Handle the parent's orders until it is gone or sends None to dismiss us. Then exit."""
+        """Handle the parent's orders, and then end this process.
+
+        The orders end when the parent sends None to dismiss the worker, or when the parent is gone.
+        """
         with contextlib.suppress(Exception):  # reading fails if the parent is gone
             while (order := pickle.load(self._orders)) is not None:
                 if isinstance(order, JobRequest):
