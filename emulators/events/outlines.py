@@ -116,7 +116,8 @@ def outline(value: Any, width: int) -> Any:
     """Return the outermost level of a value, with at most `width` parts.
 
     The result is a scalar, a `Word`, a `Collection` or a `Record`. A value that is already an
-    outline or a snapshot is returned unchanged.
+    outline or a snapshot is returned unchanged. An object with a label keeps all its fields,
+    unless `width` is 0.
     """
     kind: Any = type(value)
     return value if kind in IMMUTABLE_TYPES else reader_of(kind)(value, width)

@@ -96,8 +96,8 @@ def align_columns(cells: Sequence[Sequence[str]], to_the_left: bool = False) -> 
 def _format_mean(row: PointResults, measure: str, summary: Summary | None) -> str:
     """Return the cell that shows a measure's mean and its confidence interval.
 
-    The text is in parentheses if all runs of the row failed. Without a `summary`, the cell is
-    empty, or says that the property was not checked.
+    If all runs of the row failed, the text is in parentheses, unless the measure is a fraction of
+    the runs. Without a `summary`, the cell is empty, or says that the property was not checked.
     """
     if summary is None:
         return NOT_CHECKED if measure in row.tallies else ""

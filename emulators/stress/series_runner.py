@@ -72,8 +72,8 @@ class SeriesRunner:
     def calibration_for(self, model: FailureModel) -> Calibration:
         """Return the calibration for a model, and measure it on first use.
 
-        All models with the same type of network share a calibration. It is measured on the model of
-        median size among them.
+        All models with the same type of network share a calibration. It is measured on the one in
+        the middle of their list, which usually has a medium size.
         """
         network_type = model.config.type
         if network_type not in self._calibrations:
