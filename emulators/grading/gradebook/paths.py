@@ -101,7 +101,7 @@ def _choose_free_path(
 
 
 def _find_other_lecture_in_gradebook(lecture: int, cases: Sequence[Case], path: Path) -> str:
-    """Return a text such as ``lecture 3`` if a gradebook is another lecture's, or else ``""``."""
+    """Return a text such as ``lecture 42`` if a gradebook is another lecture's, or else ``""``."""
     rows = read_gradebook(path)
     if not rows:
         return ""
@@ -119,7 +119,7 @@ def _find_other_lecture_in_gradebook(lecture: int, cases: Sequence[Case], path: 
 
 
 def _find_other_lecture_in_results(lecture: int, folder: Path) -> str:
-    """Return a text such as ``lecture 3`` if a folder has only other lectures' results.
+    """Return a text such as ``lecture 42`` if a folder has only other lectures' results.
 
     The text is empty if the folder has a result for `lecture`, or no results at all.
     """

@@ -63,11 +63,11 @@ def is_workbook(path: Path) -> bool:
 def format_table(reports: Iterable[tuple[GradingRecord, Report]], cases: list[Case]) -> str:
     """Return a gradebook as CSV text, given the result and the report of each submission."""
     grades = []
-    lecture = 0
+    lecture_number = 0  # only the rows of students use it
     for record, report in reports:
         grades.append(compute_grade(Student(record.name), record, report))
-        lecture = record.lecture  # all results are for the same lecture
-    return _format_csv(_build_rows(grades, cases, lecture))
+        lecture_number = record.lecture  # all results are for the same lecture
+    return _format_csv(_build_rows(grades, cases, lecture_number))
 
 
 def write_table(path: Path, text: str) -> None:

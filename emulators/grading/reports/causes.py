@@ -18,7 +18,7 @@ OK_OUTCOMES = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
 """The outcomes that need no explanation."""
 
 _TRAILING_LOCATION = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")
-"""How the text about an exception ends, as in ``, at exercise1.py, line 7, in run``."""
+"""How the text about an exception ends, as in ``, at exercise42.py, line 7, in run``."""
 _LOCATION = re.compile(
     r"^(?:Device \d+|The run) failed[^:]*: "
     r"|^[^,:]+, line \d+(?:, in \S+)?: "
