@@ -280,7 +280,7 @@ def _installation_methods(python: str, arguments: list[str]) -> list[list[_Comma
     install = ["install", *_PIP_OPTIONS, "--target=", *arguments]
     methods = []
     if python != sys.executable:
-        # A new `.venv` has no pip yet. Using ours, which also installs pip there, is quickest.
+        # A new `.venv` has no pip yet. It is quickest to let this Python's pip install it too.
         outer_pip = [sys.executable, "-m", "pip", "--python", python]
         methods.append([[*outer_pip, *install, "--no-compile", "pip"]])
     pip_install = [python, "-m", "pip", *install]

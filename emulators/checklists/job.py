@@ -1,8 +1,8 @@
 """The channel between the start window and a process that works for it.
 
-A job is a folder. The window writes an order into one file, and the worker process appends its news
-to another, one JSON object per line. Files are used rather than the process's output, so that
-nothing that a student's program prints can be mistaken for news.
+A job is a folder. The window writes an order into one file, and the worker process appends updates
+(`News`) to another, one JSON object per line. Files are used rather than the process's output, so
+that nothing that a student's program prints can be mistaken for an update.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class Order(Struct):
 
 
 class Explanation(Struct, tag_field="kind", tag="explanation"):
-    """News of why a test case or a command has failed."""
+    """An update that says why a test case or a command has failed."""
 
     why: Why | None = None
     recording: str = ""
@@ -55,7 +55,7 @@ class Explanation(Struct, tag_field="kind", tag="explanation"):
 
 
 class Concluded(Struct, tag_field="kind", tag="concluded"):
-    """News of the verdict on the whole job."""
+    """An update with the verdict on the whole job."""
 
     verdict: Verdict
     details: str = ""
@@ -63,20 +63,20 @@ class Concluded(Struct, tag_field="kind", tag="concluded"):
 
 
 class PassedAhead(Struct, tag_field="kind", tag="passed ahead"):
-    """News that the case `name` passes, although its prerequisites are still untested."""
+    """Reports that the case `name` passes, although its prerequisites are still untested."""
 
     name: str
 
 
 class Finished(Struct, tag_field="kind", tag="finished"):
-    """News that the worker is exiting normally, rather than being ended by a student's program."""
+    """Reports that the worker is exiting normally, and was not ended by a student's program."""
 
 
 News = CaseNews | ProgressNews | Explanation | Concluded | PassedAhead | Located | Finished
 
 
 class Job:
-    """A folder with the window's order, the worker's news, and the recordings that it makes."""
+    """A folder with the window's order, the worker's updates, and the recordings that it makes."""
 
     def __init__(self, folder: str) -> None:
         self.folder = Path(folder)
@@ -95,7 +95,7 @@ class Job:
         self._order_file.write_bytes(msgspec.json.encode(order))
 
     def read_news(self) -> list[News]:
-        """Return the news that the worker has sent since the last call."""
+        """Return the updates that the worker has sent since the last call."""
         try:
             with self._news_file.open("rb") as file:
                 file.seek(self._read_offset)
@@ -135,7 +135,7 @@ class Job:
         return order
 
     def send(self, news: News) -> None:
-        """Append news to the file that the window reads. A failure to write is ignored."""
+        """Append an update to the file that the window reads. A failure to write is ignored."""
         serializable_news = _escape_surrogates(msgspec.to_builtins(news))
         line = msgspec.json.encode(serializable_news)
         with self._write_lock, contextlib.suppress(OSError), self._news_file.open("ab") as file:

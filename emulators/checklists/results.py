@@ -71,14 +71,14 @@ class Located(Struct, tag_field="kind", tag="located"):
 
 
 class CaseNews(Struct, tag_field="kind", tag="case"):
-    """News that the case `name` has a result. Without a `result`, the case has just started."""
+    """Reports that the case `name` has a result. Without a `result`, the case has just started."""
 
     name: str
     result: CaseResult | None = None
 
 
 class ProgressNews(Struct, tag_field="kind", tag="progress"):
-    """News of a job's progress. `share` is the fraction that is done, or None if unknown."""
+    """Reports a job's progress. `share` is the fraction that is done, or None if unknown."""
 
     text: str
     share: float | None

@@ -331,7 +331,7 @@ def _find_neighbor_edges(execution: Execution, preceding: Sequence[Execution]) -
     Only lines of the same call count. `preceding` are the earlier executions of that call, the
     latest first.
     """
-    if execution.statement.function.is_body:
+    if execution.statement.function.is_body:  # at the top level of a module or class
         return
     executions = execution.call.executions
     index = bisect_left(executions, execution.outermost.number, key=lambda other: other.number)
@@ -344,13 +344,15 @@ def _find_neighbor_edges(execution: Execution, preceding: Sequence[Execution]) -
 
 
 def _is_real_caller(caller: Execution) -> bool:
-    """Return False for the definition of a constant that only appears to have made a call.
+    """Return whether the statement that the trace records as a caller can have made the call.
 
-    Definitions of classes and functions are not traced. So the calls of their decorators and of
-    `__init_subclass__` are attributed to whichever statement precedes them in the file.
+    At the top level of a module or class, the record can be wrong. `def` and `class` statements are
+    not traced, so calls of their decorators and of `__init_subclass__` are attributed to the
+    preceding statement, such as `LIMIT = 3`. A statement there counts only if it contains a call.
     """
     statement = caller.statement
-    if not statement.function.is_body:
+    is_in_module_or_class_body = statement.function.is_body
+    if not is_in_module_or_class_body:
         return True
     return any(_contains_call(node) for node in statement.nodes)
 

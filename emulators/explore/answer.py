@@ -236,7 +236,10 @@ class ExploreAnswer:
         self.because.append(f"searched in rounds, because {overdue}")
 
     def weaken_if_doubtful(self, doubts: list[str]) -> None:
-        """Change a positive verdict to `UNKNOWN` if there are doubts about a property."""
+        """Change a positive verdict to `UNKNOWN` if there are any `doubts`.
+
+        Each of these texts is a reason why finding no violation does not prove a property.
+        """
         if self.holds and doubts:
             self.verdict = UNKNOWN
             self.because = doubts + self.because

@@ -473,10 +473,10 @@ def _find_unevaluated(system: TransitionSystem) -> dict[str, UnevaluatedConditio
 
 
 def _find_doubt_about(name: str, doubts: list[str]) -> str | None:
-    """Return the reason of the first doubt about the property `name`, or None.
+    """Return the first reason why a search is inconclusive for the property `name`, or None.
 
-    A doubt says why finding no violation proves nothing. One about a particular property reads
-    "<name> is not checked: <reason>" or "<name> <reason>".
+    Each text in `doubts` says why finding no violation proves nothing. A text about a particular
+    property reads "<name> is not checked: <reason>" or "<name> <reason>".
     """
     for doubt in doubts:
         if doubt.startswith(f"{name} "):

@@ -154,7 +154,7 @@ class FaultModel:
         replacements: dict[int, Any] = {}
         altered: dict[int, Byzantine] = {}
         for index, entry in self.byzantine.items():
-            # The liar, which would alter the messages, is created only to see if there is one.
+            # Only a device whose messages are altered has a `Liar`, the object that alters them.
             is_replaced = entry.create_liar(index, devices, Seeded(0)) is None
             if is_replaced:
                 replacements[index] = entry.kind

@@ -302,7 +302,7 @@ class FileSelection:
 
 
 def _list_secret_paths(course: Course) -> Iterator[Path]:
-    """Yield the files and folders that only the instructor may see, in a course and in ours."""
+    """Yield the paths that only the instructor may see, in `course` and in the built-in course."""
     for owner in (course, BUILTIN_COURSE):
         for lecture in owner.valid_lectures():
             yield from owner.spoiler_paths(lecture.number)

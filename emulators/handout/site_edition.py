@@ -144,7 +144,8 @@ def _list_previous_files(folder: Path) -> set[str]:
     if manifest.isdisjoint(_FIRST_RELEASE_FILES):
         return manifest
     # A manifest of the first release lists the whole folder, including the instructor's own files.
-    # Count only what is certain to be ours: its known files, and the pictures that its texts show.
+    # Count only what was certainly generated: that release's known files, and the pictures that its
+    # texts show.
     texts = (folder / _COURSE_FILE).read_text("utf-8", "replace")
     pictures = {name for name in manifest if name.startswith("pictures/")}
     used_pictures = {name for name in pictures if f"/{PurePosixPath(name).name}" in texts}

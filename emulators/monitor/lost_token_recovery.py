@@ -256,7 +256,7 @@ class TokenRecovery:
         if self._replies is None or answer.ballot != self.promised_ballot:
             return
         if answer.promised_ballot > self.promised_ballot:
-            self._promise(answer.promised_ballot, now)  # a poll with a higher ballot beats ours
+            self._promise(answer.promised_ballot, now)  # give way to the higher ballot
         elif epoch_of(answer.body) >= self.promised_ballot - 1:
             # Ordinary use can carry a token into the next epoch, so the ballot must be at least two
             # epochs ahead. The new poll chooses a ballot above the one that is set here.

@@ -449,7 +449,7 @@ def subscription_topics(me: int, processes: int) -> list[bytes]:
 
     Requests and tokens begin with a 32-bit number from 0 to `processes`. We subscribe to them by
     the first three bytes of that number. No third-party program needs a topic of that length, so
-    `is_token_subscription` can tell its subscriptions from ours.
+    `is_token_subscription` can tell such a program's subscriptions from those made here.
     """
     numbers_per_topic = 256  # the values of the byte that the topic leaves out
     first_numbers = range(0, processes + 1, numbers_per_topic)

@@ -359,7 +359,7 @@ class Protocol:
     def _end_access(self, ticket: Ticket) -> bool:
         """End the exclusive access of a ticket, and reset its `superseded` flag.
 
-        Return that flag, which says that a newer token than ours turned up during the access.
+        Return that flag, which says that a newer token turned up during the access.
         """
         self._active_ticket = None
         was_superseded = ticket.superseded
@@ -488,7 +488,7 @@ class Protocol:
         """Adopt a token state unless it is out of date. Return whether it was adopted.
 
         `of_other_make` says that it comes from a third-party program. Such a program takes no part
-        in the recovery of lost tokens, so its token is judged only by its age.
+        in the recovery of lost tokens, so only the age of its token is compared.
         """
         is_older = body.age < self.newest.age
         duplicates_our_token = self.holds and body.age == self.newest.age
@@ -566,7 +566,7 @@ class Protocol:
 
     def _on_copy(self, copy: TokenCopy, now: float) -> None:
         """Store a copy of the token unless it is out of date, and acknowledge it."""
-        # Only a copy that is newer than ours shows who holds the token. If the copy is not newer,
+        # Only a copy that is newer than `self.newest` shows who holds the token. Otherwise,
         # its sender may have passed the token on since then.
         sender_is_holder = copy.holds and copy.body.age > self.newest.age
         was_adopted = self.adopt_if_newer(copy.body)

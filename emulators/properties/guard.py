@@ -421,7 +421,7 @@ class PropertyGuard(Observer):
         if self._dispatcher is None:  # The guard is not attached, so it must pass on all events.
             self._listen_to(self._dispatched_kinds)
         try:
-            # A sealed property may come from the user's file, and so may loop forever.
+            # A property with the `sealed` flag may come from the user's file, and may loop forever.
             needs_watchdog = self.checker.sealed and overrides(self.checker, "begin")
             with interrupt_endless_loop(needs_watchdog):
                 call_guarded(self.checker, self.checker.begin, {}, number_of_devices)
@@ -484,7 +484,8 @@ class PropertyGuard(Observer):
                     call_guarded(checker, checker.end, devices, run_view)
             except BudgetExhausted:
                 raise self._out_of_budget_error() from None
-        # Only the view for a sealed property tracks reads. Any other is assumed to have been read.
+        # `run_view` tracks reads only if the property has the `sealed` flag. Otherwise, assume that
+        # the property has read it.
         self._end_has_read_run = devices.was_read or getattr(run_view, "was_read", True)
 
     def _annotate_violation_at_end(self, run: Simulation) -> None:

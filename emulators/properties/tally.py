@@ -57,9 +57,10 @@ class PropertyTally:
         return bool(self.violated or self.undecided)
 
     def add(self, vote: TallyEntry, run: str) -> None:
-        """Count the verdict of a finished run, and keep it as an example if it is the first such.
+        """Count the property's verdict in one run, and keep the first example of each outcome.
 
-        `vote` is the verdict, and `run` has the command-line options that repeat the run.
+        `vote` is that verdict: the property held, was violated, or could not be checked. `run` has
+        the command-line options that repeat the run.
         """
         example = f"{run}: {vote.detail}"
         if vote.outcome == VIOLATED:
@@ -74,6 +75,7 @@ class PropertyTally:
                 self.undecided += 1
             else:
                 self.not_judged += 1
+            # Both kinds of inconclusive run share one example, which `first_doubt` holds.
             self.first_doubt = self.first_doubt or example
 
 

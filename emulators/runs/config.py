@@ -150,7 +150,10 @@ class RunConfig(ConfigOptions):
 
     @property
     def is_live(self) -> bool:
-        """Whether the user has taken the action "live", to make requests in place of clients."""
+        """Whether the user switches the automatic clients off at some point of this run.
+
+        An action of the kind "live" records that switch. The user then makes the requests by hand.
+        """
         return any(action.kind == "live" for action in self.actions)
 
     @property

@@ -507,7 +507,7 @@ class _JudgementAdjuster:
 
 
 def _mark_not_judged(judgement: PropertyVerdict, reason: str) -> PropertyVerdict:
-    """Return a verdict saying that the same property was not judged, and why."""
+    """Return a verdict saying that the same property was not checked, and why."""
     return PropertyVerdict(judgement.name, judgement.sentence, NOT_JUDGED, reason)
 
 

@@ -129,25 +129,28 @@ class Diagnostics:
         where: str,
         default_location: SourceLocation | None,
     ) -> Failure:
-        """Turn an exception for which a device is to blame into its report.
+        """Build the failure report for an exception that a device's code has raised.
 
         `where` names the code that raised it, such as "in print_result", and is empty for `run`.
         `default_location` is shown if the exception points at no line of the student's.
         """
         student_line = location_of_error(error, self.is_provided)
+        # Without `is_provided`, the result may be a line of provided code that the student called.
         raising_line = location_of_error(error)
         details = []
         if raising_line is not None and raising_line != student_line:
             details = [f"in given code, at {raising_line}", f"    {raising_line.source}"]
-        # The error for a missing `run` names the method that was probably meant to be it.
-        method = getattr(error, "method", None)
+        # If a device has no `run` method, the error carries the method that was probably meant to
+        # be `run`. The report then points at that method. Other errors lack this attribute.
+        misnamed_method = getattr(error, "method", None)
+        # A constructor runs before the simulation starts, so there is no time to add.
         when = where if where == IN_CONSTRUCTOR else f"{where} {self.describe_time()}".strip()
         return Failure(
             device=None if port is None else port.index,
             when=when,
             problem=format_error(error),
             recorded_problem=describe(error),
-            place=student_line or location_of_function(method) or default_location,
+            place=student_line or location_of_function(misnamed_method) or default_location,
             raised_in="" if raising_line is None else raising_line.function,
             details=details,
             last_message="" if port is None else describe_last_message(port),

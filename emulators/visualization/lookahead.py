@@ -46,7 +46,7 @@ class NoChange(UsageError):
 
 @dataclass
 class _Fallback:
-    """A narrator that reads the trace of the run itself, because the copy has diverged."""
+    """A narrator that reads the real run's trace, because the run's lookahead copy has diverged."""
 
     trace: Trace
     narrator: Narrator
@@ -101,7 +101,7 @@ class Lookahead:
         return apply_findings(step, self.findings)
 
     def keep_up(self, config: RunConfig, stepper: Stepper) -> None:
-        """Let the copy follow a run that is in the middle of a jump, without describing any step.
+        """Advance the lookahead copy of a run during a jump, without describing any step.
 
         The copy stays far enough behind that the jump can end here, and be described at once.
         """
@@ -142,7 +142,7 @@ class Lookahead:
 
     @property
     def has_output(self) -> bool:
-        """Whether a device of the copy has printed anything."""
+        """Whether a device in the lookahead copy of the run has printed anything."""
         return self._narrator is not None and not self._narrator.output.is_empty
 
     def close(self) -> None:
@@ -168,7 +168,7 @@ class Lookahead:
     # -- the run itself
 
     def _matches_real_run(self, step: Step, stepper: Stepper) -> bool:
-        """Return whether a step of the copy is the same as the one at which the stepper is."""
+        """Return whether a step of the run's lookahead copy equals the stepper's current step."""
         if step.number != stepper.position or step.is_end != stepper.ended:
             return False
         if step.event < 0:
@@ -218,7 +218,10 @@ class Lookahead:
     def _run_copy_until(
         self, config: RunConfig, stepper: Stepper, number: int, lead_in: int
     ) -> None:
-        """Run the copy until it has described a step, and cache `lead_in` steps up to that one."""
+        """Advance the lookahead copy of the run until step `number` is described.
+
+        The last `lead_in` steps up to that step are cached.
+        """
         if self._is_copy_over and self._narrator is not None and number > self._narrator.step_count:
             return
         narrator, emulator = self._prepare_copy(config, stepper, number, lead_in)
@@ -252,7 +255,7 @@ class Lookahead:
         return self._start_copy(config, stepper)
 
     def _skip_to(self, stepper: Stepper, baseline_step: int) -> None:
-        """Tell the copy to describe only the steps after `baseline_step`.
+        """Make the lookahead copy of the run describe only the steps after `baseline_step`.
 
         If the first of them is in the middle of a batch, the narrator has to begin before that.
         """
@@ -276,7 +279,11 @@ class Lookahead:
     def _collect_results(
         self, config: RunConfig, narrator: Narrator, emulator: SteppingEmulator
     ) -> None:
-        """Let the narrator finish if the copy has stopped, and adopt its events and findings."""
+        """Store the events and findings of `emulator`, a copy of the run that executes ahead of it.
+
+        `narrator` observes that copy. If the copy has ended or waits for the user, the narrator
+        first describes the remaining steps.
+        """
         if not self._is_copy_over:
             if emulator.ended:
                 self._is_copy_over = True
@@ -284,7 +291,7 @@ class Lookahead:
             elif emulator.is_waiting:
                 self._is_copy_over = True
                 narrator.describe_pending_steps()
-        # An earlier copy may have come further, or even to the verdict.
+        # Keep the results of an earlier copy that has run further, or has reached the verdict.
         if len(narrator.rows) >= len(self.rows) and self.findings.verdict is None:
             self.rows = narrator.rows
             self.findings = collect_findings(build_current_result(config, emulator), narrator)

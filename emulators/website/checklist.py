@@ -30,7 +30,7 @@ from emulators.website.sample_runs import SampleRuns
 
 
 def check_cases(request: Check, tell: NewsCallback) -> Outcome:
-    """Test the requested cases and those that they need. `tell` gets the news about each case."""
+    """Test the requested cases and those that they need. `tell` gets updates on each case."""
     try:
         checklist = _get_checklist(request.lecture)
     except UsageError as error:

@@ -30,7 +30,7 @@ _MAX_SHOWN_LINES = 20
 class Heartbeat:
     """A signal handler that is called a few times a second, in the middle of whatever is running.
 
-    It sends its news for the page to `tell`, and calls `beat` on each heartbeat.
+    It sends its updates for the page to `tell`, and calls `beat` on each heartbeat.
     """
 
     def __init__(

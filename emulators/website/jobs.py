@@ -32,8 +32,8 @@ _STDERR_DESCRIPTOR = 2
 def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     """Answer a request of the page, and return the outcome. Even a crash has an outcome.
 
-    `files` maps the paths of the student's files to their contents, and `tell` sends news to the
-    page while the job runs. All of these are JSON.
+    `files` maps the paths of the student's files to their contents, and `tell` sends updates to
+    the page while the job runs. All of these are JSON.
     """
 
     def send_news(news: object) -> None:

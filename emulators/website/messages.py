@@ -1,6 +1,6 @@
 """The messages between the page and Python, which travel as JSON.
 
-The page sends a request. While Python works on it, it sends news, and in the end an `Outcome`.
+The page sends a request. While Python works on it, it sends updates, and in the end an `Outcome`.
 site/src/python/messages.ts is the other side, and defines the same messages.
 """
 
@@ -77,45 +77,45 @@ class Ask(Struct, tag_field="kind", tag="ask"):
 
 Request = Command | Options | Check | Locate | Act | Ask
 
-# -- news
+# -- updates
 
 
 class CommandNews(Struct, tag_field="kind", tag="command"):
-    """News that a command has started, with the words that one would type for it."""
+    """Reports that a command has started, with the words that one would type for it."""
 
     words: list[str]
 
 
 class IfStopped(Struct, tag_field="kind", tag="if stopped"):
-    """News of the verdict to show if the student presses Stop. None withdraws an earlier one."""
+    """Reports the verdict to show if the student presses Stop. None withdraws an earlier one."""
 
     verdict: Verdict | None
 
 
 class Judged(Struct, tag_field="kind", tag="judged"):
-    """News that the verdict of the job is known, so that pressing Stop no longer loses it."""
+    """Reports that the verdict of the job is known, so that pressing Stop no longer loses it."""
 
     verdict: Verdict
 
 
 class Seen(Struct, tag_field="kind", tag="seen"):
-    """News that the program has reached a line."""
+    """Reports that the program has reached a line."""
 
     place: Place
 
 
 class Tainted(Struct, tag_field="kind", tag="tainted"):
-    """News that the program may have changed this Python, so that no other should run in it."""
+    """Reports that the program may have changed this Python, so that no other should run in it."""
 
 
 class Ended(Struct, tag_field="kind", tag="ended"):
-    """News that this Python cannot go on, and has to be replaced."""
+    """Reports that this Python cannot go on, and has to be replaced."""
 
     verdict: Verdict
 
 
 NewsCallback = Callable[[CaseNews | CommandNews | Judged], object]
-"""Sends the news from the handler of a request to the page."""
+"""Sends an update from the handler of a request to the page."""
 
 
 def ignore_news(news: object) -> None:

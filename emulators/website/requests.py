@@ -12,14 +12,14 @@ from emulators.website.messages import Act, Ask, Check, Locate, NewsCallback, Ou
 def answer(request: str, tell: Callable[[str], object]) -> str:
     """Answer a request with the files that are there, and return the outcome.
 
-    `tell` gets the news in the meantime. The request, the news and the outcome are all JSON.
+    `tell` gets updates in the meantime. The request, the updates and the outcome are all JSON.
     """
     outcome = dispatch_request(request, lambda news: tell(encode_message(news)))
     return encode_message(outcome)
 
 
 def encode_message(message: object) -> str:
-    """Return news or an outcome as the JSON that the page reads."""
+    """Return an update or an outcome as the JSON that the page reads."""
     return msgspec.json.encode(message).decode()
 
 

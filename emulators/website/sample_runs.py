@@ -157,7 +157,7 @@ def _render_sample(config: RunConfig, may_fail: bool) -> Run | None:
     if not may_fail:
         if end.tone == BAD:
             return None
-        if not end.lights:  # No property was checked, so only the cases have judged the program.
+        if not end.lights:  # No property was checked, so only the cases have tested the program.
             passed_end = replace(end, tone=GOOD, detail=_PASSED_DETAIL)
             story = replace(story, steps=(*earlier_steps, passed_end))
     return Run(render_site_page(story), handle=handle)

@@ -60,7 +60,7 @@ _OUTPUT_FILE_OPTIONS = ("html", "log", "json_file", "junit", "csv")
 class SiteHost(Host):
     """The host in a browser, which has one process, no window, and no files that a student sees.
 
-    Runs are recorded in `folder`, and `tell` sends news to the page.
+    Runs are recorded in `folder`, and `tell` sends updates to the page.
     """
 
     budget = 20.0

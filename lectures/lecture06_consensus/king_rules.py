@@ -96,7 +96,7 @@ class KingRules(Property):
         device = event.device
         round_number = event.time // ROUND
         if device in self.faulty:
-            # A liar's message to itself is genuine, so it shows the format of a true message.
+            # A Byzantine device's message to itself is unaltered, so it shows the true format.
             if event.envelope.destination == device:
                 self._sends[device, round_number] = event
             return

@@ -339,7 +339,7 @@ def find_liars(run: GradedRun) -> set[int]:
 
     `run` must be a run of King in which all devices propose the same value. If at least n - f
     devices vote for one value in the first round, honest devices never send another value. So a
-    device is a liar if it later sends another value, or if it skips the first round.
+    device is lying if it later sends another value, or if it skips the first round.
 
     The result is empty if the first round has no such majority. It is also empty if there would be
     more than f liars, because the program is then simply wrong.

@@ -1,6 +1,6 @@
 """Rule 4 of GFS: the primary answers "ok" only after every replica has stored the record.
 
-`Acknowledged` judges that by the chains of messages before each answer. The lecture uses its
+`Acknowledged` checks that from the chains of messages before each answer. The lecture uses its
 subclass `StoredWhenAcknowledged`, which also inspects what the replicas hold at that moment.
 """
 

@@ -331,15 +331,16 @@ class SavedOnce(DataArrives):
         if self._is_live:
             self._requested_count = len(run.requests)
         saved_data = {index_of(device): _read_saved_data(device) for device in run.devices}
-        for (last, data), sender_count in self._count_senders(run).items():
-            save_count = saved_data.get(last, []).count(data)
+        for (destination, data), sender_count in self._count_senders(run).items():
+            save_count = saved_data.get(destination, []).count(data)
             if save_count > sender_count:
-                self._report_saved_too_often(last, data, save_count)
-            if self.undelivered[last, data]:
+                self._report_saved_too_often(destination, data, save_count)
+            if self.undelivered[destination, data]:
                 continue
             self._arrived_count += sender_count
-            if not saved_data[last] and not self.crashed and not list_pending_messages(run):
-                self._report_nothing_saved(last, data)
+            # After a crash, what the destination has received might be just an acknowledgment.
+            if not saved_data[destination] and not self.crashed and not list_pending_messages(run):
+                self._report_nothing_saved(destination, data)
 
     def _count_senders(self, run: RunView) -> Counter[Any]:
         """Return how many devices have sent each piece of data, keyed by (destination, data)."""

@@ -53,8 +53,8 @@ class NodeAnswer(NamedTuple):
     def consulted_nodes(self) -> list[int]:
         """The nodes that have taken part in this answer, including the answering node.
 
-        Another node has taken part if it learned of the request, and news of that has reached the
-        answering node, directly or through other nodes.
+        Another node has taken part if it learned of the request, and a later message of that
+        node has reached the answering node, directly or through other nodes.
         """
         nodes = {self.node}
         for device, (latest_request, _value_count) in enumerate(self.knowledge):

@@ -33,7 +33,10 @@ class PutHistory(OperationObserver):
         self._is_interactive = True
 
     def on_invoke(self, event: Event) -> None:
-        """Record that a put replaces everything that its client has read or written."""
+        """Record that a put replaces everything that its client has read or written.
+
+        Those values are the client's context, and the value of the put then joins them.
+        """
         super().on_invoke(event)
         if event.subject.name != "put":
             return
@@ -42,6 +45,7 @@ class PutHistory(OperationObserver):
             self._repeated_value = value
         self._put_calls[value] = event
         self.replaced_values[value] = self.contexts[event.device]
+        # A context is a frozenset, so `|=` creates a new set and the one stored above is unchanged.
         self.contexts[event.device] |= {value}
 
     def on_respond(self, event: Event) -> None:

@@ -58,7 +58,7 @@ class TerminalStepper:
         self._show_all = show_all
 
     def close(self) -> None:
-        """End the run, and the copy from which its steps are described."""
+        """End the run, and the lookahead copy of it from which its steps are described."""
         self.printer.close()
         self.stepper.close()
 

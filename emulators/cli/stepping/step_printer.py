@@ -46,7 +46,7 @@ class StepPrinter:
         self.inquiry = Inquiry(config, stepper, self._lookahead)
 
     def close(self) -> None:
-        """End the copy of the run."""
+        """End the lookahead copy of the run, from which the steps are described."""
         self._lookahead.close()
 
     def describe_step(self, number: int | None = None) -> Step:

@@ -23,7 +23,11 @@ _TIMER_CODE = Timer._ring.__code__
 
 
 def intercept_deliveries(run: Simulation, listener: DeliveryListener) -> None:
-    """Make the ports of a run call `listener` for each message that they hand to the program."""
+    """Make the ports of a run call `listener` for each message that they hand to the program.
+
+    A port has `__slots__`, so its `deliver` method cannot be replaced on the instance, and patching
+    its class would affect other runs. So each port's class is swapped for a reporting subclass.
+    """
     port_classes = {type(port) for port in run.ports.values()}
     subclasses = {base: _make_reporting_subclass(base, listener) for base in port_classes}
     for port in run.ports.values():

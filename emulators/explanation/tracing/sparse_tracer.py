@@ -1,4 +1,4 @@
-"""A tracer for long runs, which is awake only in some stretches of the run.
+"""A tracer for long runs, which is *awake* (records statements) only in some stretches of a run.
 
 Here, positions in a run are measured in *ticks*: there is one for each statement, for each event,
 and for each time that a task waits. Ticks are counted in the same way whether or not the tracer is
@@ -172,7 +172,7 @@ class SparseTracer(Tracer):
         """Return the key of an item that untraced code accesses. Only a `Survey` records it."""
         return key
 
-    # -- waking and sleeping
+    # -- turning tracing on and off
 
     def _count_tick(self) -> None:
         """Count the tick of an event or of a wait."""
@@ -181,7 +181,11 @@ class SparseTracer(Tracer):
             self._follow_plan()
 
     def _switch_before_statement(self, statement: StatementKey) -> None:
-        """Wake up, fall asleep or cut the run, as the plan demands just before a statement."""
+        """Turn tracing on or off just before a statement, because a planned switch is due.
+
+        Only the planned stretches of a run are traced, and `is_awake` is True within them. If the
+        run is to end early and no stretch is left, it is stopped instead, by raising `Killed`.
+        """
         if self.is_awake:
             # The previous statement is complete, unless it is the one that calls this function.
             call = self._get_thread().top_call
@@ -192,7 +196,7 @@ class SparseTracer(Tracer):
         self._follow_plan()
 
     def _follow_plan(self) -> None:
-        """Wake up or fall asleep, as the plan demands for the current tick."""
+        """Turn tracing on if the next planned stretch has begun, or else off until it does."""
         if self.is_awake and not self._upcoming_stretches:
             return  # the last stretch lasts until the end of the run
         if len(self.executions) > _MAX_EXECUTIONS:
@@ -220,7 +224,7 @@ class SparseTracer(Tracer):
             self.wake()
 
     def _skip_ahead(self) -> None:
-        """Sleep until shortly before the end of a stretch that has too many executions."""
+        """Suspend tracing until shortly before the end of a stretch with too many executions."""
         if not self.is_awake:
             return
         remaining_ticks = self._stretch.end - self.ticks
@@ -234,7 +238,7 @@ class SparseTracer(Tracer):
     # -- gaps
 
     def _begin_gap(self) -> None:
-        """Fall asleep at the end of a stretch."""
+        """Turn tracing off at the end of a stretch."""
         # The rest of the work on these messages is not traced, so none may count as ignored.
         for receipt in self._get_thread().batch:
             receipt.is_merged = True

@@ -4,7 +4,7 @@ A built-in property is trusted to follow the rules of a search. A user's propert
 are fine in a single run, but would make a search wrong or impossible. Each of them is detected:
 
 - If it inspects the devices, the search starts over with snapshots of them.
-- If it reads a time or a round number, which a search does not have, that is noted as a doubt.
+- If it reads a time or a round number, which a search does not have, the search is inconclusive.
 - If it keeps state outside its attributes, where copying misses it, that is reported as a mistake.
 """
 
@@ -115,11 +115,13 @@ class PropertyCaller:
     def _event_for_user_code(self, checker: Property, raw_event: RawEvent) -> Event:
         """Return an event in the form that a user's property expects, with named fields.
 
-        If the property reads a time or a round number from it, that is recorded as a doubt.
+        A search has no clock. If the property reads a time or a round number from the event, a
+        warning is recorded, because the search can then no longer prove that the property holds.
         """
         kind, time, device, subject = raw_event
         may_inspect_devices = self.inspects_devices and not checker.events_only
-        if checker.sealed or may_inspect_devices:
+        wants_event_copies = checker.sealed
+        if wants_event_copies or may_inspect_devices:
             subject = copy_event_subject(subject)
         if kind in _KINDS_WITHOUT_DEVICE:
             device = None
@@ -132,7 +134,7 @@ class PropertyCaller:
         return event
 
     def _note_missing_value(self, checker: Property, description: str) -> None:
-        """Record the doubt that a property has read a time or a round number."""
+        """Record a warning that a property has read a time or a round number during a search."""
         self._doubts[f"{checker.name} reads {description}, which a search does not have"] = None
 
     def call(

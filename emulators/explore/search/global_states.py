@@ -113,7 +113,11 @@ class TransitionSystem:
         return self.automata[index].inspect(state).device
 
     def sample_devices(self) -> list[Any]:
-        """Return each device in some state, for reading only. Any that never ran is omitted."""
+        """Return one object for each of the student's devices, so that reports can inspect it.
+
+        Each device is in the last local state that the search has found for it, and must not be
+        modified. A device that was down during the whole search is omitted.
+        """
         devices = [automaton.sample_device() for automaton in self.automata]
         return [device for device in devices if device is not None]
 

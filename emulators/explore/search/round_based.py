@@ -147,10 +147,14 @@ class RoundBasedSystem(TransitionSystem):
     local_states: Sequence[RoundLocalStates]
 
     def __init__(self, *parts: Any) -> None:
-        """Take the same arguments as `TransitionSystem`."""
+        """Set up a search in rounds. `parts` are the arguments of `TransitionSystem`."""
         super().__init__(*parts)
         self._slot_field = self.devices
-        """The index of the state's field that counts the turn slots which this round has passed."""
+        """The index at which a global state stores how far the current round has progressed.
+
+        A state begins with one local state per device, and this field comes right after them. Its
+        value is the next *slot*, which is a position in the round's fixed order of turns.
+        """
         self.table = _RoundTable(self)
 
     def initial_states(self) -> Iterator[GlobalState]:

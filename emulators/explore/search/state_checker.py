@@ -212,7 +212,7 @@ class StateChecker:
         ]
         if counting_devices:
             # The way to finish may lie beyond a long count. Start the search anew to follow such
-            # counts, or report a doubt if it follows them already.
+            # counts, or report the search as inconclusive if it follows them already.
             system.program.abstraction.require(follows_counting_loops=True)
             self._note_endless_count(CAN_FINISH, counting_devices)
             return None

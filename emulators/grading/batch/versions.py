@@ -3,7 +3,7 @@
 Each of these versions has been graded. An untouched template never counts, whichever template it
 is. Of the others, the one with the best claim counts, unless that would cost the student a case or
 the choice would be arbitrary. Then a person has to decide. That is also so if a version does not
-load after we have extracted or renamed it, because the fault may be ours.
+load after we have extracted or renamed it, because the grader may be at fault.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) 
 
     `versions` are the candidates, with the strongest claim first, and `records` are their results.
     The first candidate that the student has worked on counts, and its record gets a remark on the
-    choice. If the choice is in doubt, the result is an undecided record. If the machine or the
+    choice. If the choice is unclear, the result is an undecided record. If the machine or the
     grader has failed on any candidate, that candidate's record is returned as it is.
     """
     for record in records:

@@ -125,7 +125,9 @@ class Schedules:
         if answer.counterexample is not None:
             raise _build_failure(answer.counterexample, options, ending)
         self.coverage.note(_describe_extent(answer, options))
-        if not answer.todos:  # An unfinished program may lack what a condition names.
+        # Report the goals and invariants that could not be evaluated. Skip this if the program has
+        # called `todo`, since its unwritten part may be what sets the attributes that they read.
+        if not answer.todos:
             for unevaluated in answer.unevaluated.values():
                 self._report_unevaluated(unevaluated, answer.is_complete)
         if ending is not None:

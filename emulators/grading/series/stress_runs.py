@@ -86,9 +86,10 @@ class Stress:
         ]
 
     def _check_timed_runs(self, judgements: Sequence[Judgement], each: bool) -> None:
-        """Check ordinary runs against a milder adversary, under which any check makes sense.
+        """Apply the checks to ordinary runs, against a milder adversary than that of `stress`.
 
         Each run has one clock for all devices, recovers from its faults, and continues to its end.
+        So these runs also suit checks that read times or the final state of a run.
         """
         models = self._build_models(checks=())
         series = Series(models, SEED, offset=self.first, runs=self.runs)

@@ -182,7 +182,7 @@ class _SheetFiller:
     # -- filling
 
     def fill(self) -> None:
-        """Match the students to their rows, and enter each grade that is not in doubt."""
+        """Match the students to their rows, and enter each grade whose match is certain."""
         students = [grade.student for grade in self._grades]
         matches = match_students(students, self._sheet.layout)
         for grade, match in zip(self._grades, matches, strict=True):
@@ -372,7 +372,9 @@ class _SheetFiller:
         """Yield possible reasons why students have no row, and the grades to enter by hand."""
         sheet = self._sheet
         has_missing_rows = bool(self._grades_without_row)
-        # Moodle numbers the participants anew for each assignment, so doubts suggest this too.
+        # A sheet for another assignment usually leaves students without a row. Moodle renumbers the
+        # participants for each assignment, so there a student's number may instead lead to somebody
+        # else's row. Such a student is not matched, but does not count as missing either.
         may_be_wrong_sheet = has_missing_rows or sheet.layout.system is System.MOODLE
         if self._grades and not self._matched_rows and may_be_wrong_sheet:
             yield (

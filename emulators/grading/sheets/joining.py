@@ -48,7 +48,7 @@ class RowMatch:
 def match_students(students: Sequence[Student], layout: SheetLayout) -> list[RowMatch]:
     """Find the rows of the sheet that belong to each student. Return the matches in order.
 
-    A match is in doubt if another student claims one of its rows too. Pass the students without a
+    A match is ambiguous if another student claims one of its rows too. Pass the students without a
     grade as well, because they may be namesakes of the others.
     """
     finder = _RowFinder(students, layout)
@@ -124,7 +124,7 @@ class _RowFinder:
         """Match a Moodle submission to the rows of a group, or else to the row of one participant.
 
         A download does not say whether its number is a group's or a participant's. So the
-        submission counts as a group's if a group has its name. That match is in doubt if several
+        submission counts as a group's if a group has its name. That match is ambiguous if several
         groups have the name, or if the number and the name also fit a participant outside the
         group.
         """

@@ -266,17 +266,20 @@ class Fairness(WaitingProperty):
 
     def on_send(self, event: AnyEvent) -> None:
         """Note that a message of this sender is in transit."""
+        # Hot path: the event and its envelope may be plain tuples, so they are read by position.
         _, _, sender, envelope = event
         self._serials_in_transit[sender].add(envelope[SERIAL])
 
     def on_receive(self, event: AnyEvent) -> None:
         """Note that a message is no longer in transit."""
+        # Hot path: the event and its envelope may be plain tuples, so they are read by position.
         _, _, _, envelope = event
         self._serials_in_transit[envelope[SENDER]].discard(envelope[SERIAL])
 
     def on_lose(self, event: AnyEvent) -> None:
         """Note that the sender has lost a message, which may have been its request."""
         self.on_receive(event)  # Like a received message, it is no longer in transit.
+        # Hot path: the event and its envelope may be plain tuples, so they are read by position.
         _, _, _, envelope = event
         self._senders_with_loss.add(envelope[SENDER])
 

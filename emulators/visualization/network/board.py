@@ -280,8 +280,8 @@ def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int])
     """Decide which of the devices' pointers are drawn as arrows.
 
     If there are only a few pointers, all are drawn. If there are many, only the pointers from or to
-    a guilty device are always drawn, and the others appear while their device acts or is selected.
-    Without any pointers, lines to a device's partners take their place.
+    a device that is blamed for a violation are always drawn. The others appear while their device
+    acts or is selected. Without any pointers, lines to a device's partners take their place.
     """
     pointers = tuple(_get_pointers(view) for view in views)
     if not any(pointers):

@@ -286,13 +286,18 @@ class _VariantDrawer:
         return tuple(full_variants + folded_variants)
 
     def _draw_variant(self, indices: Sequence[int], width: float, counts_folded: bool) -> Rows:
-        """Draw the entries at `indices`, and with `counts_folded` the number of the others."""
+        """Draw a version of the card that has the given width and only the entries at `indices`.
+
+        The other entries are "folded" away. If `counts_folded` is set, a note such as ``+3 more``
+        says how many they are. Dispensable entries are left out without being counted.
+        """
         folded_count = 0
         if counts_folded:
             shown_or_dispensable = self._dispensable_indices.union(indices)
             folded_count = len(self.kinds) - len(shown_or_dispensable)
         entries = [self._entries_by_width[width][index] for index in indices]
         rows = stack_entries(entries, folded_count, width)
+        # A flat card puts its entries side by side. The other widths keep them stacked.
         return flow_tiles(rows, width, gap=0.9) if width == FLAT_CARD else rows
 
     def draw_crowd_variants(self) -> tuple[Rows, ...]:

@@ -413,6 +413,6 @@ class NetworkPicture(DevicePicture):
 
 
 def _list_front_devices(board: Board, selected: int) -> list[int]:
-    """Return the devices to show in full: the selected one, the acting one, and guilty ones."""
+    """Return the devices to show in full: those selected, acting, or blamed for a violation."""
     distinct_devices = dict.fromkeys([selected, *board.front])
     return [device for device in distinct_devices if 0 <= device < len(board.cards)]

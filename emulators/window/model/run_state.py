@@ -48,7 +48,7 @@ class WindowRunState:
 
     @property
     def lookahead(self) -> Lookahead:
-        """The copy of the run from which its steps are described."""
+        """A copy of the run that executes slightly ahead, in order to describe its steps."""
         return self.snapshot_maker.lookahead
 
     def describe_step(self, position: int) -> Step:

@@ -1,7 +1,7 @@
 """A child process that does one job for the start window: a check, a search or a command.
 
 The student's code runs only in such processes, so it can neither crash nor block the window.
-Requests and news are exchanged through files in a temporary folder; see `checklists.job`.
+Requests and updates are exchanged through files in a temporary folder; see `checklists.job`.
 """
 
 from __future__ import annotations
@@ -101,7 +101,7 @@ class JobProcess(QObject):
         self._process.write(f"{line}\n".encode())
 
     def start_reading_news(self) -> None:
-        """Emit the job's news from now on.
+        """Emit the job's updates from now on.
 
         This also closes the standard input, so that a program which reads it does not hang.
         """
@@ -155,7 +155,7 @@ class JobProcess(QObject):
             self.news_received.emit(news)
 
     def _on_finished(self, exit_code: int, exit_status: QProcess.ExitStatus) -> None:
-        """Kill any remaining children, deliver the last output and news, and emit `ended`."""
+        """Kill any remaining children, deliver the last output and updates, and emit `ended`."""
         self._news_timer.stop()
         if sys.platform != "win32" and self.pid:
             with contextlib.suppress(OSError):  # the process group is empty already
