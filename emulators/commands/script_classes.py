@@ -218,7 +218,7 @@ def _find_defining_lecture(cls: type) -> int | None:
     file_name = Path(_get_source_file(cls)).name
     for lecture in course.valid_lectures():
         package = course.package_name(lecture.number)
-        has_own_package = "." in package  # as in "lectures.lecture42_ring"
+        has_own_package = "." in package  # not just `lectures`, which all single files share
         is_in_package = cls.__module__ == package or cls.__module__.startswith(f"{package}.")
         if (has_own_package and is_in_package) or file_name == f"{lecture.file}.py":
             return lecture.number
