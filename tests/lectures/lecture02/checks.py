@@ -141,8 +141,8 @@ def the_tables_come_to_rest(run):
         return None
     reason = "more and more tables are sent, although nothing can change anymore"
     hint = "send a table only after a change: merge_tables must return None unless a row differs"
-    if not sends:
-        return run.wrong(reason, hint=hint)
+    if not sends:  # Other messages have used up the limit, so there is no table to point at.
+        return run.wrong(reason, hint=hint, about=[])
     return run.wrong(reason, sends[-1], hint=hint, about=about.message(sends[-1]))
 
 
