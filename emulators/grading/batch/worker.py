@@ -279,7 +279,8 @@ def _run_student_code(
     thread.join(timeout)
     if thread.is_alive():
         return None
-    # Student code can reach the list and add to it, so only the entry that `call` adds last counts.
+    # Student code can reach the list, so ignore what it has added during the call. This is only a
+    # hurdle, since its finalizers run later; docs/reference/sandbox.md states the limits.
     return results[-1] if results else None
 
 
