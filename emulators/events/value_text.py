@@ -57,8 +57,8 @@ def format_message(envelope: RawEnvelope, most: int = DEFAULT_LENGTH) -> str:
     return format_value(outline_message(envelope[CLASS], envelope[FIELDS]), most)
 
 
-def format_phrase(value: Any, max_length: int = DEFAULT_LENGTH) -> str:
-    """Format a name or a role as plain words, in at most `max_length` characters.
+def format_phrase(value: Any) -> str:
+    """Format a name or a role as plain words, in at most `DEFAULT_LENGTH` characters.
 
     A string is shown without quotes, and an enum member such as `NOT_VOTED` as "not voted". Any
     other value is shown as by `format_value`.
@@ -66,5 +66,5 @@ def format_phrase(value: Any, max_length: int = DEFAULT_LENGTH) -> str:
     if isinstance(value, Enum):
         value = value.name.lower().replace("_", " ")
     if isinstance(value, str):
-        return cut_text(replace_unprintable(" ".join(str.split(value))), max_length)
-    return format_value(value, max_length)
+        return cut_text(replace_unprintable(" ".join(str.split(value))), DEFAULT_LENGTH)
+    return format_value(value)
