@@ -16,7 +16,6 @@ from emulators.runs.stepping.command_syntax import (
     COMMAND_SYNTAX,
     STEP_COMMAND,
     CommandHandlers,
-    QueuePosition,
     dispatch_command,
     split_command,
 )
@@ -80,7 +79,7 @@ def _bind_handlers(terminal: TerminalStepper) -> CommandHandlers:
         "exit": terminal.leave,
         "quit": terminal.quit,
         "queue": terminal.print_queue,
-        "pick": partial(_pick, terminal),
+        "pick": terminal.pick,
         "undo": terminal.undo,
         "redo": terminal.redo,
         "menu": terminal.print_menu,
@@ -98,13 +97,6 @@ def _bind_handlers(terminal: TerminalStepper) -> CommandHandlers:
     for keyword in ACTION_KEYWORDS:
         handlers[keyword] = partial(_act, terminal, keyword)
     return handlers
-
-
-def _pick(terminal: TerminalStepper, choice: QueuePosition | int | None) -> None:
-    if isinstance(choice, QueuePosition):
-        terminal.pick_for(choice.device, choice.position)
-    else:
-        terminal.pick(choice)
 
 
 def _act(terminal: TerminalStepper, keyword: str, argument: str = "") -> None:

@@ -16,7 +16,7 @@ from emulators.base.device_names import Names, device_name, with_names
 from emulators.base.errors import UsageError
 from emulators.bootstrap.progress import Progress
 from emulators.cli.stepping.step_printer import StepPrinter
-from emulators.cli.stepping.step_queue import list_messages_to, print_messages_in_transit
+from emulators.cli.stepping.step_queue import print_messages_in_transit
 from emulators.cli.stepping.step_why import WhyCommand
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.events.event_text import EventDescriber
@@ -26,8 +26,9 @@ from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.signal_handlers import handle_signals
 from emulators.runs.stepping.breakpoints import parse_annotation_name, parse_condition
-from emulators.runs.stepping.command_syntax import parse_message_selection
-from emulators.runs.stepping.refusals import NO_MESSAGE_IN_TRANSIT, check_device_index
+from emulators.runs.stepping.command_syntax import QueuePosition, parse_message_selection
+from emulators.runs.stepping.message_choice import find_first_message, resolve_message_choice
+from emulators.runs.stepping.refusals import check_device_index
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.typed_actions import perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
@@ -282,26 +283,16 @@ class TerminalStepper:
         print_messages_in_transit(self.stepper, device, self._read_device_names())
 
     def find_first_message(self) -> int:
-        """Return the number of the first message in transit whose destination has not ended."""
-        ports = self.stepper.emulator.ports
-        for message in self.stepper.waiting():
-            if not ports[message.envelope.destination].ended:
-                return message.serial
-        raise UsageError(NO_MESSAGE_IN_TRANSIT)
+        """Return the number of the message that `pick` takes by default."""
+        return find_first_message(self.stepper)
 
-    def pick(self, message: int | None = None) -> None:
-        """Make the message with this number the next to be received. By default, the first one."""
-        serial = self.find_first_message() if message is None else message
-        self.act("pick", serial)
+    def pick(self, message: QueuePosition | int | None = None) -> None:
+        """Make a message the next to be received. By default, it is the first one in transit."""
+        self.act("pick", resolve_message_choice(self.stepper, message))
 
     def pick_for(self, device: int, place: int) -> None:
-        """Pick a message by its `place` among those in transit to a device, counted from 0."""
-        self._check_device(device)
-        messages = list_messages_to(self.stepper, device)
-        if place >= len(messages):
-            advice = f"choose from 0 to {len(messages) - 1}" if messages else "none is in transit"
-            raise UsageError(f"there is no message {place} to device {device}; {advice}")
-        self.pick(messages[place].serial)
+        """Pick a message by its position in a device's queue. A release has offered this name."""
+        self.pick(QueuePosition(device, place))
 
     # -- acting
 

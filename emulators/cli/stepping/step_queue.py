@@ -6,15 +6,11 @@ from emulators.base.device_names import Names, device_name
 from emulators.base.time_units import seconds
 from emulators.events.text_output import byzantine_sender_note
 from emulators.events.value_text import format_message
+from emulators.runs.stepping.message_choice import list_messages_to
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 
 _MAX_LISTED_MESSAGES = 50
-
-
-def list_messages_to(stepper: Stepper, device: int) -> list[PendingMessage]:
-    """Return the messages in transit to a device, starting with those that it can receive now."""
-    return [message for message in stepper.waiting() if message.envelope.destination == device]
 
 
 def print_messages_in_transit(stepper: Stepper, device: int | None, device_names: Names) -> None:

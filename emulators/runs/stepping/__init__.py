@@ -5,6 +5,7 @@ stepper from a configuration or a recording.
 
 - `command_syntax` parses the commands that the user types, such as `goto 12`. Some of them are
   actions, such as `crash 2`, which `action_syntax` parses and `typed_actions` carries out.
+- `message_choice` finds the message that the command `pick` means.
 - `refusals` has the error messages that the user interfaces have in common.
 - `breakpoints` decides where to stop. It builds on `condition_expressions`, which compiles a
   condition, and on `condition_values`, which reads values without disturbing the run.

@@ -22,6 +22,8 @@ from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import locate_recorded_program
 from emulators.runs.run import RunConfig, in_steps, open_recording
+from emulators.runs.stepping.command_syntax import QueuePosition
+from emulators.runs.stepping.message_choice import resolve_message_choice
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.typed_actions import PerformedAction, perform_action
@@ -64,6 +66,12 @@ class RunController(RunNavigator):
         self.act("pick", serial)
         if not self.is_playing:
             self._set_goal(RunGoal(awaited_message=serial))
+
+    def pick(self, choice: QueuePosition | int | None) -> None:
+        """Carry out the typed command ``pick``, which need not name its message by number."""
+        self.rebuild_if_closed()
+        serial = resolve_message_choice(self.stepper, choice)
+        self.act_as_typed(f"pick {serial}")
 
     def act_as_typed(self, line: str) -> None:
         """Carry out an action as it is typed in the terminal, such as ``crash 2``."""

@@ -36,7 +36,7 @@ from emulators.window.model.run_controller import RunController
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.qt_helpers import signal
 
-ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver")
+ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver", "pick")
 """The requests with which the user acts on the run."""
 _STEP_REQUESTS = ("step", "back", "go_to_change", "run_to_next_round")
 """The requests that pile up while the user holds a key."""

@@ -15,12 +15,11 @@ from emulators.runs.stepping.bookmarks import Bookmark, BookmarksView
 from emulators.runs.stepping.command_syntax import (
     ACTION_KEYWORDS,
     CommandHandlers,
-    QueuePosition,
     dispatch_command,
     parse_message_selection,
     split_command,
 )
-from emulators.runs.stepping.refusals import NO_BOOKMARKS, NO_MESSAGE_IN_TRANSIT, check_device_index
+from emulators.runs.stepping.refusals import NO_BOOKMARKS, check_device_index
 from emulators.visualization.description import NOBODY
 from emulators.window.model.refusals import NOT_LOADED, STORY_IS_READ_ONLY
 from emulators.window.model.session import NO_SELECTION, Session
@@ -48,7 +47,7 @@ class TypedCommands:
             "exit": partial(session.request, "finish"),
             "quit": partial(session.view_wanted.emit, "quit"),
             "queue": self._show_queue,
-            "pick": self._pick,
+            "pick": partial(session.request, "pick"),
             "undo": session.undo,
             "redo": session.redo,
             "menu": partial(self._show_device, "menu"),
@@ -135,23 +134,6 @@ class TypedCommands:
         self._check_device(device)
         messages = self._require_snapshot().waiting
         return [message.serial for message in messages if message.destination == device]
-
-    def _pick(self, choice: QueuePosition | int | None) -> None:
-        self._session.request("act_as_typed", f"pick {self._find_serial(choice)}")
-
-    def _find_serial(self, choice: QueuePosition | int | None) -> int:
-        """Return the number of the message that the user has named, or else of the first one."""
-        if isinstance(choice, int):
-            return choice
-        if choice is None:
-            messages = self._require_snapshot().waiting
-            if not messages:
-                raise UsageError(NO_MESSAGE_IN_TRANSIT)
-            return messages[0].serial
-        serials = self._list_serials_to(choice.device)
-        if choice.position >= len(serials):
-            raise UsageError(f"there is no message {choice.position} to device {choice.device}")
-        return serials[choice.position]
 
     # -- bookmarks and files
 

@@ -7,6 +7,19 @@ from emulators.window.model.typed_commands import TypedCommands
 from emulators.window.views.dialogs import create_command_dialog
 from tests.framework.window.walking import Heard, settled
 
+FIRST_RECEIVER_ENDS = """
+from emulators.api.students import Device, MessageStub
+
+class Talker(Device):
+    def run(self):
+        if self.index == 0:
+            self.medium.wait_for_next_round()
+            self.medium.send(MessageStub(0, 1))
+            self.medium.send(MessageStub(0, 2))
+        elif self.index == 2:
+            self.medium.wait_for_message()
+"""
+
 
 def typed(session, *lines):
     """Carry out some lines, and return the errors."""
@@ -39,6 +52,12 @@ def test_a_command_moves_as_in_the_terminal(begin, lines, position):
     assert session.snapshot.position == position
 
 
+def test_pick_passes_over_a_message_whose_destination_has_ended(begin):
+    session = begin(FIRST_RECEIVER_ENDS)
+    assert typed(session, "goto 2", "pick") == []
+    assert [event.device for event in session.events if event.kind == "pick"] == [2]
+
+
 def test_bookmarks_are_typed(begin):
     session = begin()
     assert typed(session, "bookmark Who wins?", "answer Nobody", "goto 1", "bookmark") == []
@@ -58,6 +77,8 @@ def test_bookmarks_are_typed(begin):
         ("state 3", "there is no device 3"),
         ("only Helo", "Hello"),
         ("pick", "no message is in transit"),
+        ("pick 1 0", "there is no message 0 to device 1; none is in transit"),
+        ("pick 3 0", "there is no device 3"),
         ("answer Nobody", "step 0 has no bookmark"),
     ],
 )
