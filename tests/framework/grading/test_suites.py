@@ -29,6 +29,7 @@ from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.run import EXERCISES
 from ex9data.unpack import ensure_books
 from tests.framework.grading.suites import Outcome, judging, told
+from tests.lectures.lecture02.checks import the_tables_come_to_rest
 from tests.lectures.lecture02.runs import build_runs as lecture2_runs
 from tests.windows_lacks import need_rust
 
@@ -116,6 +117,25 @@ def test_tables_that_flood_the_network_are_judged_in_few_and_short_runs(tmp_path
         )
     right, flooding = ((len(runs), runs.configs[0].max_messages) for runs in made)
     assert (right, flooding) == ((10, 4_000), (4, 1_000))
+
+
+FLOOD_WITHOUT_TABLES = """
+from emulators.api.students import Device, MessageStub
+from exercises.exercise2 import RipMessage
+
+class RipCommunication(Device):
+    def run(self):
+        while True:
+            self.medium.send(MessageStub(self.index, 1 - self.index))
+            self.medium.wait_for_message()
+"""
+
+
+def test_a_flood_of_other_messages_is_not_blamed_on_tables(tmp_path):
+    (tmp_path / "exercise2.py").write_text(FLOOD_WITHOUT_TABLES, encoding="utf-8")
+    submission = Submission(2, tmp_path, algorithm="RipCommunication")
+    run = submission.runs(devices=(2,), limits=Limits(messages=50)).first_run()
+    assert "no device has sent a table" in the_tables_come_to_rest(run).reason
 
 
 def test_routers_that_never_stop_leave_no_check_open_for_which_a_flood_would_be_redone():

@@ -139,10 +139,14 @@ def the_tables_come_to_rest(run):
     has_hit_message_limit = "messages" in run.ended  # `ended` says in words why the run stopped.
     if not has_hit_message_limit and backlog < FLOOD_BACKLOG * run.config.devices:
         return None
+    if not sends:
+        return run.wrong(
+            "the run reaches its limit of messages, although no device has sent a table",
+            hint="send tables in a RipMessage, and look for a loop that sends other messages",
+            about=[],
+        )
     reason = "more and more tables are sent, although nothing can change anymore"
     hint = "send a table only after a change: merge_tables must return None unless a row differs"
-    if not sends:  # Other messages have used up the limit, so there is no table to point at.
-        return run.wrong(reason, hint=hint, about=[])
     return run.wrong(reason, sends[-1], hint=hint, about=about.message(sends[-1]))
 
 
