@@ -23,10 +23,11 @@ from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler
 
 DEVICES = 100
-TIMED_MESSAGES = 100_000
+TIMED_MESSAGES = 10_000
 SHORT_RUN_MESSAGES = 50_000
 LONG_RUN_MESSAGES = 500_000
-TURNS = 5
+TURNS = 50
+"""With many short turns, each side gets some turn during which the machine is undisturbed."""
 
 
 def run_unrecorded(network_type: str, messages: int, *, has_trace: bool = False) -> int:
@@ -105,7 +106,7 @@ def report_memory(path: Path) -> float:
         rows.append([network_type, f"{short_run:.1f}", f"{long_run:.1f}", f"{growth:+.1f}"])
     lengths = [f"{SHORT_RUN_MESSAGES:,} messages", f"{LONG_RUN_MESSAGES:,} messages"]
     print_table("Peak memory of a recorded run, in MB", ["network", *lengths, "growth"], rows)
-    return max(growths)
+    return max(0.0, *growths)
 
 
 def main() -> None:
