@@ -156,7 +156,8 @@ class Submission(StudentProgram):
           random numbers of the run, for example to choose what the devices propose.
         - `judged_apart`: the name of a function in the exercise file whose exceptions do not count,
           because a property checks the same thing more precisely.
-        - `adversary`: a subclass of `Adversary`. Each run gets a new instance.
+        - `adversary`: a subclass of `Adversary`, or a function without arguments that returns an
+          adversary. Each run gets a new instance.
         - `story`: a function that directs each run through a `Stage`. A run cannot have both a
           story and an adversary.
         - `mix`: the corner cases of all runs, as in `("equal_values",)`, or `()` for none. By

@@ -7,13 +7,16 @@ and describes them in words. The class is called `Mark` because stored stories c
 To add a kind of annotation:
 
 1. Add a row to `_KINDS`, at the end of this module. The row decides how the kind is parsed, and
-   what the terminal, headlines, stress reports and measures make of it.
+   what the terminal, headlines, stress reports and measures make of it. Measures are integers.
+   Choose the name with care: a key that resembles it is rejected as a misspelling from then on.
 2. Draw it in `draw_annotation_value`, in network/annotation_tiles.py. Without a branch there, only
    its `Mark.text` is drawn. The HTML player receives finished shapes, and needs no change.
-3. If it is more than text, fit it into the lecture view's table: `draw_column_value` and
-   `draw_note` in network/table_rows.py, and `_measure_annotation` in network/table_survey.py.
-4. Describe it in the docstring of `Device.appearance`, which becomes the manual. If it uses
-   `Mark.numbers`, say what they mean in description.py.
+3. If it is a line of text, list it in `_choose_table_height` in network/row_table.py. Otherwise,
+   fit it into the lecture view's table: `draw_column_value` and `draw_note` in
+   network/table_rows.py, and `_measure_annotation` in network/table_survey.py. It then also needs
+   a description in words, in `_describe_annotation` in network/cards.py.
+4. Describe it in the docstring of `Device.appearance`, and run ``python3 docs`` to update the
+   manual. If it uses `Mark.numbers`, say what they mean in description.py.
 5. In tests/framework/visualization/, add it to `_all_marks` in networks.py, and to `OUTPUTS` in
    test_annotation_kinds.py. That test fails until the kind appears in every output.
 """

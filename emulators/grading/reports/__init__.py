@@ -21,7 +21,9 @@ These texts appear in reports, but come from elsewhere:
 - The sentence of a case and its hint are in the lecture's suite, ``tests/lectures/``.
 - What has happened in a failed case is worded by the check that failed: a property in
   ``lectures/``, or the suite. `emulators.grading.failures` and `emulators.grading.verdicts` word
-  the failures that any case can have, such as an exception.
+  the failures that any case can have, such as an exception. "A guarantee is broken too" is in
+  ``verdicts/single_case.py``, and the comparison with passed runs in ``failures/closeness.py``.
+- "Step through it" is in `emulators.runs.replay_hint`.
 - The steps that lead to a failure are from `emulators.explanation`, whose docstring lists where
   each part is worded. "Step by step, in …" is in ``explanation/answer.py``. "starts", "continues",
   "a timer of … fires" and "receives 3 messages together" are in `describe_cause` in
