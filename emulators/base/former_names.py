@@ -992,6 +992,10 @@ RENAMED = {
         "OF_COURSE": "COURSE_BUG_HINT",
         "result_of": "build_case_result",
     },
+    "checklists.results": {
+        "CaseNews": "CaseUpdate",
+        "ProgressNews": "ProgressUpdate",
+    },
     "checklists.verdicts": {
         "Ending": "CommandSummary",
         "not_written": "build_missing_class_verdict",
@@ -4036,7 +4040,7 @@ RENAMED = {
         "LastLine": "LineTracker",
     },
     "website.messages": {
-        "Tell": "NewsCallback",
+        "Tell": "UpdateCallback",
     },
     "website.requests": {
         "as_json": "encode_message",

@@ -15,7 +15,7 @@ from emulators.base.errors import UsageError
 from emulators.base.outcomes import GOOD
 from emulators.base.phrases import listed
 from emulators.checklists.case_results import build_case_result
-from emulators.checklists.results import CaseNews, CaseResult, Located, Place, Verdict
+from emulators.checklists.results import CaseResult, CaseUpdate, Located, Place, Verdict
 from emulators.checklists.verdicts import build_error_verdict
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
@@ -31,7 +31,7 @@ from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.program import load
 from emulators.stand_ins.output_capture import capture_output
 
-CaseCallback = Callable[[CaseNews], object]
+CaseCallback = Callable[[CaseUpdate], object]
 """A function that is called when a case starts, and again when it has a result."""
 
 _SKIPPED_TEXT = "Not checked: this tests given code that you have left unchanged or removed."
@@ -75,7 +75,7 @@ class Checklist:
         for case in cases:
             if case.name not in results:  # the grader has skipped it, as the `grade` command does
                 results[case.name] = CaseResult("passed", happened=_SKIPPED_TEXT)
-                notify(CaseNews(case.name, results[case.name]))
+                notify(CaseUpdate(case.name, results[case.name]))
         return results
 
     def locate(self, case_name: str, suspect_lines: Sequence[int]) -> Located:
@@ -140,7 +140,7 @@ class Checklist:
             return
         if self._is_blocked(case) or not self._has_untested_prerequisite(case):
             return
-        notify(CaseNews(case.name))  # no result yet: the case is starting
+        notify(CaseUpdate(case.name))  # no result yet: the case is starting
         verdict = self._grader.grade_ahead(case)
         if verdict.outcome in (Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
             self._report(verdict, notify)
@@ -176,7 +176,7 @@ class Checklist:
             if self._grader.known_verdicts[name].blocks(case):
                 break
         if not self._grader.is_tested(case) and not self._is_blocked(case):
-            notify(CaseNews(case.name))  # no result yet: the case is starting
+            notify(CaseUpdate(case.name))  # no result yet: the case is starting
         verdict = self._grader.grade(case)
         results[case.name] = self._report(verdict, notify)
 
@@ -189,11 +189,11 @@ class Checklist:
         elif result.state == "failed" and verdict.evidence:
             if name not in self._explained_failures:
                 # Explaining repeats the run, which takes time, so report the plain failure first.
-                notify(CaseNews(name, result))
+                notify(CaseUpdate(name, result))
                 explained_result = self.explain_failure(verdict.case, result, verdict.evidence)
                 self._explained_failures[name] = explained_result
             result = self._explained_failures[name]
-        notify(CaseNews(name, result))
+        notify(CaseUpdate(name, result))
         return result
 
 

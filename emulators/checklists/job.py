@@ -1,8 +1,8 @@
 """The channel between the start window and a process that works for it.
 
 A job is a folder. The window writes an order into one file, and the worker process appends updates
-(`News`) to another, one JSON object per line. Files are used rather than the process's output, so
-that nothing that a student's program prints can be mistaken for an update.
+(`JobUpdate`) to another, one JSON object per line. Files are used rather than the process's output,
+so that nothing that a student's program prints can be mistaken for an update.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from msgspec import Struct
 
 from emulators.bootstrap.file_locations import JOB_VARIABLE
 from emulators.bootstrap.progress import current_progress
-from emulators.checklists.results import CaseNews, Located, ProgressNews, Verdict
+from emulators.checklists.results import CaseUpdate, Located, ProgressUpdate, Verdict
 from emulators.explanation.answer import Why
 from emulators.simulation.memory import load_psutil
 
@@ -72,7 +72,7 @@ class Finished(Struct, tag_field="kind", tag="finished"):
     """Reports that the worker is exiting normally, and was not ended by a student's program."""
 
 
-News = CaseNews | ProgressNews | Explanation | Concluded | PassedAhead | Located | Finished
+JobUpdate = CaseUpdate | ProgressUpdate | Explanation | Concluded | PassedAhead | Located | Finished
 
 
 class Job:
@@ -81,7 +81,7 @@ class Job:
     def __init__(self, folder: str) -> None:
         self.folder = Path(folder)
         self._order_file = self.folder / "order.json"
-        self._news_file = self.folder / "news"
+        self._updates_file = self.folder / "updates"
         self._write_lock = threading.Lock()
         self._read_offset = 0
 
@@ -94,10 +94,10 @@ class Job:
         order = Order(os.getpid(), options, step, is_outdated)
         self._order_file.write_bytes(msgspec.json.encode(order))
 
-    def read_news(self) -> list[News]:
+    def read_updates(self) -> list[JobUpdate]:
         """Return the updates that the worker has sent since the last call."""
         try:
-            with self._news_file.open("rb") as file:
+            with self._updates_file.open("rb") as file:
                 file.seek(self._read_offset)
                 content = file.read()
         except OSError:
@@ -105,11 +105,11 @@ class Job:
         # The worker may be in the middle of a line, which is then left for the next call.
         *lines, unfinished_line = content.split(b"\n")
         self._read_offset += len(content) - len(unfinished_line)
-        news = []
+        updates = []
         for line in lines:
             with contextlib.suppress(msgspec.MsgspecError):  # a full disk can garble a line
-                news.append(msgspec.json.decode(line, type=News))
-        return news
+                updates.append(msgspec.json.decode(line, type=JobUpdate))
+        return updates
 
     # -- the worker's side
 
@@ -134,11 +134,11 @@ class Job:
         watcher.start()
         return order
 
-    def send(self, news: News) -> None:
+    def send(self, update: JobUpdate) -> None:
         """Append an update to the file that the window reads. A failure to write is ignored."""
-        serializable_news = _escape_surrogates(msgspec.to_builtins(news))
-        line = msgspec.json.encode(serializable_news)
-        with self._write_lock, contextlib.suppress(OSError), self._news_file.open("ab") as file:
+        serializable_update = _escape_surrogates(msgspec.to_builtins(update))
+        line = msgspec.json.encode(serializable_update)
+        with self._write_lock, contextlib.suppress(OSError), self._updates_file.open("ab") as file:
             file.write(line + b"\n")
 
     def _watch_window(self, window_pid: int, reports_progress: bool) -> None:
@@ -153,7 +153,7 @@ class Job:
             if progress is not None:
                 text = progress.describe()
                 if text != previous_text:
-                    self.send(ProgressNews(text, progress.fraction_done))
+                    self.send(ProgressUpdate(text, progress.fraction_done))
                     previous_text = text
             time.sleep(_POLL_SECONDS)
         _exit_with_children()

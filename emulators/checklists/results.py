@@ -70,14 +70,14 @@ class Located(Struct, tag_field="kind", tag="located"):
     listing: str = ""
 
 
-class CaseNews(Struct, tag_field="kind", tag="case"):
+class CaseUpdate(Struct, tag_field="kind", tag="case"):
     """Reports that the case `name` has a result. Without a `result`, the case has just started."""
 
     name: str
     result: CaseResult | None = None
 
 
-class ProgressNews(Struct, tag_field="kind", tag="progress"):
+class ProgressUpdate(Struct, tag_field="kind", tag="progress"):
     """Reports a job's progress. `share` is the fraction that is done, or None if unknown."""
 
     text: str

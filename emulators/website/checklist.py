@@ -25,11 +25,11 @@ from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
 from emulators.website.failed_runs import attach_failed_run, collect_evidence
-from emulators.website.messages import Check, Locate, NewsCallback, Outcome
+from emulators.website.messages import Check, Locate, Outcome, UpdateCallback
 from emulators.website.sample_runs import SampleRuns
 
 
-def check_cases(request: Check, tell: NewsCallback) -> Outcome:
+def check_cases(request: Check, tell: UpdateCallback) -> Outcome:
     """Test the requested cases and those that they need. `tell` gets updates on each case."""
     try:
         checklist = _get_checklist(request.lecture)
@@ -99,7 +99,7 @@ class _SiteChecklist(Checklist):
         traced_evidence = replace(evidence, why=why, trace=None)  # so that it is not traced again
         return attach_failed_run(result, traced_evidence, self.submission.file)
 
-    def check_and_summarize(self, cases: Sequence[Case], tell: NewsCallback) -> Outcome:
+    def check_and_summarize(self, cases: Sequence[Case], tell: UpdateCallback) -> Outcome:
         """Test some cases, pass each case's result to `tell`, and return the overall outcome.
 
         If the program does not load, the outcome is that error. If all cases pass, it has a verdict

@@ -35,13 +35,13 @@ from emulators.runs.verdict import verdict_of
 from emulators.website.handles import MAX_SHOWN_EVENTS, make_handle, make_live_handle
 from emulators.website.messages import (
     Command,
-    CommandNews,
-    NewsCallback,
+    CommandUpdate,
     Options,
     Outcome,
     Row,
     Table,
-    ignore_news,
+    UpdateCallback,
+    ignore_update,
 )
 from emulators.website.site_host import SiteHost
 from emulators.website.site_page import render_site_page
@@ -51,7 +51,7 @@ _MAX_EVENTS_OF_PLAIN_RUN = 2_000
 _INTERRUPTED_STATUS = 130
 
 
-def run_command(request: Command | Options, tell: NewsCallback = ignore_news) -> Outcome:
+def run_command(request: Command | Options, tell: UpdateCallback = ignore_update) -> Outcome:
     """Run a command, which prints its usual output. Return its verdict, its run and its table."""
     with tempfile.TemporaryDirectory() as folder:
         host = SiteHost(Path(folder), tell)
@@ -72,7 +72,9 @@ def run_command(request: Command | Options, tell: NewsCallback = ignore_news) ->
     return Outcome(build_verdict(ending, result.score), run, _convert_table(result))
 
 
-def _perform(request: Command | Options, host: SiteHost, tell: NewsCallback) -> CommandResult | int:
+def _perform(
+    request: Command | Options, host: SiteHost, tell: UpdateCallback
+) -> CommandResult | int:
     """Run a command, and return its result, or only its exit status if it has none."""
     try:
         if isinstance(request, Command):
@@ -88,7 +90,7 @@ def _perform(request: Command | Options, host: SiteHost, tell: NewsCallback) -> 
 
 
 def _perform_with_options(
-    request: Options, host: SiteHost, tell: NewsCallback
+    request: Options, host: SiteHost, tell: UpdateCallback
 ) -> CommandResult | int:
     """Run a command with the options of a form. First tell the page how that would be typed."""
     request_class = _import_request_class(request.command)
@@ -96,7 +98,7 @@ def _perform_with_options(
     options = request.options | {"named": tuple(request.options)}
     command_request = request_class(**options)
     flags = ["--live"] if request.live else []
-    tell(CommandNews([*command_request.to_arguments(), *flags]))
+    tell(CommandUpdate([*command_request.to_arguments(), *flags]))
     return dispatch_command([command_request.command, *flags], host, command_request.to_json())
 
 

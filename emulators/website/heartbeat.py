@@ -14,7 +14,7 @@ from emulators.base.errors import Unresponsive
 from emulators.base.outcomes import BAD
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.bootstrap.progress import current_progress
-from emulators.checklists.results import Place, ProgressNews, Verdict
+from emulators.checklists.results import Place, ProgressUpdate, Verdict
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.simulation import watchdog
@@ -34,9 +34,11 @@ class Heartbeat:
     """
 
     def __init__(
-        self, tell: Callable[[ProgressNews | IfStopped | Ended], object], beat: Callable[[], object]
+        self,
+        tell: Callable[[ProgressUpdate | IfStopped | Ended], object],
+        beat: Callable[[], object],
     ) -> None:
-        self._send_news = tell
+        self._send_update = tell
         self._on_beat = beat
         self._log = sys.stdout
         self._has_shown_output = False
@@ -48,7 +50,7 @@ class Heartbeat:
         self._on_beat()
         progress = current_progress()
         if progress is not None:
-            self._send_news(ProgressNews(progress.describe(), progress.fraction_done))
+            self._send_update(ProgressUpdate(progress.describe(), progress.fraction_done))
         try:
             stalled_seconds = watchdog.check_from_this_thread()
         except Unresponsive:
@@ -72,7 +74,7 @@ class Heartbeat:
         if location is not None:
             text = f"The loop in {_format_line(location)} does not end and cannot be interrupted"
             place = Place(location.file, location.line)
-            self._send_news(Ended(Verdict(text, BAD, ENDLESS_LOOP_HINT, place)))
+            self._send_update(Ended(Verdict(text, BAD, ENDLESS_LOOP_HINT, place)))
 
     def _report_loop(self, location: SourceLocation | None) -> None:
         """Tell the page at which line the program is stuck, or with None that it no longer is."""
@@ -83,7 +85,7 @@ class Heartbeat:
         if previous_location is None:
             self._show_pending_output()
         verdict = None if location is None else _build_stop_verdict(location)
-        self._send_news(IfStopped(verdict))
+        self._send_update(IfStopped(verdict))
 
     def _show_pending_output(self) -> None:
         """Print the output that a stuck run is holding back, since it may never get to do so."""

@@ -26,7 +26,7 @@ from emulators.scenarios.actions import LINK_BASE, Action
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import EventRow
 from emulators.website.handles import HandleEdit, RunHandle, ShownAction
-from emulators.website.messages import Act, Judged, NewsCallback, Outcome, ignore_news
+from emulators.website.messages import Act, Judged, Outcome, UpdateCallback, ignore_update
 from emulators.website.run_with_actions import RunWithActions
 
 _VERB_BY_MESSAGE_ACTION = {
@@ -48,7 +48,7 @@ _SENTENCE_BY_ACTION = {
 }
 
 
-def act_in_run(request: Act, tell: NewsCallback = ignore_news) -> Outcome:
+def act_in_run(request: Act, tell: UpdateCallback = ignore_update) -> Outcome:
     """Repeat a run up to a step, carry out an action there, and let the run go on.
 
     If the action is not possible, the outcome has a verdict that says why, and no run.
@@ -73,7 +73,7 @@ def _decode_handle(text: str) -> RunHandle:
         raise UsageError("this run can only be watched") from None
 
 
-def open_live_run(handle: RunHandle, tell: NewsCallback) -> Outcome:
+def open_live_run(handle: RunHandle, tell: UpdateCallback) -> Outcome:
     """Return a new live run, which opens after its set-up. Raises `UsageError`."""
     with Progress("Running"):
         with _open_stepper(handle.build_config(), step=0) as stepper:
@@ -83,7 +83,7 @@ def open_live_run(handle: RunHandle, tell: NewsCallback) -> Outcome:
         return _build_outcome(run, opening_step, notes=[], tell=tell)
 
 
-def _execute(handle: RunHandle, step: int, line: str, tell: NewsCallback) -> Outcome:
+def _execute(handle: RunHandle, step: int, line: str, tell: UpdateCallback) -> Outcome:
     """Carry out a line at a step, and return the run that results. Raises `UsageError`."""
     handle.steps = None  # A live run may now go on beyond its previous page.
     if line == "undo":
@@ -108,7 +108,7 @@ def _open_stepper(config: RunConfig, step: int) -> Iterator[Stepper]:
             yield stepper
 
 
-def _show_step(handle: RunHandle, step: int, note: str, tell: NewsCallback) -> Outcome:
+def _show_step(handle: RunHandle, step: int, note: str, tell: UpdateCallback) -> Outcome:
     """Return the run of a handle, opened at a step or at its end, with a note in its verdict."""
     with _open_stepper(handle.build_config(), step) as stepper:
         opening_step = stepper.position
@@ -116,7 +116,7 @@ def _show_step(handle: RunHandle, step: int, note: str, tell: NewsCallback) -> O
     return _build_outcome(run, opening_step, [note], tell)
 
 
-def _apply_action(handle: RunHandle, step: int, line: str, tell: NewsCallback) -> Outcome:
+def _apply_action(handle: RunHandle, step: int, line: str, tell: UpdateCallback) -> Outcome:
     """Carry out a typed action at a step, and return the run that results.
 
     The action replaces all actions that are shown at later steps. The change is added to the
@@ -163,7 +163,7 @@ def _adopt_actions(handle: RunHandle, actions: Sequence[Action]) -> None:
 
 
 def _build_outcome(
-    run: RunWithActions, opening_step: int, notes: Sequence[str], tell: NewsCallback
+    run: RunWithActions, opening_step: int, notes: Sequence[str], tell: UpdateCallback
 ) -> Outcome:
     """Return the page and the verdict of a run. The verdict begins with the non-empty `notes`."""
     verdict = build_verdict(run.ending, run.score)

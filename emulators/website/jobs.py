@@ -36,13 +36,13 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     the page while the job runs. All of these are JSON.
     """
 
-    def send_news(news: object) -> None:
-        tell(encode_message(news))
+    def send_update(update: object) -> None:
+        tell(encode_message(update))
 
     try:
         student_files = msgspec.json.decode(files, type=dict[str, str])
         install_files(student_files)
-        return encode_message(_run_watched(request, student_files, send_news))
+        return encode_message(_run_watched(request, student_files, send_update))
     except MemoryError:
         text = "The browser does not have enough memory for this"
         verdict = Verdict(text, BAD, hint="try a smaller run")
@@ -55,24 +55,24 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
 
 
 def _run_watched(
-    request: str, student_paths: Iterable[str], send_news: Callable[[object], object]
+    request: str, student_paths: Iterable[str], send_update: Callable[[object], object]
 ) -> Outcome:
     """Answer a request, and watch the student's program for loops, imports and breakpoints."""
     import_tracker = ImportTracker()
-    line_tracker = LineTracker(student_paths, send_news)
+    line_tracker = LineTracker(student_paths, send_update)
     breakpoint_hook = BreakpointHook()
     loader.on_import = import_tracker.add
     loader.on_load = line_tracker.add
     sys.breakpointhook = breakpoint_hook
     try:
         with _replace_standard_streams(), line_tracker.watching():
-            heartbeat = Heartbeat(send_news, line_tracker.renew)  # It keeps the new `sys.stdout`.
+            heartbeat = Heartbeat(send_update, line_tracker.renew)  # It keeps the new `sys.stdout`.
             # With the strict watchdog, the student does not wait twice for the same endless loop.
             with strict_watchdog(), handle_signals({HEARTBEAT: heartbeat}):
-                outcome = dispatch_request(request, send_news)
+                outcome = dispatch_request(request, send_update)
     finally:
         if import_tracker.may_have_changed:
-            send_news(Tainted())
+            send_update(Tainted())
     if breakpoint_hook.note and outcome.verdict is not None:
         outcome.verdict.hint = to_sentences(outcome.verdict.hint, breakpoint_hook.note)
     return outcome

@@ -26,7 +26,7 @@ class LineTracker:
 
     def __init__(self, files: Iterable[str], tell: Callable[[Seen], object]) -> None:
         self._path_by_real_path = {os.path.realpath(path): path for path in files}
-        self._send_news = tell
+        self._send_update = tell
         self._code_by_id: dict[int, CodeType] = {}
 
     @contextmanager
@@ -66,5 +66,5 @@ class LineTracker:
     def _on_line(self, code: CodeType, line: int) -> object:
         """Report a line, and ask `sys.monitoring` not to call again for it."""
         path = self._path_by_real_path[code.co_filename]
-        self._send_news(Seen(Place(path, line)))
+        self._send_update(Seen(Place(path, line)))
         return _monitoring.DISABLE

@@ -11,7 +11,7 @@ from typing import Any, Literal
 
 from msgspec import Struct
 
-from emulators.checklists.results import CaseNews, Located, Place, Run, Verdict
+from emulators.checklists.results import CaseUpdate, Located, Place, Run, Verdict
 from emulators.explanation.answer import Why
 
 # -- requests
@@ -80,7 +80,7 @@ Request = Command | Options | Check | Locate | Act | Ask
 # -- updates
 
 
-class CommandNews(Struct, tag_field="kind", tag="command"):
+class CommandUpdate(Struct, tag_field="kind", tag="command"):
     """Reports that a command has started, with the words that one would type for it."""
 
     words: list[str]
@@ -114,12 +114,12 @@ class Ended(Struct, tag_field="kind", tag="ended"):
     verdict: Verdict
 
 
-NewsCallback = Callable[[CaseNews | CommandNews | Judged], object]
+UpdateCallback = Callable[[CaseUpdate | CommandUpdate | Judged], object]
 """Sends an update from the handler of a request to the page."""
 
 
-def ignore_news(news: object) -> None:
-    """Do nothing. This is the `NewsCallback` for a caller that only wants the outcome."""
+def ignore_update(update: object) -> None:
+    """Do nothing. This is the `UpdateCallback` for a caller that only wants the outcome."""
 
 
 # -- outcomes

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import msgspec
 
-from emulators.website.messages import Act, Ask, Check, Locate, NewsCallback, Outcome, Request
+from emulators.website.messages import Act, Ask, Check, Locate, Outcome, Request, UpdateCallback
 
 
 def answer(request: str, tell: Callable[[str], object]) -> str:
@@ -14,7 +14,7 @@ def answer(request: str, tell: Callable[[str], object]) -> str:
 
     `tell` gets updates in the meantime. The request, the updates and the outcome are all JSON.
     """
-    outcome = dispatch_request(request, lambda news: tell(encode_message(news)))
+    outcome = dispatch_request(request, lambda update: tell(encode_message(update)))
     return encode_message(outcome)
 
 
@@ -23,7 +23,7 @@ def encode_message(message: object) -> str:
     return msgspec.json.encode(message).decode()
 
 
-def dispatch_request(asked: str, tell: NewsCallback) -> Outcome:
+def dispatch_request(asked: str, tell: UpdateCallback) -> Outcome:
     """Decode the JSON request `asked`, and return what its handler answers.
 
     Each handler is imported only when it is needed, because imports are slow in a browser.

@@ -12,7 +12,7 @@ from emulators.commands.result import CommandResult
 from emulators.commands.run_request import RunRequest
 from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.schedule import SIMULATED_TYPES
-from emulators.website.messages import Judged, NewsCallback, ignore_news
+from emulators.website.messages import Judged, UpdateCallback, ignore_update
 
 _USE_EDITOR = "on this site, you write in the editor and save your program from the File menu"
 _USE_SIMULATION = "on this site, the devices are simulated with --type sync or async"
@@ -67,9 +67,9 @@ class SiteHost(Host):
     """The real seconds that a search takes, unless the student gives another budget."""
     is_confined = True
 
-    def __init__(self, folder: Path, tell: NewsCallback = ignore_news) -> None:
+    def __init__(self, folder: Path, tell: UpdateCallback = ignore_update) -> None:
         super().__init__()
-        self._send_news = tell
+        self._send_update = tell
         self.scratch = folder / "run.jsonl"
         self.options = argparse.Namespace()
         """The options of the command, once they have been parsed."""
@@ -97,7 +97,7 @@ class SiteHost(Host):
         """Send the page the verdict on a failed run early, so that Stop loses only its picture."""
         if result.failed:
             verdict = build_verdict(summarize_command(result))
-            self._send_news(Judged(verdict))
+            self._send_update(Judged(verdict))
 
     def takes_live_run(self, request: RunRequest) -> bool:
         """Keep the request of a live run, and return True, because the site plays it itself."""

@@ -13,10 +13,10 @@ from pathlib import Path
 from PyQt6.QtCore import QObject, QTimer
 
 from emulators.base.outcomes import BAD
-from emulators.checklists.job import Concluded, Explanation, News, PassedAhead
+from emulators.checklists.job import Concluded, Explanation, JobUpdate, PassedAhead
 from emulators.checklists.lecture_version import compute_lecture_digest
 from emulators.checklists.program_version import ProgramVersion
-from emulators.checklists.results import CaseNews, CaseResult, Place, Verdict
+from emulators.checklists.results import CaseResult, CaseUpdate, Place, Verdict
 from emulators.course.catalog import current_course
 from emulators.window.start.job_process import (
     EXIT_NOT_STARTED,
@@ -93,7 +93,7 @@ class Checker(QObject):
         self._stderr = ""
         self._origin = ResultOrigin(work.program, work.version, process.folder, work.digest)
 
-        process.news_received.connect(self._on_news)
+        process.update_received.connect(self._on_job_update)
         process.output_received.connect(self._on_output)
         process.ended.connect(self._on_ended)
         process.job.write_order(
@@ -105,7 +105,7 @@ class Checker(QObject):
             }
         )
         process.write_line("")  # an empty line tells the spare process to begin its job
-        process.start_reading_news()
+        process.start_reading_updates()
         self.prepare(work)
         if not process.is_running:
             self._on_ended(EXIT_NOT_STARTED)
@@ -164,23 +164,23 @@ class Checker(QObject):
 
     # -- reports from the running check
 
-    def _on_news(self, news: News) -> None:
+    def _on_job_update(self, update: JobUpdate) -> None:
         work = self.work
         assert work is not None
         if ProgramVersion.read(work.file) != self._origin.version:
             # The program was saved during the check, so the result could be of either version.
             self._end_check()
-        elif isinstance(news, CaseNews):
-            if news.result is None:
-                self._on_case_started(news.name)
+        elif isinstance(update, CaseUpdate):
+            if update.result is None:
+                self._on_case_started(update.name)
             else:
-                self._on_case_finished(work, news.name, news.result)
-        elif isinstance(news, PassedAhead):
-            self.provisional_passes.add(news.name)
-        elif isinstance(news, Explanation):
-            work.explanations[news.case] = news
-        elif isinstance(news, Concluded):
-            work.problem = news.verdict
+                self._on_case_finished(work, update.name, update.result)
+        elif isinstance(update, PassedAhead):
+            self.provisional_passes.add(update.name)
+        elif isinstance(update, Explanation):
+            work.explanations[update.case] = update
+        elif isinstance(update, Concluded):
+            work.problem = update.verdict
         self.changed.emit()
 
     def _on_case_started(self, name: str) -> None:

@@ -29,7 +29,7 @@ EXIT_CRASHED = -1
 _REGULAR_EXIT_CODES = (EXIT_SUCCESS, EXIT_FAILURE, EXIT_NOT_STARTED)
 SUDDEN_EXIT_HINT = "Look for a C library, or for a call that takes very long or uses up all memory."
 
-_NEWS_POLL_MS = 15
+_POLL_INTERVAL_MS = 15
 _STOP_TIMEOUT_MS = 1500
 """How long a process that is asked to stop has to report how far it got, before it is killed."""
 _CLEANUP_SECONDS = 0.5
@@ -43,7 +43,7 @@ class JobFolder(QTemporaryDir):
 class JobProcess(QObject):
     """A Python process that works on `job`, together with all the processes that it starts."""
 
-    news_received = signal(object)
+    update_received = signal(object)
     output_received = signal(str, bool)
     """Emitted with a piece of text, and whether it was written to standard error."""
     ended = signal(int)
@@ -60,8 +60,8 @@ class JobProcess(QObject):
         decoder_class = codecs.getincrementaldecoder("utf-8")
         self._stdout_decoder = decoder_class(errors="replace")
         self._stderr_decoder = decoder_class(errors="replace")
-        self._news_timer = QTimer(self)
-        self._news_timer.timeout.connect(self._read_news)
+        self._poll_timer = QTimer(self)
+        self._poll_timer.timeout.connect(self._read_updates)
         self._kill_timer = QTimer(self)
         self._kill_timer.setSingleShot(True)
         self._kill_timer.timeout.connect(self._kill_process_tree)
@@ -100,14 +100,14 @@ class JobProcess(QObject):
         """Send a line to the standard input of the process."""
         self._process.write(f"{line}\n".encode())
 
-    def start_reading_news(self) -> None:
+    def start_reading_updates(self) -> None:
         """Emit the job's updates from now on.
 
         This also closes the standard input, so that a program which reads it does not hang.
         """
         self._process.closeWriteChannel()
         if self.is_running:
-            self._news_timer.start(_NEWS_POLL_MS)
+            self._poll_timer.start(_POLL_INTERVAL_MS)
 
     @property
     def is_running(self) -> bool:
@@ -150,18 +150,18 @@ class JobProcess(QObject):
         if stderr:
             self.output_received.emit(stderr, True)
 
-    def _read_news(self) -> None:
-        for news in self.job.read_news():
-            self.news_received.emit(news)
+    def _read_updates(self) -> None:
+        for update in self.job.read_updates():
+            self.update_received.emit(update)
 
     def _on_finished(self, exit_code: int, exit_status: QProcess.ExitStatus) -> None:
         """Kill any remaining children, deliver the last output and updates, and emit `ended`."""
-        self._news_timer.stop()
+        self._poll_timer.stop()
         if sys.platform != "win32" and self.pid:
             with contextlib.suppress(OSError):  # the process group is empty already
                 os.killpg(self.pid, os_signal.SIGKILL)
         self._read_output()
-        self._read_news()
+        self._read_updates()
 
         has_crashed = exit_status != QProcess.ExitStatus.NormalExit
         if self.is_stop_requested and (has_crashed or exit_code not in _REGULAR_EXIT_CODES):
@@ -174,7 +174,7 @@ class JobProcess(QObject):
     def _on_error(self, error: QProcess.ProcessError) -> None:
         """Report a failure to start. It is the only error after which Qt emits no `finished`."""
         if error == QProcess.ProcessError.FailedToStart:
-            self._news_timer.stop()
+            self._poll_timer.stop()
             self.output_received.emit(f"{sys.executable} cannot be started\n", True)
             self.ended.emit(EXIT_NOT_STARTED)
 

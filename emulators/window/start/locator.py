@@ -6,14 +6,14 @@ from typing import NamedTuple
 
 from PyQt6.QtCore import QObject
 
-from emulators.checklists.job import News
-from emulators.checklists.results import Located, ProgressNews
+from emulators.checklists.job import JobUpdate
+from emulators.checklists.results import Located, ProgressUpdate
 from emulators.explanation.report_helpers import list_shown_lines
 from emulators.window.start.job_process import JobProcess, describe_sudden_exit
 from emulators.window.start.student_work import StudentWork
 from emulators.window.widgets.qt_helpers import signal
 
-_INITIAL_PROGRESS = ProgressNews("Looking for the line …", 0)
+_INITIAL_PROGRESS = ProgressUpdate("Looking for the line …", 0)
 
 
 class _SearchKey(NamedTuple):
@@ -63,7 +63,7 @@ class Locator(QObject):
 
         process = JobProcess(self)
         self._process = process
-        process.news_received.connect(self._on_news)
+        process.update_received.connect(self._on_job_update)
         process.ended.connect(self._on_ended)
         process.job.write_order(
             {
@@ -74,7 +74,7 @@ class Locator(QObject):
             }
         )
         process.start_module("emulators.checklists.locate_process")
-        process.start_reading_news()
+        process.start_reading_updates()
         self.changed.emit()
 
     def stop(self) -> None:
@@ -88,12 +88,12 @@ class Locator(QObject):
             self._process.discard()
             self._process = None
 
-    def _on_news(self, news: News) -> None:
-        if isinstance(news, ProgressNews):
-            self.progress = news
+    def _on_job_update(self, update: JobUpdate) -> None:
+        if isinstance(update, ProgressUpdate):
+            self.progress = update
             self.changed.emit()
-        elif isinstance(news, Located):
-            self._finish(news)
+        elif isinstance(update, Located):
+            self._finish(update)
 
     def _on_ended(self, status: int) -> None:
         """Handle a process that has ended before it delivered a result."""

@@ -16,8 +16,8 @@ from emulators.bootstrap.file_locations import (
     RUNNER_SCRIPT,
     command,
 )
-from emulators.checklists.job import Concluded, Explanation, Finished, News
-from emulators.checklists.results import ProgressNews, Verdict
+from emulators.checklists.job import Concluded, Explanation, Finished, JobUpdate
+from emulators.checklists.results import ProgressUpdate, Verdict
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS
 from emulators.window.start.job_process import (
     EXIT_NOT_STARTED,
@@ -87,7 +87,7 @@ class RunView(QWidget):
         self._create_widgets()
         self._lay_out()
         self.process = JobProcess(self)
-        self.process.news_received.connect(self._on_news)
+        self.process.update_received.connect(self._on_job_update)
         self.process.output_received.connect(self._on_output)
         self.process.ended.connect(self._on_ended)
 
@@ -161,7 +161,7 @@ class RunView(QWidget):
             runner_arguments = [str(Path(PROVIDED_COURSE_DIR, RUNNER_SCRIPT))]
         self.process.job.write_order(self._options, self.initial_step, self.is_outdated)
         self.process.start(runner_arguments + self._process_arguments)
-        self.process.start_reading_news()
+        self.process.start_reading_updates()
 
     @property
     def is_running(self) -> bool:
@@ -250,16 +250,16 @@ class RunView(QWidget):
             tooltip=self._verdict_details,
         )
 
-    def _on_news(self, news: News) -> None:
-        if isinstance(news, ProgressNews):
-            self._progress_text = news.text
-            self._progress_bar.show_fraction(news.share)
-        elif isinstance(news, Concluded):
-            self.verdict = news.verdict
-            self._verdict_details = news.details
-        elif isinstance(news, Explanation):
-            self._explanation = news
-        elif isinstance(news, Finished):
+    def _on_job_update(self, update: JobUpdate) -> None:
+        if isinstance(update, ProgressUpdate):
+            self._progress_text = update.text
+            self._progress_bar.show_fraction(update.share)
+        elif isinstance(update, Concluded):
+            self.verdict = update.verdict
+            self._verdict_details = update.details
+        elif isinstance(update, Explanation):
+            self._explanation = update
+        elif isinstance(update, Finished):
             self._has_finished_normally = True
         self._update_card()
 

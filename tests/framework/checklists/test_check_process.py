@@ -7,7 +7,7 @@ from emulators.checklists.check_process import check
 from emulators.checklists.job import Concluded, Explanation, Job, PassedAhead
 from emulators.checklists.outline import build_outline
 from emulators.checklists.program_version import ProgramVersion
-from emulators.checklists.results import CaseNews, Verdict
+from emulators.checklists.results import CaseUpdate, Verdict
 from emulators.course.catalog import current_course, using_course
 from tests.framework.checklists.small_course import RIGHT, SUITE, WRONG, write_course
 from tests.framework.command_line import command
@@ -26,14 +26,14 @@ def news_of(file, source, cases, others=()):
     file.write_text(source, encoding="utf-8")
     job = Job(str(file.parents[1]))
     check(job, 42, str(file.parent), cases, list(others))
-    return job.read_news()
+    return job.read_updates()
 
 
 def results(news):
     return {
         update.name: update.result
         for update in news
-        if isinstance(update, CaseNews) and update.result
+        if isinstance(update, CaseUpdate) and update.result
     }
 
 
@@ -78,10 +78,10 @@ def test_a_file_that_does_not_load_gets_its_line_and_no_results(file):
 def test_news_arrive_whole_and_once_whatever_their_text(tmp_path):
     job = Job(str(tmp_path))
     job.send(Concluded(Verdict("a\nb \ud800", "bad")))
-    with (tmp_path / "news").open("ab") as news:
+    with (tmp_path / "updates").open("ab") as news:
         news.write(b'{"kind": "concl')
-    assert job.read_news() == [Concluded(Verdict("a\nb \\ud800", "bad"))]
-    assert job.read_news() == []
+    assert job.read_updates() == [Concluded(Verdict("a\nb \\ud800", "bad"))]
+    assert job.read_updates() == []
 
 
 @pytest.mark.parametrize(

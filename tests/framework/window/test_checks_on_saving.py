@@ -470,8 +470,8 @@ def test_half_of_a_small_screen_has_room_for_every_button(app, desk):
 def test_a_long_chain_takes_the_room_of_the_output_until_it_is_folded(desk, no_process):
     view = desk.start()
     lines = tuple(WhyLine("a.py", line, "", "pass") for line in range(1, 60))
-    view.process.news_received.emit(Concluded(Verdict("Failed", "bad")))
-    view.process.news_received.emit(Explanation(Why(lines=lines)))
+    view.process.update_received.emit(Concluded(Verdict("Failed", "bad")))
+    view.process.update_received.emit(Explanation(Why(lines=lines)))
     wait(view.output.isHidden)
     view.card.pressed.emit()
     wait(view.output.isVisible)
