@@ -3061,6 +3061,9 @@ RENAMED = {
         "RunWatcher.around": "handle_event",
         "Tell": "EventCallback",
     },
+    "properties.slowest_message": {
+        "longest_way": "longest_transit_time",
+    },
     "properties.snapshots.device_copies": {
         "shown_devices": "visible_devices",
         "translation_into": "make_class_translator",

@@ -93,7 +93,7 @@ class Checklist:
         if not findings.located:
             return Located(case_name, findings.no_result_text)
         finding = findings.located[0]
-        text = f"{finding.sentence} {finding.remark}".strip()
+        text = f"{finding.sentence} {finding.unimplemented_note}".strip()
         return Located(case_name, text, Place(finding.file, finding.line), finding.listing)
 
     def summarize_passed_cases(self, cases: Sequence[Case]) -> Verdict:

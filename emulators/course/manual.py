@@ -83,21 +83,21 @@ PERMANENT_FORWARDING_PAGES = tuple(
 """The forwarding pages that always exist, because released messages or files name them."""
 
 
-def files_for_students(home: Path) -> Iterator[tuple[str, Path]]:
-    """Yield the pages, examples and pictures that students get, each with its path in `home`."""
+def files_for_students(root: Path) -> Iterator[tuple[str, Path]]:
+    """Yield the pages, examples and pictures that students get, each with its path in `root`."""
     files = []
     for pattern in _FOR_STUDENTS:
-        files += sorted((home / "docs").glob(pattern))
-    files += [home / page for page in PERMANENT_FORWARDING_PAGES]
+        files += sorted((root / "docs").glob(pattern))
+    files += [root / page for page in PERMANENT_FORWARDING_PAGES]
     for file in files:
         if file.is_file():
-            yield file.relative_to(home).as_posix(), file
+            yield file.relative_to(root).as_posix(), file
 
 
-def contents_for_students(home: Path) -> str:
+def contents_for_students(root: Path) -> str:
     """Return the manual's table of contents, reduced to the pages that students get."""
-    pages = {name for name, _ in files_for_students(home)} | {"docs/lectures/README.md"}
-    introduction, *sections = (home / CONTENTS_PAGE).read_text("utf-8").split("\n## ")
+    pages = {name for name, _ in files_for_students(root)} | {"docs/lectures/README.md"}
+    introduction, *sections = (root / CONTENTS_PAGE).read_text("utf-8").split("\n## ")
     reduced_sections = []
     for section in sections:
         heading, *lines = section.splitlines()

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from emulators.events.envelopes import RawEnvelope, as_envelope
 
 
-def longest_way(envelopes: Iterable[RawEnvelope], at_least: int = 0) -> int:
+def longest_transit_time(envelopes: Iterable[RawEnvelope], at_least: int = 0) -> int:
     """Return the longest transit time of these messages in ticks, or `at_least` if that is more."""
     longest = at_least
     for envelope in map(as_envelope, envelopes):

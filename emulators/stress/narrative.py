@@ -125,10 +125,10 @@ class _Sent(NamedTuple):
 
 
 class _DeferredEvent(NamedTuple):
-    """An event that is put into words after the run, followed by a `remark` in parentheses."""
+    """An event that is put into words after the run, followed by a `note` in parentheses."""
 
     event: RawEvent
-    remark: str = ""
+    note: str = ""
 
 
 _Action = str | _Sent | _DeferredEvent
@@ -422,7 +422,7 @@ class _Narrator(Observer):
     def _describe_event(self, action: _DeferredEvent) -> str:
         """Describe an event in one line, such as "crashes", without naming its device."""
         text = _one_line(self._describer.predicate(action.event))
-        return f"{text} ({action.remark})" if action.remark else text
+        return f"{text} ({action.note})" if action.note else text
 
     def _describe_fate(self, serial: int) -> str | None:
         """Return a suffix that says what became of a sent message, such as " (lost)".

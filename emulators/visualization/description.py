@@ -203,7 +203,7 @@ class RequestView(Struct, frozen=True):
 
 
 class Light(Struct, frozen=True):
-    """The indicator of a property, which shows its verdict so far."""
+    """The status of one property at a step, which is shown like a traffic light."""
 
     name: str
     title: str

@@ -65,18 +65,21 @@ class FocusRing(QWidget):
 class KeyboardFocus(QObject):
     """Moves the focus through the `regions` of a window, in their order.
 
-    `home` is the widget that has the focus by default. The focus ring appears only once the
-    keyboard has moved the focus, so a class that watches somebody use the mouse never sees it.
+    `default_widget` gets the focus whenever no other widget should have it. The focus ring appears
+    only once the keyboard has moved the focus, so a class that watches somebody use the mouse never
+    sees it.
     """
 
     button_focused = signal(bool)
     """Emitted whenever the focus moves, with whether it is now on a button."""
 
-    def __init__(self, window: QWidget, regions: Sequence[QWidget], home: QWidget) -> None:
+    def __init__(
+        self, window: QWidget, regions: Sequence[QWidget], default_widget: QWidget
+    ) -> None:
         super().__init__(window)
         self._window = window
         self._regions = regions
-        self._home = home
+        self._default_widget = default_widget
         self._shows_ring = False
         # The widget that `announce` has renamed, with its accessible names before and after.
         self._announcing_widget: QWidget | None = None
@@ -119,14 +122,14 @@ class KeyboardFocus(QObject):
         self.show_ring()
 
     def show_ring(self) -> None:
-        """Show the focus ring until the mouse moves the focus or `go_home` is called."""
+        """Show the focus ring until the mouse moves the focus or `reset_focus` is called."""
         self._shows_ring = True
         self._update_ring()
 
-    def go_home(self) -> None:
+    def reset_focus(self) -> None:
         """Return the focus to the default widget, and hide the focus ring."""
         self._shows_ring = False
-        self._home.setFocus()
+        self._default_widget.setFocus()
         self._update_ring()
 
     def announce(self, text: str) -> None:
@@ -168,7 +171,7 @@ class KeyboardFocus(QObject):
         # would look selected, although nobody has chosen it.
         was_passed_on = old_focus is not None and not _is_usable(old_focus)
         if new_focus is None or (was_passed_on and isinstance(new_focus, FlatButton)):
-            self._home.setFocus()
+            self._default_widget.setFocus()
             return
         if QApplication.mouseButtons() != Qt.MouseButton.NoButton:
             self._shows_ring = False

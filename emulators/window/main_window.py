@@ -146,7 +146,7 @@ class MainWindow(QMainWindow):
         self.notices = Notices(self.session, self.questions, self.banner)
         panes = (self.network, self.spacetime, self.inspector, self.why, self.panels)
         regions = (self.header, self.editor, *panes, self.footer)
-        self.keyboard = KeyboardFocus(self, regions, home=self.network)
+        self.keyboard = KeyboardFocus(self, regions, default_widget=self.network)
 
     def _create_menus(self) -> None:
         menu_bar = self.menuBar()
@@ -270,7 +270,7 @@ class MainWindow(QMainWindow):
     def show_lists(self, on: bool) -> None:
         """Show or hide the lists below the diagrams. In a short window, the details give way."""
         if not on and self.lists.isAncestorOf(self.focusWidget()):
-            self.keyboard.go_home()
+            self.keyboard.reset_focus()
         self.lists.setVisible(on)
         if self._has_too_many_panes:
             self.area.show_side(on=False)
@@ -320,7 +320,7 @@ class MainWindow(QMainWindow):
         self._lists_before_queue = None
         if previous_state is None or not self.panels.transit.isVisible():
             return False
-        self.keyboard.go_home()
+        self.keyboard.reset_focus()
         self.panels.setCurrentIndex(previous_state.tab_index)
         self._switch_lists(on=previous_state.is_visible)
         return True
@@ -430,7 +430,7 @@ class MainWindow(QMainWindow):
             self.headline.make_room_for_editor(self.editor.sizeHint().height())
         else:
             self.headline.make_room_for_editor(0)
-            self.keyboard.go_home()
+            self.keyboard.reset_focus()
 
     def _fit_fonts(self) -> None:
         """Choose fonts that the back of a classroom can read.
@@ -490,7 +490,7 @@ class MainWindow(QMainWindow):
         elif has_closed_queue:
             return
         elif isinstance(self.focusWidget(), FlatButton):
-            self.keyboard.go_home()
+            self.keyboard.reset_focus()
         elif not self.banner.isHidden():
             self.banner.hide()
         elif self.questions.answer is not None:
@@ -501,7 +501,7 @@ class MainWindow(QMainWindow):
             self.session.select(NO_SELECTION)
             self.session.select_message(NO_MESSAGE)
             self.session.select_device(NO_SELECTION)
-            self.keyboard.go_home()
+            self.keyboard.reset_focus()
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
         """End the run when the window is closed; ask first if bookmarks would be lost."""

@@ -219,7 +219,7 @@ def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> st
         return ""
 
     if not record.problem:
-        record.trouble = worker_exit.describe_trouble(folder, job.limits)
+        record.trouble = worker_exit.describe_grader_failure(folder, job.limits)
         record.problem = record.trouble or worker_exit.describe_cause(folder, job.limits)
     if worker_exit.exceeded_limit == "memory" and last_case not in job.too_large:
         return last_case

@@ -240,7 +240,7 @@ class WorkerExit:
     exceeded_limit: str = ""
     """Why the supervisor has killed it, if it has: "cpu", "wall", "memory" or "suite"."""
 
-    def describe_trouble(self, folder: Path, limits: ProcessLimits) -> str:
+    def describe_grader_failure(self, folder: Path, limits: ProcessLimits) -> str:
         """Say why the worker in `folder` ended early, if the machine or the suite is to blame.
 
         Return an empty string if the submission is to blame.

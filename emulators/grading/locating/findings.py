@@ -37,7 +37,7 @@ class LocatedLine:
         )
 
     @property
-    def remark(self) -> str:
+    def unimplemented_note(self) -> str:
         """A note on the unimplemented cases, which `sentence` does not cover, or else ""."""
         if not self.unimplemented_count:
             return ""
@@ -103,8 +103,8 @@ class Findings:
         paragraphs = []
         for located_line in self.located:
             paragraph = [located_line.sentence, located_line.listing]
-            if located_line.remark:
-                paragraph.append(located_line.remark)
+            if located_line.unimplemented_note:
+                paragraph.append(located_line.unimplemented_note)
             paragraphs.append(paragraph)
         return paragraphs
 

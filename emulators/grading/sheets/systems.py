@@ -81,7 +81,9 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
     if not key_columns:  # the SIS user id and the SIS login follow the id
         key_columns = [column for column in user_fields[:2] if column.is_distinctive()]
     name_columns = _find_name_columns(columns) or columns[: id_column.index]
-    read_only_columns = [columns[column.index] for column in preamble if _has_remark(column)]
+    read_only_columns = [
+        columns[column.index] for column in preamble if _has_parenthesized_cell(column)
+    ]
     rows = _build_rows(name_columns, key_columns, id_column)
     return SheetLayout(
         System.CANVAS,
@@ -129,7 +131,7 @@ def _read_canvas_titles(columns: Sequence[SheetColumn]) -> dict[int, str]:
     return titles
 
 
-def _has_remark(column: SheetColumn) -> bool:
+def _has_parenthesized_cell(column: SheetColumn) -> bool:
     """Return whether a column has a cell in parentheses, such as ``(read only)``."""
     return any(cell.startswith("(") for cell in column.values)
 

@@ -38,7 +38,7 @@ def tell_story(runs: Runs, checks: Sequence[str]) -> list[StoryEnding]:
         current_runner = create_runner(config)
         return current_runner
 
-    def keep_ending(run: GradedRun) -> None:
+    def record_ending(run: GradedRun) -> None:
         # This is passed to `satisfy` as a check that never fails. Checks are called right after
         # each run, and only if its story has come to its end, which is when there is an ending.
         assert isinstance(current_runner, StoryRunner)
@@ -46,11 +46,11 @@ def tell_story(runs: Runs, checks: Sequence[str]) -> list[StoryEnding]:
             situation = Situation.after_story(run.config, current_runner.drop_filter)
             endings.append(StoryEnding(situation, run.story))
 
-    # A finished run does not refer to its story's runner, but `keep_ending` needs to know which
+    # A finished run does not refer to its story's runner, but `record_ending` needs to know which
     # messages that runner was still dropping. So the runner is remembered when it is created.
     observed_runs = replace(runs, adversary=create_and_remember_runner, may_be_silent=True)
     try:
-        observed_runs.satisfy(*checks, keep_ending)
+        observed_runs.satisfy(*checks, record_ending)
     except NothingToCheck:
         return []
     return endings

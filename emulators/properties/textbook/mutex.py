@@ -14,7 +14,7 @@ from emulators.events.envelopes import ARRIVES, SENDER, SENT, SERIAL
 from emulators.events.model import AnyEvent, RawEvent
 from emulators.properties import subjects as about
 from emulators.properties.property import Property
-from emulators.properties.slowest_message import longest_way
+from emulators.properties.slowest_message import longest_transit_time
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -182,7 +182,7 @@ class EveryoneEnters(WaitingProperty):
 
     def end(self, run: RunView) -> None:
         """Report a device that is still waiting after its deadline, or in a deadlock."""
-        self._longest_transit = longest_way(run.in_transit(), self._longest_transit)
+        self._longest_transit = longest_transit_time(run.in_transit(), self._longest_transit)
         for device, request in self._open_requests.items():
             if run.deadlocked:
                 self.violated(

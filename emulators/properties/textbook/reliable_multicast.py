@@ -17,7 +17,7 @@ from emulators.events.model import CALL, AnyEvent, Event, RawEvent, as_event
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property, frozen
-from emulators.properties.slowest_message import longest_way
+from emulators.properties.slowest_message import longest_transit_time
 from emulators.properties.textbook.order import (
     CONTENTS,
     VIEW_EVENT_KINDS,
@@ -120,7 +120,7 @@ class Multicast(Property):
         sent = subject[SENT]
         # This is checked at the receipt too, because a message may be held back after its send.
         if arrives - sent > _MAX_FAST_TRANSIT:
-            self._longest_transit = longest_way((subject,), self._longest_transit)
+            self._longest_transit = longest_transit_time((subject,), self._longest_transit)
             self._last_slow_arrival = max(self._last_slow_arrival, arrives)
         if kind == "receive":
             self._last_receive_times[device] = time

@@ -170,9 +170,9 @@ def _has_changed_variable(start: BatchCheckpoint, end: BatchCheckpoint) -> bool:
 
 def _involves_message(change: NodeChange) -> bool:
     """Return whether the old or the new value is a message, or contains one."""
-    return any(node.form == MESSAGE or _contains_message(node) for node in (change.old, change.new))
+    return any(node.kind == MESSAGE or _contains_message(node) for node in (change.old, change.new))
 
 
 def _contains_message(node: StateNode) -> bool:
     """Return whether a value has a message among its parts, at any depth."""
-    return any(part.form == MESSAGE or _contains_message(part) for part in node.parts.values())
+    return any(part.kind == MESSAGE or _contains_message(part) for part in node.parts.values())

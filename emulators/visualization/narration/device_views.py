@@ -52,7 +52,7 @@ def build_device_view(
 
     changed_lines: tuple[Change, ...] = ()
     change_phrases: tuple[str, ...] = ()
-    was_state_read = before.state.form != VALUE
+    was_state_read = before.state.kind != VALUE
     if was_state_read and before.state is not look.state:
         changed_lines = find_changed_lines(before.state, look.state)
         if not annotations:

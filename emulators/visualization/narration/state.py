@@ -15,7 +15,7 @@ from msgspec import Struct
 from emulators.base.phrases import replace_unprintable
 from emulators.visualization.description import StateLine
 
-# The forms of a node.
+# The kinds of nodes.
 VALUE = "value"
 """A value without parts, or one whose parts are not read."""
 LIST = "list"
@@ -30,7 +30,7 @@ FUNCTION = "function"
 """A running function, whose parts are its local variables."""
 HIDDEN = "hidden"
 """Something that is not data, such as a lock or a method."""
-COLLECTION_FORMS = frozenset({LIST, TUPLE, SET, DICT})
+COLLECTION_KINDS = frozenset({LIST, TUPLE, SET, DICT})
 
 NOT_CONSTANT: Any = object()
 """The `constant` of a node whose value can change. None cannot serve, as it is a constant."""
@@ -39,7 +39,8 @@ NOT_CONSTANT: Any = object()
 class StateNode(Struct, eq=False):
     """A value in the state of a device, or the whole state."""
 
-    form: str
+    kind: str
+    """How the value is read and shown: one of the constants above, such as `LIST`."""
     text: str
     """The value in one line."""
     lines: tuple[StateLine, ...]
@@ -76,11 +77,11 @@ def make_unreadable_state(reason: str) -> StateNode:
 
 def replace_locals(state: StateNode, earlier: StateNode) -> StateNode:
     """Return a state with the attributes of `state` and the local variables of `earlier`."""
-    is_either_unread = VALUE in (state.form, earlier.form)
+    is_either_unread = VALUE in (state.kind, earlier.kind)
     if state is earlier or is_either_unread:
         return state
-    attributes = {key: part for key, part in state.parts.items() if part.form != FUNCTION}
-    functions = {key: part for key, part in earlier.parts.items() if part.form == FUNCTION}
+    attributes = {key: part for key, part in state.parts.items() if part.kind != FUNCTION}
+    functions = {key: part for key, part in earlier.parts.items() if part.kind == FUNCTION}
     return make_root_node(attributes | functions)
 
 

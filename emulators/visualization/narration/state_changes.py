@@ -63,7 +63,7 @@ def find_changed_variables(before: StateNode, now: StateNode) -> list[NodeChange
     """Return the local variables that differ, in the functions that are running in both states."""
     changes = []
     for key, part in now.parts.items():
-        if part.form == FUNCTION and key in before.parts:
+        if part.kind == FUNCTION and key in before.parts:
             # The variables of a function are its parts, just like the attributes of a device.
             changes += find_changed_attributes(before.parts[key], part)
     return changes
@@ -87,7 +87,7 @@ def _compare_parts(before: StateNode, now: StateNode) -> Iterator[PartChange]:
     Only the end of a long collection is read, so a part that is missing on one side has not
     necessarily been added or removed.
     """
-    if now.form == LIST and before.size != now.size:
+    if now.kind == LIST and before.size != now.size:
         yield from _compare_resized_list(before, now)
         return
 
@@ -105,7 +105,7 @@ def _compare_parts(before: StateNode, now: StateNode) -> Iterator[PartChange]:
             yield PartChange(key, old_part, part)
 
     are_both_complete = len(old_parts) == before.size and len(new_parts) == now.size
-    if are_both_complete and now.form in (SET, DICT):
+    if are_both_complete and now.kind in (SET, DICT):
         for key, old_part in old_parts.items():
             if key not in new_parts:
                 yield PartChange(key, old_part, None)
@@ -192,15 +192,15 @@ def _find_changed_lines_of_node(
     is None if the value is new. The heading of a function is never highlighted.
     """
     if before is None:
-        return [] if now.form == FUNCTION else [Change(line)]
-    if now.form == FUNCTION:
+        return [] if now.kind == FUNCTION else [Change(line)]
+    if now.kind == FUNCTION:
         return _find_changed_lines_of_parts(before, now, line + 1)
 
     if before.value_type is now.value_type:
         inner_changes = _find_changed_lines_of_parts(before, now, line + 1)
         if inner_changes:
             return inner_changes
-    if before.visible_keys and before.form != OBJECT:
+    if before.visible_keys and before.kind != OBJECT:
         header = before.lines[0]  # such as "5 entries"
         return [Change(line, header.text)]
     return [Change(line, before.text)]
@@ -236,10 +236,10 @@ def _describe_change(name: str, before: StateNode | None, now: StateNode) -> Ite
         return
     changes = list(_compare_parts(before, now)) if before.value_type is now.value_type else []
     # A value that is shown in one line is described as a whole, unless just one part has changed.
-    is_single_update = len(changes) == 1 and now.form in (LIST, SET, DICT, OBJECT)
+    is_single_update = len(changes) == 1 and now.kind in (LIST, SET, DICT, OBJECT)
     if changes and (is_single_update or now.visible_keys):
         for change in changes:
-            yield from _describe_part_change(name, now.form, change)
+            yield from _describe_part_change(name, now.kind, change)
         return
 
     old_text = _summarize_value(before)
@@ -250,16 +250,16 @@ def _describe_change(name: str, before: StateNode | None, now: StateNode) -> Ite
         yield f"{name}: {old_text} → {new_text}"
 
 
-def _describe_part_change(name: str, form: str, change: PartChange) -> Iterator[str]:
-    """Yield phrases for how one part has changed in a value with this `name` and `form`."""
+def _describe_part_change(name: str, kind: str, change: PartChange) -> Iterator[str]:
+    """Yield phrases for how one part has changed in a value with this `name` and `kind`."""
     key, old, new = change
     if new is None:
         assert old is not None
-        if form == DICT:
+        if kind == DICT:
             yield f"{name}{key} removed"
         else:
             yield f"{name}: {_summarize_value(old)} removed"
-    elif old is None and form in (LIST, SET):
+    elif old is None and kind in (LIST, SET):
         yield f"{name}: {_summarize_value(new)} added"
     elif new.lines:
         label = new.lines[0].name

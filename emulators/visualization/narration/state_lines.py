@@ -11,7 +11,7 @@ from emulators.events.labels import display_name
 from emulators.inspection.attributes import LABEL_BY_CLASS
 from emulators.visualization.description import StateLine
 from emulators.visualization.narration.state import (
-    COLLECTION_FORMS,
+    COLLECTION_KINDS,
     MESSAGE,
     NOT_CONSTANT,
     OBJECT,
@@ -50,14 +50,14 @@ def lay_out_lines(node: StateNode, name: Any, depth: int) -> None:
     only if it does not fit into one line.
     """
     label = format_label(name)
-    is_named_object = node.form == OBJECT and not is_entry_label(label)
+    is_named_object = node.kind == OBJECT and not is_entry_label(label)
     keys = [key for key, part in node.parts.items() if part.lines]
     if not keys or (not is_named_object and _fits_one_line(node)):
         node.lines = (StateLine(depth, label, node.text + _format_route(node)),)
         return
 
     header = _format_header(node)
-    if node.form in COLLECTION_FORMS:
+    if node.kind in COLLECTION_KINDS:
         keys = _select_last_entries(node, keys)
         if len(keys) < node.size:
             header += f", the last {len(keys)}:"
@@ -83,7 +83,7 @@ def _select_last_entries(collection: StateNode, keys: list[Any]) -> list[Any]:
 
 def _format_header(node: StateNode) -> str:
     """Return the text above the parts of a value: its size, its own label or its class."""
-    if node.form in COLLECTION_FORMS:
+    if node.kind in COLLECTION_KINDS:
         noun = "entry" if node.size == 1 else "entries"
         return f"{node.size:,} {noun}"
     if node.value_type is None:
@@ -97,16 +97,16 @@ def _fits_one_line(node: StateNode) -> bool:
     """Return whether the text of a value is short, and says as much as its parts would."""
     if "…" in node.text or node.size > len(node.parts):
         return False
-    if node.form == MESSAGE:
+    if node.kind == MESSAGE:
         return True
     # The text of a nested message would lack its sender and destination.
-    has_messages = any(part.form == MESSAGE for part in node.parts.values())
+    has_messages = any(part.kind == MESSAGE for part in node.parts.values())
     return len(node.text) <= _MAX_INLINE_LENGTH and not has_messages
 
 
 def _format_route(node: StateNode) -> str:
     """Return the sender and the destination that follow a message. Other values have none."""
-    if node.form != MESSAGE:
+    if node.kind != MESSAGE:
         return ""
     source = node.parts["source"].text
     destination = node.parts["destination"].text

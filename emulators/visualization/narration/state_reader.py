@@ -35,7 +35,7 @@ from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
 from emulators.visualization.description import StateLine
 from emulators.visualization.narration.state import (
-    COLLECTION_FORMS,
+    COLLECTION_KINDS,
     DICT,
     EMPTY_STATE,
     FUNCTION,
@@ -75,7 +75,7 @@ _MAX_FRAMES = 8
 _MAX_THREADS = 8
 
 _SCALAR_TYPES = frozenset({int, float, str, bytes, bool, type(None)})
-_BASES_BY_FORM: dict[str, tuple[type, ...]] = {
+_BASES_BY_KIND: dict[str, tuple[type, ...]] = {
     LIST: (list, deque),
     SET: (set, frozenset),
     DICT: (dict,),
@@ -105,7 +105,7 @@ class DeviceStateReader:
     def __init__(self) -> None:
         self.hidden_attributes: Collection[str] = ()
         """The names of the devices' attributes that are left out."""
-        self._form_by_class: dict[type, str] = {}
+        self._kind_by_class: dict[type, str] = {}
         self._attribute_readers: dict[type, OwnAttributes] = {}
         self._last_state_by_device_id: dict[int, StateNode] = {}
         self._ancestor_ids: list[int] = []
@@ -179,14 +179,14 @@ class DeviceStateReader:
         value_type = type(value)
         if value_type in _SCALAR_TYPES:
             return make_leaf(name, format_value(value, _MAX_TEXT_LENGTH), depth, constant=value)
-        form = self._get_form(value_type)
-        if form == HIDDEN:
+        kind = self._get_node_kind(value_type)
+        if kind == HIDDEN:
             return _HIDDEN_NODE
-        if form == VALUE:
+        if kind == VALUE:
             constant = value if issubclass(value_type, Enum) else NOT_CONSTANT
             return make_leaf(name, format_value(value, _MAX_TEXT_LENGTH), depth, constant)
 
-        is_mutable = form in (LIST, SET, DICT, OBJECT)
+        is_mutable = kind in (LIST, SET, DICT, OBJECT)
         if depth > 0 and is_mutable and id(value) in self._attribute_name_by_id:
             return self._refer_to_attribute(name, value, depth, previous)
         if budget == 0 or depth >= _MAX_DEPTH or id(value) in self._ancestor_ids:
@@ -215,25 +215,25 @@ class DeviceStateReader:
     ) -> StateNode:
         """Return the node of a collection, an object or a message, together with its parts."""
         value_type = type(value)
-        form = self._form_by_class[value_type]
-        size, keys, values = self._list_entries(form, value, limit=min(budget, _MAX_ENTRIES))
+        kind = self._kind_by_class[value_type]
+        size, keys, values = self._list_entries(kind, value, limit=min(budget, _MAX_ENTRIES))
 
         # If the value still has the very same constants, there is no need to descend into it.
-        entries = tuple(values) if form in (LIST, TUPLE) else (*keys, *values)
+        entries = tuple(values) if kind in (LIST, TUPLE) else (*keys, *values)
         previous_entries = previous.constant_entries
         is_comparable = previous is not EMPTY_STATE and size == previous.size
         if is_comparable and previous_entries is not None and _are_same(previous_entries, entries):
             return previous
 
         self._ancestor_ids.append(id(value))
-        parts = self._read_entries(form, keys, values, depth + 1, budget, previous)
+        parts = self._read_entries(kind, keys, values, depth + 1, budget, previous)
         self._ancestor_ids.pop()
         if is_comparable and _are_same_nodes(parts, previous.parts):
             return previous
 
-        max_length = MAX_INLINE_MESSAGE_LENGTH if form == MESSAGE else MAX_SUMMARY_LENGTH
+        max_length = MAX_INLINE_MESSAGE_LENGTH if kind == MESSAGE else MAX_SUMMARY_LENGTH
         text = format_value(value, max_length)
-        node = StateNode(form, text, (), parts, value_type=value_type, size=size, budget=budget)
+        node = StateNode(kind, text, (), parts, value_type=value_type, size=size, budget=budget)
         lay_out_lines(node, name, depth)
         # Remember the constants, so that the next reading can take the shortcut above.
         if all(part.constant is not NOT_CONSTANT for part in parts.values()):
@@ -244,7 +244,7 @@ class DeviceStateReader:
 
     def _read_entries(
         self,
-        form: str,
+        kind: str,
         keys: Sequence[Any],
         values: list[Any],
         depth: int,
@@ -253,46 +253,46 @@ class DeviceStateReader:
     ) -> dict[Any, StateNode]:
         """Return the nodes for the entries of a value, by name. They share the value's `budget`."""
         nested_count = len([value for value in values if type(value) not in _SCALAR_TYPES])
-        if nested_count > _MAX_NESTED_ENTRIES and form in COLLECTION_FORMS:
+        if nested_count > _MAX_NESTED_ENTRIES and kind in COLLECTION_KINDS:
             keys = keys[-_MAX_NESTED_ENTRIES:]
             values = values[-_MAX_NESTED_ENTRIES:]
             nested_count = _MAX_NESTED_ENTRIES
         share = _divide_budget(budget, nested_count)
 
-        if form == SET:  # Members have no keys, so they are named by their texts.
+        if kind == SET:  # Members have no keys, so they are named by their texts.
             members = [
                 self._read_value("", member, depth, share, EMPTY_STATE)
                 for member in _sort_members(values)
             ]
             texts = _number_duplicates([member.text for member in members])
             return dict(zip(texts, members, strict=True))
-        named_values = zip(_name_entries(form, keys), values, strict=True)
+        named_values = zip(_name_entries(kind, keys), values, strict=True)
         return self._read_parts(named_values, depth, share, previous)
 
     def _list_entries(
-        self, form: str, value: Any, limit: int
+        self, kind: str, value: Any, limit: int
     ) -> tuple[int, Sequence[Any], list[Any]]:
         """Return a value's number of entries, and the keys and the values of those that are read.
 
         Of a collection with more than `limit` entries, only the last ones are read.
         """
-        if form == RECORD:
+        if kind == RECORD:
             return len(value), value._fields, list(value)
-        if form not in COLLECTION_FORMS:
+        if kind not in COLLECTION_KINDS:
             attributes = self._read_attributes(value)
-            if form == MESSAGE:
+            if kind == MESSAGE:
                 attributes = _read_route(value) | attributes
             names = list(islice(attributes, _MAX_ENTRIES))
             return len(attributes), names, list(islice(attributes.values(), _MAX_ENTRIES))
 
-        is_queue = form == LIST and not isinstance(value, (list, deque))
+        is_queue = kind == LIST and not isinstance(value, (list, deque))
         collection = value.queue if is_queue else value
         size = len(collection)
-        if form == SET:
+        if kind == SET:
             # Of a larger set, no selection would be the same in every run.
             members = list(collection) if size <= limit else []
             return size, (), members
-        if form == DICT:
+        if kind == DICT:
             keys = _take_last(collection.keys(), size, limit)
             return size, keys, _take_last(collection.values(), size, limit)
         indices = range(max(0, size - limit), size)
@@ -305,21 +305,22 @@ class DeviceStateReader:
             self._attribute_readers[cls] = OwnAttributes(cls)
         return self._attribute_readers[cls].of(instance)
 
-    def _get_form(self, cls: type) -> str:
-        if cls not in self._form_by_class:
-            self._form_by_class[cls] = _choose_form(cls)
-        return self._form_by_class[cls]
+    def _get_node_kind(self, cls: type) -> str:
+        """Return the `StateNode.kind` for the instances of a class, and cache it."""
+        if cls not in self._kind_by_class:
+            self._kind_by_class[cls] = _choose_node_kind(cls)
+        return self._kind_by_class[cls]
 
 
-def _choose_form(cls: type) -> str:
-    """Return the form in which the instances of a class are shown, such as `LIST` or `HIDDEN`."""
+def _choose_node_kind(cls: type) -> str:
+    """Return the kind of node for the instances of a class, such as `LIST` or `HIDDEN`."""
     if issubclass(cls, (Enum, BaseException, int, float, str, bytes)):
         return VALUE
     if issubclass(cls, tuple):
         return RECORD if hasattr(cls, "_fields") else TUPLE
-    for form, bases in _BASES_BY_FORM.items():
+    for kind, bases in _BASES_BY_KIND.items():
         if issubclass(cls, bases):
-            return form
+            return kind
     if _is_queue_class(cls):
         return LIST
 
@@ -399,9 +400,9 @@ def _divide_budget(budget: int, part_count: int) -> int:
     return budget >> halvings
 
 
-def _name_entries(form: str, keys: Sequence[Any]) -> Sequence[str]:
+def _name_entries(kind: str, keys: Sequence[Any]) -> Sequence[str]:
     """Return the names for the parts of a value. An entry of a collection is named ``[key]``."""
-    if form not in COLLECTION_FORMS:
+    if kind not in COLLECTION_KINDS:
         return keys
     if isinstance(keys, range):
         return [f"[{index}]" for index in keys]

@@ -111,17 +111,17 @@ class BoardBuilder:
         `rows` are the events of the run, and `flying` is the number of messages in transit. A table
         lists the devices in the order of the diagram's `lanes`.
         """
-        guilty_devices = _list_guilty_devices(step)
-        board = self._update_static_board(step, guilty_devices, tuple(lanes))
-        front = guilty_devices
+        offending_devices = _list_offending_devices(step)
+        board = self._update_static_board(step, offending_devices, tuple(lanes))
+        front = offending_devices
         acting_disc: tuple[Shape, ...] = ()
         if 0 <= step.actor < len(step.devices):
-            front = tuple(dict.fromkeys([step.actor, *guilty_devices]))
+            front = tuple(dict.fromkeys([step.actor, *offending_devices]))
             acting_disc = draw_disc(
                 step.devices[step.actor],
                 board.stage.radius,
                 is_acting=True,
-                is_guilty=step.actor in guilty_devices,
+                is_guilty=step.actor in offending_devices,
             )
         return replace(
             board,
@@ -135,7 +135,7 @@ class BoardBuilder:
         )
 
     def _update_static_board(
-        self, step: Step, guilty_devices: tuple[int, ...], lanes: tuple[int, ...]
+        self, step: Step, offending_devices: tuple[int, ...], lanes: tuple[int, ...]
     ) -> Board:
         """Return the board without actor and messages. It is rebuilt only if its inputs change."""
         inputs = (
@@ -144,16 +144,16 @@ class BoardBuilder:
             step.blocks,
             step.failure,
             step.is_end,
-            guilty_devices,
+            offending_devices,
             lanes,
         )
         if self._static_board is None or inputs != self._static_inputs:
-            self._static_board = self._build_static_board(step, guilty_devices, lanes)
+            self._static_board = self._build_static_board(step, offending_devices, lanes)
             self._static_inputs = inputs
         return self._static_board
 
     def _build_static_board(
-        self, step: Step, guilty_devices: tuple[int, ...], lanes: tuple[int, ...]
+        self, step: Step, offending_devices: tuple[int, ...], lanes: tuple[int, ...]
     ) -> Board:
         """Draw the parts of a board that depend on neither the acting device nor the messages."""
         views = _prepare_views(step)
@@ -168,8 +168,8 @@ class BoardBuilder:
             (name, find_focus_index(annotations)) for name, annotations in logs.items()
         )
         context = AnnotationContext(labels, focus_indices)
-        faces, cards = self._card_cache.draw(views, context, stage, guilty_devices, has_table)
-        arrows = _Arrows() if has_table else _choose_arrows(detailed_views, guilty_devices)
+        faces, cards = self._card_cache.draw(views, context, stage, offending_devices, has_table)
+        arrows = _Arrows() if has_table else _choose_arrows(detailed_views, offending_devices)
 
         if stage.is_crowd and any(face.marks for face in faces):
             note = f"{len(faces) - 1} others folded"
@@ -205,7 +205,7 @@ class BoardBuilder:
         return self._column_tables.build(step)
 
 
-def _list_guilty_devices(step: Step) -> tuple[int, ...]:
+def _list_offending_devices(step: Step) -> tuple[int, ...]:
     """Return the devices that are blamed for the failure, if the step focuses on one."""
     if step.failure is None or not step.is_focused:
         return ()
@@ -276,7 +276,7 @@ class _Arrows(NamedTuple):
     note: str = ""
 
 
-def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int]) -> _Arrows:
+def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[int]) -> _Arrows:
     """Decide which of the devices' pointers are drawn as arrows.
 
     If there are only a few pointers, all are drawn. If there are many, only the pointers from or to
@@ -289,12 +289,12 @@ def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int])
     links = tuple(arrow.link for arrow in build_pointer_arrows(pointers))
     if len(links) <= MAX_POINTERS:
         return _Arrows(permanent_links=links)
-    guilty_links = tuple(
+    links_of_offenders = tuple(
         link
         for link in links
-        if link.source in guilty_devices or link.destination in guilty_devices
+        if link.source in offending_devices or link.destination in offending_devices
     )
-    return _Arrows(guilty_links, build_routes(pointers), note="one device's arrows at a time")
+    return _Arrows(links_of_offenders, build_routes(pointers), note="one device's arrows at a time")
 
 
 def _get_pointers(view: DeviceView) -> tuple[Mark, ...]:
@@ -303,7 +303,7 @@ def _get_pointers(view: DeviceView) -> tuple[Mark, ...]:
 
 class _CachedCard(NamedTuple):
     view: DeviceView
-    is_guilty: bool
+    is_offending: bool
     face: CardFace
     card: Card
 
@@ -320,7 +320,7 @@ class _CardCache:
         views: Sequence[DeviceView],
         context: AnnotationContext,
         stage: Stage,
-        guilty_devices: Iterable[int],
+        offending_devices: Iterable[int],
         has_table: bool,
     ) -> tuple[tuple[CardFace, ...], tuple[Card, ...]]:
         """Return the faces and the cards of all devices, drawing only those that have changed."""
@@ -330,15 +330,15 @@ class _CardCache:
             self._shared_inputs = shared_inputs
             self._entries = {}
 
-        guilty_set = set(guilty_devices)
+        offenders = set(offending_devices)
         for index, view in enumerate(views):
-            is_guilty = index in guilty_set
+            is_offending = index in offenders
             entry = self._entries.get(index)
-            if entry is None or entry.view is not view or entry.is_guilty != is_guilty:
+            if entry is None or entry.view is not view or entry.is_offending != is_offending:
                 is_on_ring = index in stage.ring
                 face = _build_face(view, majority_kind, is_on_ring, has_table)
-                card = build_card(view, face, context, stage.radius, is_guilty)
-                self._entries[index] = _CachedCard(view, is_guilty, face, card)
+                card = build_card(view, face, context, stage.radius, is_offending)
+                self._entries[index] = _CachedCard(view, is_offending, face, card)
         faces = tuple(entry.face for entry in self._entries.values())
         cards = tuple(entry.card for entry in self._entries.values())
         return faces, cards

@@ -73,32 +73,37 @@ class CardLayout:
         for device in (*self._front, *background):
             card = self._cards[device]
             variants = card.front if device in self._front else card.back
-            home_variants = self._choose_home_variants(device, variants)
-            rows = self._put_card(device, variants, home_variants)
-            full_variants = (*variants[:FULL_VARIANT_COUNT], *home_variants[:FULL_VARIANT_COUNT])
+            best_side_variants = self._choose_variants_for_best_side(device, variants)
+            rows = self._put_card(device, variants, best_side_variants)
+            full_variants = (
+                *variants[:FULL_VARIANT_COUNT],
+                *best_side_variants[:FULL_VARIANT_COUNT],
+            )
             if variants and rows not in full_variants:
                 self.folded += _COST_OF_FOLDED_CARD if rows else _COST_OF_MISSING_CARD
 
-    def _choose_home_variants(self, device: int, variants: Sequence[Rows]) -> Sequence[Rows]:
-        """Return the variants of a card to try on its *home side*, the best side of its disc.
+    def _choose_variants_for_best_side(
+        self, device: int, variants: Sequence[Rows]
+    ) -> Sequence[Rows]:
+        """Return the variants of a card to try on the best side of its disc.
 
         Among many devices, a card in the background would rather be folded than move. In a large
         frame, every card first tries to show all that it would show in front.
         """
         prefers_folding = device not in self._front and len(self._cards) > MAX_SMALL_NETWORK
-        home_variants = variants if prefers_folding else variants[:FULL_VARIANT_COUNT]
+        best_side_variants = variants if prefers_folding else variants[:FULL_VARIANT_COUNT]
         if not self._stage.is_crowd and self._sheet.frame.width > LARGE_FRAME_WIDTH:
-            return (*self._cards[device].front[:_STACKED_WIDTH_COUNT], *home_variants)
-        return home_variants
+            return (*self._cards[device].front[:_STACKED_WIDTH_COUNT], *best_side_variants)
+        return best_side_variants
 
     def _put_card(
-        self, device: int, variants: Sequence[Rows], home_variants: Sequence[Rows]
+        self, device: int, variants: Sequence[Rows], best_side_variants: Sequence[Rows]
     ) -> Rows | None:
         """Place the card of a device, and return the variant that was used, or None if none fits.
 
         In a small network, it first looks for a place that clearly belongs to this device.
         """
-        candidates = list(self._iter_candidates(device, variants, home_variants))
+        candidates = list(self._iter_candidates(device, variants, best_side_variants))
         if len(self._centers) <= MAX_SMALL_NETWORK:
             rivals = [center for other, center in enumerate(self._centers) if other != device]
             placed_rows = self._put_first_fitting(device, candidates, rivals)
@@ -111,18 +116,18 @@ class CardLayout:
         return self._put_first_fitting(device, candidates, rivals=())
 
     def _iter_candidates(
-        self, device: int, variants: Sequence[Rows], home_variants: Sequence[Rows]
+        self, device: int, variants: Sequence[Rows], best_side_variants: Sequence[Rows]
     ) -> Iterator[_Candidate]:
         """Yield the good ways to show a card, the best first.
 
-        Those that cover no path come first, on the home side and then on the others. A tall card in
+        Those that cover no path come first, on the best side and then on the others. A tall card in
         the background would rather fold one annotation than cover a path.
         """
         sides = self._sides[device]
-        home_side, *other_sides = sides
+        best_side, *other_sides = sides
         full_variants = variants[:FULL_VARIANT_COUNT]
-        for rows in home_variants[:FULL_VARIANT_COUNT]:
-            yield _Candidate(rows, home_side, avoids_paths=True)
+        for rows in best_side_variants[:FULL_VARIANT_COUNT]:
+            yield _Candidate(rows, best_side, avoids_paths=True)
         for side, rows in itertools.product(other_sides, full_variants):
             yield _Candidate(rows, side, avoids_paths=True)
 
@@ -132,8 +137,8 @@ class CardLayout:
             for side, rows in itertools.product(sides, folded_variants[:_STACKED_WIDTH_COUNT]):
                 yield _Candidate(rows, side, avoids_paths=True)
 
-        for rows in home_variants:
-            yield _Candidate(rows, home_side, avoids_paths=False)
+        for rows in best_side_variants:
+            yield _Candidate(rows, best_side, avoids_paths=False)
         for side, rows in itertools.product(other_sides, full_variants):
             yield _Candidate(rows, side, avoids_paths=False)
 

@@ -27,7 +27,7 @@ from emulators.visualization.shapes import (
 from emulators.visualization.tiles import fit_text
 
 _HALO_WIDTH = 0.35
-_GUILTY_RING_DISTANCE = 0.28
+_FAILURE_RING_DISTANCE = 0.28
 _RIGHT_HORN = (Point(0.1, -0.9), Point(1.1, -1.2), Point(0.9, -0.2))
 """The corners of a Byzantine device's horn, as multiples of the radius."""
 _POLYGON_SCALE = 1.15
@@ -35,7 +35,7 @@ _POLYGON_SCALE = 1.15
 
 _SIGN_OFFSET = 0.85
 """How far a sign stands above and beside the center, relative to the radius."""
-_GUILTY_SIGN_RADIUS = 0.58
+_FAILURE_SIGN_RADIUS = 0.58
 
 _LARGE_LABEL_SIZE = 1.35
 _LARGE_LABEL_MIN_RADIUS = 1.2
@@ -81,7 +81,7 @@ def _draw_cached_disc(
     if "inside" in view.flags:
         shapes.append(Shape("disc", (0, 0, radius + _HALO_WIDTH), fill=style.ink, opacity=0.25))
     if is_guilty:
-        shapes.append(Shape("disc", (0, 0, radius + _GUILTY_RING_DISTANCE), ink="bad", width=0.22))
+        shapes.append(Shape("disc", (0, 0, radius + _FAILURE_RING_DISTANCE), ink="bad", width=0.22))
     if "liar" in view.flags:
         shapes += _draw_horns(radius)
     if _is_down(view):  # The cross lies behind the body, so that the label stays readable.
@@ -94,7 +94,7 @@ def _draw_cached_disc(
     if has_token:
         shapes += draw_token(offset, -offset)
     if is_guilty:
-        shapes += _draw_guilty_sign(Point(-offset, -offset))
+        shapes += _draw_failure_sign(Point(-offset, -offset))
     return tuple(shapes)
 
 
@@ -169,9 +169,9 @@ def _draw_horns(radius: float) -> list[Shape]:
     ]
 
 
-def _draw_guilty_sign(center: Point) -> list[Shape]:
+def _draw_failure_sign(center: Point) -> list[Shape]:
     """Draw a small red disc with a cross."""
-    background = Shape("disc", (*center, _GUILTY_SIGN_RADIUS), ink="surface", fill="bad")
+    background = Shape("disc", (*center, _FAILURE_SIGN_RADIUS), ink="surface", fill="bad")
     return [background, *_draw_cross(center, half_size=0.22, ink="on_color", line_width=0.15)]
 
 

@@ -155,10 +155,13 @@ class LaneBoardBuilder:
 
 
 def _draw_discs(step: Step, radius: float) -> tuple[tuple[Shape, ...], ...]:
-    guilty_devices = step.failure.devices if step.failure and step.is_focused else ()
+    offending_devices = step.failure.devices if step.failure and step.is_focused else ()
     return tuple(
         draw_disc(
-            view, radius, is_acting=view.index == step.actor, is_guilty=view.index in guilty_devices
+            view,
+            radius,
+            is_acting=view.index == step.actor,
+            is_guilty=view.index in offending_devices,
         )
         for view in step.devices
     )

@@ -323,8 +323,8 @@ def rank_sides(
 ) -> SideRanking:
     """Rank the sides on which the card of each device could stand.
 
-    The first is the device's *home side*: the best one on which a typical card covers neither a
-    disc nor the home side of an earlier device.
+    A device's best side comes first. It is the highest-rated one on which a typical card covers
+    neither a disc nor the best side of an earlier device.
     """
     disc_size = 2 * (stage.radius + DISC_RIM)
     taken_boxes = [Box.around(center, disc_size, disc_size) for center in centers]
@@ -340,13 +340,13 @@ def rank_sides(
         sides = sorted(
             _SIDES, key=lambda side: (-qualities[side], _measure_crowding(side, center, centers))
         )
-        home_side = _find_free_side(sides, boxes, taken_boxes)
-        if home_side is None:
+        best_side = _find_free_side(sides, boxes, taken_boxes)
+        if best_side is None:
             quality *= _QUALITY_WITHOUT_SPACE
         else:
-            quality *= qualities[home_side]
-            sides.remove(home_side)
-            sides.insert(0, home_side)
+            quality *= qualities[best_side]
+            sides.remove(best_side)
+            sides.insert(0, best_side)
         sides_by_device.append(sides)
         taken_boxes.append(boxes[sides[0]])
     return SideRanking(sides_by_device, quality)

@@ -293,7 +293,7 @@ def test_a_submission_is_not_blamed_for_a_busy_machine():
     assert not _is_starved(300, cpu_seconds=200, cpu_at_half_time=100)
     assert not _is_starved(300, cpu_seconds=60, cpu_at_half_time=59.5)  # it waits
     ended = WorkerExit(b"begun", -9, cpu_seconds=0.0, was_starved=True, exceeded_limit="wall")
-    assert "because the machine was busy with other programs" in ended.describe_trouble(
+    assert "because the machine was busy with other programs" in ended.describe_grader_failure(
         Path(), ProcessLimits()
     )
 
@@ -333,5 +333,6 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
     (tmp_path / "errors.txt").write_text(errors)
     ended = WorkerExit(b"begun", 1, cpu_seconds=5.0, was_starved=False)
     assert (
-        ended.describe_trouble(tmp_path, ProcessLimits()).startswith("your suite") is is_the_suites
+        ended.describe_grader_failure(tmp_path, ProcessLimits()).startswith("your suite")
+        is is_the_suites
     )
