@@ -31,7 +31,9 @@ def build_search_options(
     are the checks of that run. Unless the request says what to look for, the search checks these in
     addition to the properties that the algorithm promises.
     """
-    config = build_run_config(request) if situation is None else situation.search_config("async")
+    config = (
+        build_run_config(request) if situation is None else situation.build_search_config("async")
+    )
     checks = _split_all_checks(request.checks)
     if NO_CHECKS in checks:
         config.chosen_properties(checks)  # raises if "none" is combined with a property

@@ -27,7 +27,7 @@ from emulators.grading.batch.isolated_process import GradingJob
 from emulators.grading.batch.os_isolation import describe_weak_isolation, find_strongest_isolation
 from emulators.grading.batch.record import SUBMISSION_FOLDER, GradingRecord
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.worker_answer import ISOLATION_HINT
+from emulators.grading.batch.worker_answer import has_suite_load_error
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.gradebook.class_results import ClassGrader
 from emulators.grading.gradebook.rows import compute_grade
@@ -211,8 +211,8 @@ class _GradingSession:
         ):
             for record in records:
                 progress.update()
-                if record.trouble.endswith(ISOLATION_HINT) and not record.verdicts:
-                    raise UsageError(record.trouble)  # a broken sandbox would affect everybody
+                if has_suite_load_error(record):
+                    raise UsageError(record.trouble)  # Every other submission would fail too.
                 if record.trouble:
                     failed_records[record.name] = record
         return failed_records

@@ -13,7 +13,7 @@ from emulators.course.declaration import NO_LECTURE, Score
 from emulators.Device import Device
 from emulators.events.statistics import Statistics
 from emulators.properties.describe_violations import format_verdicts, verdict_as_dict
-from emulators.properties.property_verdict import PropertyVerdict, are_passing
+from emulators.properties.property_verdict import PropertyVerdict, all_applicable_hold
 from emulators.properties.violation import Violation
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import REAL_PROCESS_TYPES
@@ -79,7 +79,7 @@ class RunResult(CommandResult):
     @property
     def passed(self) -> bool:
         """Whether something was checked, and every check passed."""
-        return super().passed and are_passing(self.properties)
+        return super().passed and all_applicable_hold(self.properties)
 
     @cached_property
     def score(self) -> Score | None:  # type: ignore[override]

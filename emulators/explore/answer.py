@@ -18,7 +18,7 @@ from emulators.explanation.answer import Why
 from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.kernel.decisions import Decision
-from emulators.properties.property_verdict import PropertyVerdict, are_passing
+from emulators.properties.property_verdict import PropertyVerdict, all_applicable_hold
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 
@@ -176,7 +176,7 @@ class ExploreAnswer:
             return OPEN if self.todos else BAD
         if self.verdict not in (HOLDS, BOUNDED) or self.stop_reason or self.unchecked_note:
             return OPEN
-        return GOOD if are_passing(self.judgements) else OPEN
+        return GOOD if all_applicable_hold(self.judgements) else OPEN
 
     @property
     def interrupted(self) -> bool:

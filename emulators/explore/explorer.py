@@ -192,7 +192,7 @@ class Explorer:
         plan = self.fault_model.schedule_options(self.options.bounds)
         situation = self.options.situation
         if situation is not None:
-            return situation.run_config(plan, self.options.in_rounds)
+            return situation.build_run_config(plan, self.options.in_rounds)
         return replace(config, plan=plan, network=self.fault_model.recorded_network(config))
 
     def _save_counterexample(self, answer: ExploreAnswer) -> None:

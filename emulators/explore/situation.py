@@ -55,19 +55,19 @@ class Situation:
         assert attack.end is not None
         # The story has seen everything that was due at its last tick.
         takeover = Takeover(time=attack.end + 1, story_drops=drops)
-        endless = replace(config, attack=attack._replace(end=None))
-        run = _with_actions(endless, [Action(0, TAKEOVER, takeover=takeover)])
-        return cls(run, "the end of the story", config.starts_in_rounds)
+        endless_config = replace(config, attack=attack._replace(end=None))
+        takeover_config = _with_actions(endless_config, [Action(0, TAKEOVER, takeover=takeover)])
+        return cls(takeover_config, "the end of the story", config.starts_in_rounds)
 
-    def run_config(self, plan: ScheduleOptions, in_rounds: bool) -> RunConfig:
-        """Return the configuration of a run that leads to this situation, and is then scheduled.
+    def build_run_config(self, schedule_options: ScheduleOptions, in_rounds: bool) -> RunConfig:
+        """Return the configuration of a run that a search takes over at this situation.
 
-        `plan` sets the bounds and faults of the scheduled part, and `in_rounds` makes it
-        synchronous.
+        Both arguments apply only after the takeover: `schedule_options` sets the bounds and the
+        allowed faults, and `in_rounds` makes the run synchronous.
         """
-        return self.config.with_takeover(plan=plan, in_rounds=in_rounds)
+        return self.config.with_takeover(plan=schedule_options, in_rounds=in_rounds)
 
-    def search_config(self, network_type: str) -> RunConfig:
+    def build_search_config(self, network_type: str) -> RunConfig:
         """Return the configuration for the options of a search: the program and its network."""
         return replace(
             self.config, type=network_type, actions=(), attack=None, plan=None, decisions=()

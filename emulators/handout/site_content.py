@@ -117,7 +117,7 @@ def collect_site_content(
     entries = []
     for number in numbers:
         example_path = ""
-        if example := _record_example(number):
+        if example := _load_or_record_example(number):
             example_path = f"lectures/{number}.html"
             files[example_path] = render_page(example).encode()
         lecture = _build_lecture(number, given, example_path)
@@ -273,19 +273,21 @@ def _collect_pictures(
     return pictures
 
 
-def _record_example(lecture_number: int) -> dict[str, Any] | None:
-    """Return the player's data for the run that a lecture opens with, or None if it has none.
+def _load_or_record_example(lecture_number: int) -> dict[str, Any] | None:
+    """Return a lecture's example run as data for the HTML player, or None if there is none.
 
-    That is the lecture's captioned run, or else a run of its template in which nothing fails.
+    Use the recording with captions that comes with the lecture. If it has none, record the smallest
+    run of its template in which no device fails.
     """
-    if story := load_captioned_run(current_course()[lecture_number]):
-        return story_to_data(story)
+    if captioned_run := load_captioned_run(current_course()[lecture_number]):
+        return story_to_data(captioned_run)
     for config in _propose_example_configs(lecture_number):
         # The algorithm may need more devices, or the template may not load.
         with contextlib.suppress(UsageError):
             with suppress_output(), prepared(config, quiet=True) as run:
                 failures = run.go().failures
             if not failures:
+                # The trial run was not recorded, so repeat it with the same seed.
                 run_data, _ = run_again(config, for_text=False)
                 return run_data
     return None

@@ -1,6 +1,7 @@
 """The verdict of one property: whether it holds, what it examined, and whom it exempted.
 
-`summarize_verdicts` and `are_passing` sum up the verdicts of all properties of a run or a search.
+`summarize_verdicts` and `all_applicable_hold` sum up the verdicts of all properties of a run or a
+search.
 """
 
 from __future__ import annotations
@@ -90,28 +91,30 @@ class PropertyVerdict:
             "holds": {HOLDS: True, VIOLATED: False}.get(self.outcome),
             "judged": self.is_conclusive,
             "looked_at": self.detail if self.outcome == HOLDS else "",
-            "exempt": [{"device": index, "reason": why} for index, why in self.exempt.items()],
+            "exempt": [
+                {"device": index, "reason": reason} for index, reason in self.exempt.items()
+            ],
             "reason": "" if self.outcome == HOLDS else self.detail,
             "hint": self.hint,
         }
 
 
-def are_passing(judgements: Sequence[PropertyVerdict]) -> bool:
+def all_applicable_hold(verdicts: Sequence[PropertyVerdict]) -> bool:
     """Return whether at least one property holds, and all others had nothing to check."""
-    outcomes = {verdict.outcome for verdict in judgements if not verdict.had_nothing_to_check}
+    outcomes = {verdict.outcome for verdict in verdicts if not verdict.had_nothing_to_check}
     return outcomes == {HOLDS}
 
 
-def summarize_verdicts(judgements: Sequence[PropertyVerdict]) -> list[str]:
+def summarize_verdicts(verdicts: Sequence[PropertyVerdict]) -> list[str]:
     """Return phrases that sum up some verdicts, such as ``all 8 properties hold``.
 
     The first phrase counts the properties that hold and those that had nothing to check. Any other
     outcome needs the user's attention, so it gets a phrase of its own, with the reason.
     """
-    counts = count_verdicts(judgements)
+    counts = count_verdicts(verdicts)
     phrases = [counts] if counts else []
     groups: dict[tuple[str, str], list[PropertyVerdict]] = {}
-    for verdict in judgements:
+    for verdict in verdicts:
         if verdict.outcome != HOLDS and not verdict.had_nothing_to_check:
             groups.setdefault((verdict.outcome, verdict.detail), []).append(verdict)
     for (outcome, reason), group in groups.items():
@@ -122,19 +125,19 @@ def summarize_verdicts(judgements: Sequence[PropertyVerdict]) -> list[str]:
     return phrases
 
 
-def count_verdicts(judgements: Sequence[PropertyVerdict]) -> str:
+def count_verdicts(verdicts: Sequence[PropertyVerdict]) -> str:
     """Return a phrase that counts the properties that hold and those with nothing to check.
 
     An example is "all 8 properties hold". The phrase is empty if no verdict is of either kind.
     """
-    total = len(judgements)
-    holding_count = sum(verdict.outcome == HOLDS for verdict in judgements)
-    vacuous_count = sum(verdict.had_nothing_to_check for verdict in judgements)
+    total = len(verdicts)
+    holding_count = sum(verdict.outcome == HOLDS for verdict in verdicts)
+    vacuous_count = sum(verdict.had_nothing_to_check for verdict in verdicts)
     if not holding_count and not vacuous_count:
         return ""
     if total == 1:
-        only = judgements[0]
-        return describe_holds(only.name) if holding_count else str(only)
+        only_verdict = verdicts[0]
+        return describe_holds(only_verdict.name) if holding_count else str(only_verdict)
     if holding_count == total:
         return describe_all_holding(total)
     if not holding_count:
@@ -145,10 +148,10 @@ def count_verdicts(judgements: Sequence[PropertyVerdict]) -> str:
     return f"{holding_text}, and {describe_nothing_to_check(vacuous_count)}"
 
 
-def describe_exemptions(*judgements: PropertyVerdict) -> str:
+def describe_exemptions(*verdicts: PropertyVerdict) -> str:
     """List the devices that these verdicts exempt, grouped by reason, or return ""."""
     devices_by_reason: dict[str, set[int]] = {}
-    for verdict in judgements:
+    for verdict in verdicts:
         for index, reason in verdict.exempt.items():
             devices_by_reason.setdefault(reason, set()).add(index)
     if not devices_by_reason:

@@ -36,7 +36,7 @@ from emulators.properties.fault_log import FaultLog, FaultSummary
 from emulators.properties.property_verdict import (
     CLIENTS_OFF_REASON,
     PropertyVerdict,
-    are_passing,
+    all_applicable_hold,
     describe_exemptions,
     summarize_verdicts,
 )
@@ -293,7 +293,7 @@ def _no_violation_verdict(
         judgement.had_nothing_to_check for judgement in judgements
     )
     is_complete = not is_unfinished and not _is_cut_short(result)
-    is_good = is_complete and (had_nothing_to_check or are_passing(judgements))
+    is_good = is_complete and (had_nothing_to_check or all_applicable_hold(judgements))
     # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
     return RunVerdict(
         tone=GOOD if is_good else OPEN,

@@ -55,12 +55,13 @@ def build_parser() -> CommandParser:
 
 
 def add_run_options(
-    parser: CommandParser, title: str = "", hidden: Collection[str] = (), **helps: str
+    parser: CommandParser, title: str = "", hidden: Collection[str] = (), **help_texts: str
 ) -> OptionGroup:
     """Add all options of a run to a parser, and return an empty group headed `title`.
 
     The caller adds its own options to that group, and they replace any that have the same flag.
-    `hidden` names options to leave out of the help, and `helps` replaces help texts by option name.
+    `hidden` names options to leave out of the help, and `help_texts` replaces help texts by option
+    name.
     """
     parser.conflict_handler = "resolve"
     # The help shows the groups in this order, starting with what a student needs most.
@@ -79,18 +80,20 @@ def add_run_options(
     _add_information_options(program_group)
     parser.add_help_option(program_group)
     parser.preferred_flags = {f"--{name}" for name in _PREFERRED_FLAG_NAMES.split()}
-    _customize_help(parser, hidden, helps)
+    _customize_help(parser, hidden, help_texts)
     return command_group
 
 
-def _customize_help(parser: CommandParser, hidden: Collection[str], helps: dict[str, str]) -> None:
-    """Hide the options named in `hidden` from the help, and give those in `helps` a new text."""
+def _customize_help(
+    parser: CommandParser, hidden: Collection[str], help_texts: dict[str, str]
+) -> None:
+    """Hide the options named in `hidden`, and replace the help of those in `help_texts`."""
     for action in parser._actions:
         is_alias = action.help is argparse.SUPPRESS  # shares its `dest`, but must stay hidden
         if is_alias or action.dest in hidden:
             action.help = argparse.SUPPRESS
-        elif action.dest in helps:
-            action.help = helps[action.dest]
+        elif action.dest in help_texts:
+            action.help = help_texts[action.dest]
 
 
 def add_request_options(
@@ -98,21 +101,22 @@ def add_request_options(
     request_class: type[Request],
     title: str,
     hidden: Collection[str] = (),
-    **helps: str,
+    **help_texts: str,
 ) -> None:
     """Add the options of a run to a parser, and those of `request_class` under the heading `title`.
 
-    `hidden` names options of a run to leave out of the help, and `helps` replaces their help texts
-    by option name. An empty help text also hides its option.
+    `hidden` names options of a run to leave out of the help, and `help_texts` replaces their help
+    texts by option name. An empty help text also hides its option.
     """
     if issubclass(request_class, ProgramRequest):
-        helps = {**request_class.helps, **helps}
+        help_texts = {**request_class.helps, **help_texts}
     hidden_names = set(hidden)
-    hidden_names.update(name for name, text in helps.items() if not text)
+    hidden_names.update(name for name, text in help_texts.items() if not text)
     for name, option in options_of(RunOptions).items():
-        if request_class.command in option.not_for:
+        is_unsupported = request_class.command in option.not_for
+        if is_unsupported:
             hidden_names.add(name)
-    command_group = add_run_options(parser, title, hidden_names, **helps)
+    command_group = add_run_options(parser, title, hidden_names, **help_texts)
     _add_command_options(parser, request_class, command_group)
 
 

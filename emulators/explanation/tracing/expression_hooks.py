@@ -2,6 +2,9 @@
 
 `instrumentation` builds on this to rewrite statements and whole files. The hooks are named here as
 strings. Most are methods of `TracedCall`, and the others are methods of the tracer.
+
+Code is compiled in two versions. The one with hooks runs while the tracer is *awake* (recording),
+and the untraced one runs while it *sleeps*.
 """
 
 from __future__ import annotations
@@ -51,6 +54,10 @@ class ExpressionRewriter:
 
     Expressions add to those tables too: a lambda is a function, and each condition of a
     comprehension is a statement. The original syntax tree is never changed.
+
+    `counts_ticks` is set for a run that is too long to trace as a whole. Even untraced code then
+    reports each statement (a *tick*) and the key of each item that it accesses. A first replay, the
+    `Survey`, collects these to find the parts of the run that are worth tracing.
     """
 
     def __init__(
@@ -170,13 +177,13 @@ class ExpressionRewriter:
             call = make_node(ast.BoolOp, anchor, op=ast.Or(), values=[call, assignment])
         return make_node(ast.BoolOp, anchor, op=ast.And(), values=[is_awake, call])
 
-    # -- code that runs while the tracer sleeps
+    # -- code that runs while tracing is off
 
     def _rewrite_untraced(self, node: Any) -> Any:
-        """Return the form of a node, or of a list of nodes, that runs while the tracer sleeps.
+        """Return the version of a node, or of a list of nodes, that runs while tracing is off.
 
-        That is the code as it was written, except that the survey of a long run needs to know the
-        keys of the items that it reads and writes.
+        Normally this is the original code. In a long run (`_counts_ticks`), each item access also
+        reports its key, so that the tracer can find out when the item was last read or written.
         """
         if not self._counts_ticks:
             return node

@@ -49,7 +49,7 @@ class SituationReplay:
 
     def __init__(self, situation: Situation, in_rounds: bool) -> None:
         self._description = situation.description
-        self._config = situation.run_config(ScheduleOptions(thread_switches=True), in_rounds)
+        self._config = situation.build_run_config(ScheduleOptions(thread_switches=True), in_rounds)
         self._spares: dict[int, list[ResumedDevice]] = defaultdict(list)
         self._lasting_faults: list[str] = []
         self._history: Observations = ()

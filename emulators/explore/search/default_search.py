@@ -61,7 +61,7 @@ _FAULT_AT_SEND_DIVISOR = 5
 """A run's fault rate, divided by this, is the probability that a device stops at a send."""
 _IDLE_MOVES = 6
 """A device is idle after this many moves without a message, which are three rounds of polling."""
-_RUNS_PER_PATIENT_RUN = 4
+_RUNS_PER_IDLING_RUN = 4
 """From a situation, only one run out of this many lets idle devices go on counting their rounds."""
 
 
@@ -89,20 +89,20 @@ def run_default_search(
     if first_answer.interrupted or not (is_inconclusive or has_hit_limit):
         return first_answer
 
-    runs = _RandomRuns(options, run_config(), progress, is_last_resort=is_inconclusive)
+    random_runner = _RandomRunner(options, run_config(), progress, is_last_resort=is_inconclusive)
     answer = first_answer
     while _deserves_another_turn(answer, options):
-        runs.try_up_to(max(FIRST_RANDOM_MOVES, _work_in_moves(answer)), answer.states)
-        if runs.are_finished:
+        random_runner.run_until(max(FIRST_RANDOM_MOVES, _work_in_moves(answer)), answer.states)
+        if random_runner.is_finished:
             break
         answer = search(_options_for_turn(options, 2 * answer.states))
     is_proof = answer.verdict == HOLDS and not answer.has_doubts
     if not (is_proof or answer.verdict == VIOLATED or answer.interrupted):
-        runs.try_up_to(inf, answer.states)
+        random_runner.run_until(inf, answer.states)
 
-    if runs.violating_run is not None:
-        answer = _answer_for_random_run(runs.violating_run, answer, options, search)
-    elif runs.were_interrupted:
+    if random_runner.violating_run is not None:
+        answer = _answer_for_random_run(random_runner.violating_run, answer, options, search)
+    elif random_runner.was_interrupted:
         answer = replace(
             answer, stop_reason="interrupted", because=["interrupted", *answer.because]
         )
@@ -111,14 +111,14 @@ def run_default_search(
         # A turn that ran out of time cannot be continued, so this search may have got less far.
         if full_answer.stop_reason != "time" or full_answer.states >= answer.states:
             answer = full_answer
-    return runs.with_statistics(answer)
+    return random_runner.with_statistics(answer)
 
 
-def _options_for_turn(options: SearchOptions, states: int) -> SearchOptions:
-    """Return the options for a turn of the search that ends at a total of `states` states."""
+def _options_for_turn(options: SearchOptions, max_states: int) -> SearchOptions:
+    """Return the options for a turn of the search that ends at `max_states` states in total."""
     if options.states is not None:
-        states = min(states, options.states)
-    return replace(options, states=states, jobs=1, seconds=_phase_seconds(options))
+        max_states = min(max_states, options.states)
+    return replace(options, states=max_states, jobs=1, seconds=_phase_seconds(options))
 
 
 def _can_search_further(answer: ExploreAnswer, options: SearchOptions) -> bool:
@@ -179,8 +179,8 @@ def _answer_for_random_run(
     )
 
 
-class _RandomRuns:
-    """The random runs of one answer. They are the same however they are divided into turns."""
+class _RandomRunner:
+    """Performs the random runs. They are the same however they are divided into turns."""
 
     def __init__(
         self,
@@ -190,7 +190,7 @@ class _RandomRuns:
         is_last_resort: bool,
     ) -> None:
         self.violating_run: ScheduledRun | None = None
-        self.were_interrupted = False
+        self.was_interrupted = False
         self._options = options
         self._config = config
         self._checks = options.random_run_checks
@@ -207,34 +207,35 @@ class _RandomRuns:
         self._checked_properties: set[str] = set()
 
     @property
-    def are_finished(self) -> bool:
+    def is_finished(self) -> bool:
         """Whether there will be no more runs, because of a violation, an interrupt or a limit."""
-        if self.violating_run is not None or self.were_interrupted:
+        if self.violating_run is not None or self.was_interrupted:
             return True
         return self._moves_spent >= self._max_moves or self._seconds_left <= 0
 
-    def try_up_to(self, total_moves: float, states: int) -> None:
-        """Try more runs, until all of them together have `total_moves` moves or `are_finished`.
+    def run_until(self, total_moves: float, searched_state_count: int) -> None:
+        """Perform random runs until they have made `total_moves` moves, counting earlier turns.
 
-        `states` is how far the search has got, and is only passed on to the progress callback.
+        A violation, an interrupt or a limit ends them sooner. `searched_state_count` is only passed
+        on to the progress callback.
         """
         deadline = budget.deadline(self._seconds_left)
         self._seconds_left = deadline - time.monotonic()  # The overall budget may end sooner.
         try:
             with optimized_for_many_runs():
-                while self._moves_spent < total_moves and not self.are_finished:
-                    self._try_next_run(states)
+                while self._moves_spent < total_moves and not self.is_finished:
+                    self._perform_next_run(searched_state_count)
                     collect_garbage_between_runs()
                     self._seconds_left = deadline - time.monotonic()
         except EndOfSchedule:  # the budget ran out while the devices were being constructed
             self._seconds_left = 0
         except KeyboardInterrupt:
-            self.were_interrupted = True
+            self.was_interrupted = True
 
-    def _try_next_run(self, states: int) -> None:
+    def _perform_next_run(self, searched_state_count: int) -> None:
         """Carry out one random run, store it if it has a violation, and update the statistics.
 
-        `states` is how far the search has got, and is only passed on to the progress callback.
+        `searched_state_count` is only passed on to the progress callback.
         """
         options = self._options
         policy = RandomPolicy(self._config, self._run_count, options.timeouts, options.timers)
@@ -251,7 +252,7 @@ class _RandomRuns:
         self._moves_spent += cost
         moves_per_run = self._moves_spent // self._run_count
         # These two stand in for the depth and the frontier size, which random runs do not have.
-        self._report_progress(states, moves_per_run, self._run_count)
+        self._report_progress(searched_state_count, moves_per_run, self._run_count)
 
     def with_statistics(self, answer: ExploreAnswer) -> ExploreAnswer:
         """Return a copy of a search's answer that also accounts for these random runs.
@@ -298,10 +299,10 @@ class RandomPolicy(SchedulingPolicy):
         self._allows_early_timeouts = timeouts
         self._max_timeouts = timers
         self._timeout_counts: Counter[int] = Counter()  # by device
-        # A patient run lets idle devices keep polling, so that they can count up to a timeout.
-        is_due_for_patience = (number + 1) % _RUNS_PER_PATIENT_RUN == 0
-        is_patient = timers != 0 and (timeouts or is_due_for_patience)
-        self._skips_idling = config.takeover is not None and not is_patient
+        # Some runs let idle devices keep polling, so that they can count up to a timeout.
+        is_idling_run = (number + 1) % _RUNS_PER_IDLING_RUN == 0
+        allows_idling = timers != 0 and (timeouts or is_idling_run)
+        self._skips_idling = config.takeover is not None and not allows_idling
         self._idle_moves: Counter[int] = Counter()  # by device
         self._messages_sent = 0
         self._rng = random.Random(f"{config.seed or 0} {number}")

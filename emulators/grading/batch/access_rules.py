@@ -246,7 +246,7 @@ class Confinement:
 
         arguments = tuple(map(_strip_subclass, arguments))
         offence = self._find_offence(event, arguments)
-        if not offence:
+        if offence is None:
             return
         error = Forbidden(offence)
         # A library may try something forbidden on its own and recover from the error. Whether the
@@ -277,15 +277,15 @@ class Confinement:
         is_in_trusted_file = code.co_filename.startswith(self._trusted_prefixes)
         return not is_in_trusted_file and code not in self._trusted_callers
 
-    def _find_offence(self, event: str, arguments: tuple[Any, ...]) -> str:
-        """Describe how an event that has a rule breaks it. Return "" if the event is allowed."""
+    def _find_offence(self, event: str, arguments: tuple[Any, ...]) -> str | None:
+        """Describe how a restricted event breaks its rule, or return None if it is allowed."""
         if event == "open":
-            return self._file_rules.check_open(*arguments)
+            return self._file_rules.find_open_offence(*arguments)
         if event in _PATH_CHANGE_EVENTS:
-            return self._file_rules.check_change(event, _select_paths(arguments))
+            return self._file_rules.find_change_offence(event, _select_paths(arguments))
         if event in _LISTING_EVENTS:
             paths = _select_paths(arguments)
-            return self._file_rules.check_listing(paths[0] if paths else ".")
+            return self._file_rules.find_listing_offence(paths[0] if paths else ".")
         return f"it calls {event}, which is not allowed during grading"
 
     def _is_students_path(
@@ -312,10 +312,7 @@ class Confinement:
 
 
 class _FileRules:
-    """Decides which paths a submission may read, list and change.
-
-    Each `check_…` method returns a description of the offence, or "" if the access is allowed.
-    """
+    """Decides which paths a submission may read, list and change."""
 
     def __init__(
         self, course: Course, writable_folders: tuple[str, ...], code_folders: list[Path | str]
@@ -340,31 +337,37 @@ class _FileRules:
         files = [*manifests, *_SYSTEM_FILES, *mimetypes.knownfiles]
         self._readable_prefixes = _make_prefixes(folders) + tuple(map(_resolve, files))
 
-    def check_open(
+    def find_open_offence(
         self, path: object = None, mode: str | None = None, flags: int | None = None, *_: object
-    ) -> str:
-        """Check the arguments of an "open" event. Anybody can raise one, with any arguments."""
+    ) -> str | None:
+        """Describe a forbidden "open" event, or return None if it is allowed.
+
+        Any code can raise this event, with any arguments.
+        """
         if not isinstance(path, (str, bytes)):
-            return ""  # It is the descriptor of a file that is already open.
+            return None  # It is the descriptor of a file that is already open.
         real_path = _resolve(path)
         if _is_write_access(mode, flags) and not self._is_writable(real_path):
             return f"it opens {_quote_path(path)} for writing"
         if not self._is_readable(real_path) and real_path not in self._writable_folders:
             return f"it opens {_quote_path(path)}"
-        return ""
+        return None
 
-    def check_change(self, event: str, paths: list[str | bytes]) -> str:
-        """Check an event such as "os.rename", which changes the given paths."""
+    def find_change_offence(self, event: str, paths: list[str | bytes]) -> str | None:
+        """Describe a forbidden change, such as "os.rename", or return None if it is allowed."""
         if all(self._is_writable(_resolve(path)) for path in paths):
-            return ""
+            return None
         quoted_paths = ", ".join(map(_quote_path, paths))
         return f"it calls {event} on {quoted_paths}"
 
-    def check_listing(self, folder: str | bytes) -> str:
-        """Check the listing of a folder. Imports need to list the folders of `sys.path`."""
+    def find_listing_offence(self, folder: str | bytes) -> str | None:
+        """Describe a forbidden listing of a folder, or return None if it is allowed.
+
+        The folders of `sys.path` may be listed, because imports need that.
+        """
         prefix = _resolve(folder) + os.sep
         if self._is_readable(prefix) or prefix in self._import_path_prefixes:
-            return ""
+            return None
         return f"it lists {_quote_path(folder)}"
 
     def is_secret(self, real_path: str) -> bool:

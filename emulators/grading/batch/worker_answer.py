@@ -57,6 +57,13 @@ def read_answer(answer: bytes, secret: str, record: GradingRecord, folder: Path)
     return last_case
 
 
+def has_suite_load_error(record: GradingRecord) -> bool:
+    """Return whether the worker has reported that the test suite does not load in the sandbox."""
+    # A record has no field for this, because its fields are the keys of stored results. The only
+    # other error that gets this hint comes with a verdict (see `_add_verdict`).
+    return record.trouble.endswith(ISOLATION_HINT) and not record.verdicts
+
+
 def _parse_message(line: bytes, secret: str) -> _WorkerMessage | None:
     """Parse a line of a worker's output. Return None if it is malformed or lacks the secret."""
     try:

@@ -84,21 +84,22 @@ class BatchRunner:
     def _try_lower_limits(self, config: RunConfig, long_runs: LongRuns) -> GradedRun | None:
         """Perform a run with lower limits, and return it if its result can be trusted.
 
-        That is so if the run hangs, or if it passes and has checked as much as earlier runs.
-        Otherwise, or if the limits cannot be lowered, return None: the caller must perform the full
-        run.
+        A hang is trusted. So is a pass, if earlier runs have covered every check that this one left
+        open. Otherwise, or if the limits cannot be lowered, return None: the caller must perform
+        the full run.
         """
         short_config = long_runs.lower_limits(config)
         if short_config.limits == config.limits:
             return None
         try:
             run = self._perform_run(short_config)
-        except (NotPassed, CannotTell, PropertyMistake):  # A story may need all of its time.
+        except (NotPassed, CannotTell, PropertyMistake):
+            # The lower limits may be the cause, for example by cutting a scripted scenario short.
             return None
         if run.hangs:
             return run
-        has_checked_less = not self._coverage.judged.issuperset(run.unjudged)
-        if run.violations or has_checked_less:
+        leaves_checks_uncovered = not self._coverage.judged.issuperset(run.unjudged)
+        if run.violations or leaves_checks_uncovered:
             long_runs.require_full_limits(config)
             return None
 

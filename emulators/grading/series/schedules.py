@@ -178,7 +178,7 @@ class Schedules:
             config = with_byzantine_devices(self.config, self.byzantine)
             return SearchOptions(config, checks, save=recording, **self.options)
         situation = ending.situation
-        config = situation.search_config(self.config.type)
+        config = situation.build_search_config(self.config.type)
         return SearchOptions(config, checks, save=recording, situation=situation, **self.options)
 
 

@@ -110,24 +110,24 @@ def copy_event_subject(subject: Any, translate: ClassTranslator | None = None) -
 class Unseen:
     """The placeholder in a copy for something that cannot be copied. Using it is an error.
 
-    `what` names the original, such as ``closure``.
+    `what` describes the original in the error message, as in "a closure cannot be copied".
     """
 
     def __init__(self, what: str) -> None:
-        self._what = what
+        self._description = what
 
     def __getattr__(self, name: str) -> Unseen:
         """Return the placeholder itself, so that a method call fails with the clear message."""
-        if name.startswith("__") or name == "_what":  # `pickle` and `copy` probe for these.
+        if name.startswith("__") or name == "_description":  # `pickle` and `copy` probe for these.
             raise AttributeError(name)
         return self
 
     def __repr__(self) -> str:
-        return f"<{self._what}>"
+        return f"<{self._description}>"
 
     def __call__(self, *arguments: object, **keywords: object) -> NoReturn:
         """Raise an error which explains that the original could not be copied."""
-        raise StudentError(f"a property sees copies, and a {self._what} cannot be copied")
+        raise StudentError(f"a property sees copies, and a {self._description} cannot be copied")
 
     __bool__ = __len__ = __iter__ = __next__ = __getitem__ = __call__
 

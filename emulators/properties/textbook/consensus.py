@@ -92,7 +92,7 @@ class Consensus(Property):
     def ignores(self, kind: str) -> bool:
         """Return whether the handler for this kind of event can be skipped in this run.
 
-        That is true of sends if they cannot change the verdict (see `hears`), and there is no
+        Sends can be skipped if they cannot change the verdict (see `hears`), and there is no
         faulty device whose messages a report would show.
         """
         return kind == "send" and not self.hears(kind) and not self.faulty
@@ -142,8 +142,8 @@ class Consensus(Property):
 
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "3 of 4 devices decided"."""
-        who = "correct devices" if self.faulty else "devices"
-        return f"{len(self.decisions)} of {len(self.correct)} {who} decided"
+        noun = "correct devices" if self.faulty else "devices"
+        return f"{len(self.decisions)} of {len(self.correct)} {noun} decided"
 
     @property
     def correct(self) -> set[int]:
@@ -410,15 +410,15 @@ class Validity(Consensus):
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Report a decided value that no device has proposed."""
-        proposed = set(self.proposals.values()) | self._earlier_proposals
-        if not proposed or not self._is_required:
+        proposed_values = set(self.proposals.values()) | self._earlier_proposals
+        if not proposed_values or not self._is_required:
             return
         for device, value in decided:
-            if value not in proposed:
+            if value not in proposed_values:
                 self.violated(
                     f"device {device} decides {format_decision(value)}, which nobody proposed; "
                     "the proposed values were "
-                    f"{listed(sorted(map(format_decision, proposed)))}",
+                    f"{listed(sorted(map(format_decision, proposed_values)))}",
                     *self.told((device, value)),
                     about=self.deciding(device),
                 )
@@ -466,13 +466,16 @@ class ByzantineIntegrity(Consensus):
         """The devices whose proposals count, or None for all correct devices."""
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
-        """Report a decision that differs from the value that all correct devices propose."""
-        proposers, proposed = self._proposers_and_values()
-        if len(proposed) != 1:
-            return
-        (proposal,) = proposed
+        """Report a decision that differs from the value that all correct devices propose.
+
+        `decided` lists the decisions of the correct devices as `(device, value)` pairs.
+        """
+        proposers, proposed_values = self._collect_proposals()
+        if len(proposed_values) != 1:
+            return  # Integrity requires nothing unless the proposals are known and unanimous.
+        (proposal,) = proposed_values
         for device, value in decided:
-            if value not in proposed:
+            if value not in proposed_values:
                 decision_text, proposal_text = format_decisions(value, proposal)
                 self.violated(
                     f"device {device} decides {decision_text}, "
@@ -497,14 +500,14 @@ class ByzantineIntegrity(Consensus):
             return
         if not self._sees_all_proposals(run):
             return
-        proposed = {self.proposals[reader] for reader in readers}
+        proposed_values = {self.proposals[reader] for reader in readers}
         # If only faulty devices have read a proposal, they may be the only ones that propose.
         expects_correct_reader = bool(self._proposers) or not self.proposals
-        if not proposed and expects_correct_reader:
+        if not proposed_values and expects_correct_reader:
             expected_reader = "proposing device" if self._proposers else "correct device"
             self._report_unread_proposals(expected_reader)
-        elif len(proposed) == 1:
-            self._check_against_read_proposal(readers, proposed.pop())
+        elif len(proposed_values) == 1:
+            self._check_against_read_proposal(readers, proposed_values.pop())
 
     def _check_against_read_proposal(self, readers: set[int], proposal: Hashable) -> None:
         """Report a device whose first decision differs from the only proposal that was read.
@@ -523,7 +526,7 @@ class ByzantineIntegrity(Consensus):
                     about=self.deciding(device),
                 )
 
-    def _proposers_and_values(self) -> tuple[set[int], set[Hashable]]:
+    def _collect_proposals(self) -> tuple[set[int], set[Hashable]]:
         """Return the devices whose proposals count, and the values that they have proposed.
 
         There are no values if one of these devices is faulty or has not proposed yet.
@@ -537,8 +540,8 @@ class ByzantineIntegrity(Consensus):
         """Return why there is nothing to check, such as differing proposals, or an empty string."""
         if reason := super().not_judged():
             return reason
-        _, proposed = self._proposers_and_values()
-        return "" if len(proposed) == 1 else "no value was proposed by all correct devices"
+        _, proposed_values = self._collect_proposals()
+        return "" if len(proposed_values) == 1 else "no value was proposed by all correct devices"
 
 
 class Decision(Consensus):

@@ -115,7 +115,7 @@ class Election(Property):
         crashed_winners = [
             device._id
             for device in run.devices
-            if device._id in self.excluded and self._has_won(device)
+            if device._id in self.excluded and self._claims_leadership(device)
         ]
         current = {}
         for device, leader in self.leaders(run).items():
@@ -124,11 +124,13 @@ class Election(Property):
                 current[device] = leader
         return current
 
-    def _has_won(self, device: Any) -> bool:
-        """Return whether a device announced its victory, or took part and thinks that it leads."""
-        if device._id in self.winners:
+    def _claims_leadership(self, device: Any) -> bool:
+        """Return whether a device announced its victory, or took part and names itself leader."""
+        index = device._id
+        if index in self.winners:
             return True
-        return device._id in self.active and self._read_leader(device) == device._id
+        has_taken_part = index in self.active
+        return has_taken_part and self._read_leader(device) == index
 
     def leader_subjects(self, *believers: int) -> list[about.Subject]:
         """Return the `leader` attributes of these devices, as the subjects of a violation.
@@ -200,9 +202,9 @@ def _has_pending_messages(run: RunView) -> bool:
     if run.deadlocked:
         return False
     earliest_arrival = run.time - _MAX_INBOX_TIME
-    running = run.standing
+    running_devices = run.standing
     return any(
-        envelope.arrives >= earliest_arrival and envelope.destination in running
+        envelope.arrives >= earliest_arrival and envelope.destination in running_devices
         for envelope in run.in_transit()
     )
 

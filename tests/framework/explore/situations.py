@@ -153,7 +153,7 @@ def situations(config: RunConfig) -> Iterator[Situation]:
 
 def options_from(situation: Situation, in_rounds: bool = False, **asked: Any) -> SearchOptions:
     """Return the options of a breadth-first search from a situation."""
-    config = situation.search_config("sync" if in_rounds else "async")
+    config = situation.build_search_config("sync" if in_rounds else "async")
     return SearchOptions(config, situation=situation, **{"strategy": "bfs", **asked})
 
 

@@ -8,7 +8,7 @@ from emulators.base.outcomes import HOLDS, NOT_JUDGED, NOTHING_TO_JUDGE, UNDECID
 from emulators.properties.property_verdict import (
     CLIENTS_OFF_REASON,
     PropertyVerdict,
-    are_passing,
+    all_applicable_hold,
     summarize_verdicts,
 )
 
@@ -35,4 +35,7 @@ BROKEN = PropertyVerdict("own", "", NOT_JUDGED, "the property itself fails")
     ],
 )
 def test_a_summary_says_what_was_checked(verdicts, text, is_passing):
-    assert ("; ".join(summarize_verdicts(verdicts)), are_passing(verdicts)) == (text, is_passing)
+    assert ("; ".join(summarize_verdicts(verdicts)), all_applicable_hold(verdicts)) == (
+        text,
+        is_passing,
+    )
