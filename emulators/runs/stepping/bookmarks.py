@@ -108,7 +108,7 @@ class BookmarksView:
     It is an immutable copy, so that the window can use it outside the thread of the run.
     """
 
-    here: Bookmark
+    current: Bookmark
     """The bookmark of the current step, or a new one without a caption if the step has none."""
     on_branch: tuple[Bookmark, ...]
     on_other_branches: tuple[Bookmark, ...]
@@ -117,28 +117,28 @@ class BookmarksView:
     @classmethod
     def from_step(cls, bookmarks: Bookmarks, branch: BranchLike, step: int) -> BookmarksView:
         """Return the bookmarks as they appear to a user who is at `step` of `branch`."""
-        here = bookmarks.at(branch, step) or Bookmark.at(branch, step)
+        current = bookmarks.at(branch, step) or Bookmark.at(branch, step)
         on_branch = tuple(bookmarks.on_branch(branch))
         on_other_branches = tuple(bookmark for bookmark in bookmarks if bookmark not in on_branch)
-        return cls(here, on_branch, on_other_branches, bookmarks.are_saved)
+        return cls(current, on_branch, on_other_branches, bookmarks.are_saved)
 
     @property
     def is_step_bookmarked(self) -> bool:
-        """Whether `here` is an existing bookmark."""
-        return self.here in self.on_branch
+        """Whether `current` is an existing bookmark."""
+        return self.current in self.on_branch
 
     def require_bookmark(self) -> Bookmark:
         """Return the bookmark of the step. Raises `UsageError` if it has none."""
         if not self.is_step_bookmarked:
-            raise UsageError(f"step {self.here.step} has no bookmark; bookmark TEXT sets one")
-        return self.here
+            raise UsageError(f"step {self.current.step} has no bookmark; bookmark TEXT sets one")
+        return self.current
 
     def make_captioned_bookmark(self, text: str) -> Bookmark:
         """Return the current step's bookmark with a new caption, for ``bookmark TEXT``.
 
         If `text` is empty, the old caption is kept.
         """
-        return self.here.with_caption(text or self.here.text, self.here.answer)
+        return self.current.with_caption(text or self.current.text, self.current.answer)
 
     def make_answered_bookmark(self, answer: str) -> Bookmark:
         """Return the current step's bookmark with a new answer, for ``answer TEXT``.

@@ -28,7 +28,7 @@ class BookmarkController:
 
     def __init__(self, controller: RunController) -> None:
         self._controller = controller
-        self._answered_bookmark: Bookmark | None = None
+        self._revealed_bookmark: Bookmark | None = None
         """The bookmark whose answer is revealed."""
         self._visible_bookmarks: set[Bookmark] = set()
         """The bookmarks on the branch of the previous snapshot."""
@@ -61,34 +61,36 @@ class BookmarkController:
             self._turn_back(view)
 
     def _turn_forward(self, view: BookmarksView) -> None:
-        """Reveal the answer of this step, or else go to the next bookmark.
+        """Reveal the answer to the current bookmark's question, or else go to the next bookmark.
 
         At the last bookmark, the run stays where it is. Beyond the last bookmark, it takes one
         step.
         """
-        here = view.here
-        later_steps = [bookmark.step for bookmark in view.on_branch if bookmark.step > here.step]
-        if here.answer and self._answered_bookmark != here:
-            self._answered_bookmark = here
+        current = view.current
+        later_steps = [bookmark.step for bookmark in view.on_branch if bookmark.step > current.step]
+        if current.answer and self._revealed_bookmark != current:
+            self._revealed_bookmark = current
         elif later_steps:
             self._controller.go_to(later_steps[0])
         elif view.is_step_bookmarked:
-            self._controller.report("noted", "This is the last bookmark; press Space to continue")
+            self._controller.show_note("This is the last bookmark; press Space to continue")
         else:
             self._controller.step()
 
     def _turn_back(self, view: BookmarksView) -> None:
         """Hide the answer of this step, or else go to the previous bookmark or the beginning."""
-        here = view.here
-        earlier_bookmarks = [bookmark for bookmark in view.on_branch if bookmark.step < here.step]
-        if here.answer and self._answered_bookmark == here:
-            self._answered_bookmark = None
+        current = view.current
+        earlier_bookmarks = [
+            bookmark for bookmark in view.on_branch if bookmark.step < current.step
+        ]
+        if current.answer and self._revealed_bookmark == current:
+            self._revealed_bookmark = None
         elif earlier_bookmarks:
             previous_bookmark = earlier_bookmarks[-1]
-            self._answered_bookmark = previous_bookmark  # Going back shows the answer first.
+            self._revealed_bookmark = previous_bookmark  # Going back shows the answer first.
             self._controller.go_to(previous_bookmark.step)
         else:
-            self._answered_bookmark = None
+            self._revealed_bookmark = None
             self._controller.go_to(0)
 
     def add_to_snapshot(self, snapshot: Snapshot) -> Snapshot:
@@ -98,13 +100,13 @@ class BookmarkController:
         self._report_bookmarks_left_behind(view)
 
         bookmark = stepper.bookmarks.at(stepper.branch, snapshot.position)
-        if self._answered_bookmark != bookmark:
-            self._answered_bookmark = None
+        if self._revealed_bookmark != bookmark:
+            self._revealed_bookmark = None
         caption = None
         is_answered = False
         if bookmark is not None:
             (caption,) = bookmarks_to_captions([bookmark])
-            is_answered = bool(bookmark.answer) and self._answered_bookmark == bookmark
+            is_answered = bool(bookmark.answer) and self._revealed_bookmark == bookmark
 
         return replace(
             snapshot,
@@ -121,7 +123,7 @@ class BookmarkController:
         if count > 0:
             subject = "1 bookmark stays" if count == 1 else f"{count} bookmarks stay"
             note = f"{subject} on the branch that you left: see Go > All bookmarks"
-            self._controller.report("noted", note)
+            self._controller.show_note(note)
         self._visible_bookmarks = set(view.on_branch)
 
     def _collect_landmarks(self, snapshot: Snapshot) -> tuple[Landmark, ...]:

@@ -104,7 +104,7 @@ def avoid_violation(walk: RunController) -> None:
 
     note = f"This does not happen {difference}: see the lower diagram"
     note_with_names = highlight_devices(note, collect_device_names(step.devices))
-    walk.report("noted", to_plain_text(note_with_names))
+    walk.show_note(to_plain_text(note_with_names))
     if isinstance(other_run, Branch):
         compare_branches(walk, branch.number, other_run.number)
     else:

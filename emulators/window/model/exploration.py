@@ -36,4 +36,4 @@ def explore_from_here(
         with controller.edits.editing_run():
             open_counterexample(controller.config, controller.stepper, counterexample)
         controller.go_to_first_failure()
-    controller.report("noted", "\n".join(result.format_lines()))
+    controller.show_note("\n".join(result.format_lines()))

@@ -123,7 +123,7 @@ class RunNavigator(WindowRunState):
         self.rebuild_if_closed()
         position = self.stepper.position
         if forwards and self.stepper.is_waiting:
-            self.report("noted", _WAITING_NOTE)
+            self.show_note(_WAITING_NOTE)
         elif step_filter.skips_steps:
             start_search = search_forward if forwards else search_backward
             search = start_search(position, partial(self._check_stop, step_filter))
@@ -206,7 +206,7 @@ class RunNavigator(WindowRunState):
         emulator = self.stepper.emulator
         condition.validate(emulator)
         if not condition.depends_on_event and condition(emulator, self._last_event):
-            self.report("noted", f"`{condition.text}` is already true")
+            self.show_note(f"`{condition.text}` is already true")
         else:
             self._set_goal(RunGoal(condition=condition, note_if_never_met=note_if_never_met))
 
@@ -230,7 +230,7 @@ class RunNavigator(WindowRunState):
             self.goal = None
             return
         if self.stepper.is_waiting:
-            self.report("noted", _WAITING_NOTE)
+            self.show_note(_WAITING_NOTE)
             if not goal.is_play:
                 return
         self.goal = goal
@@ -318,7 +318,7 @@ class RunNavigator(WindowRunState):
                     break
         except NoChange as error:
             self.goal = None
-            self.report("noted", str(error))
+            self.show_note(str(error))
             return False
         return goal.search is None
 
@@ -339,7 +339,7 @@ class RunNavigator(WindowRunState):
                 goal.step_filter, device_names, position, forwards=step.is_end
             )
             if note:
-                self.report("noted", note)
+                self.show_note(note)
         self.go_to(goal.next_stop)
         self.advance()
 
@@ -363,7 +363,7 @@ class RunNavigator(WindowRunState):
         is_reached = self._take_steps(goal, max_steps, deadline)
         if annotation_hit is not None and stepper.position == annotation_hit.step:
             is_reached = True
-            self.report("noted", f"Breakpoint: {annotation_hit.annotation_name}")
+            self.show_note(f"Breakpoint: {annotation_hit.annotation_name}")
         if stepper.ended:
             self._report_unmet_condition(goal)
             self._print_results_if_ended()
@@ -445,7 +445,7 @@ class RunNavigator(WindowRunState):
         breakpoint_text = self._breakpoints.find_hit(stepper.emulator, event)
         if breakpoint_text is None:
             return False
-        self.report("noted", f"Breakpoint: {breakpoint_text}")
+        self.show_note(f"Breakpoint: {breakpoint_text}")
         return True
 
     def has_timed_out(self, device: int) -> bool:
@@ -462,4 +462,4 @@ class RunNavigator(WindowRunState):
         note = goal.note_if_never_met
         if error := goal.condition.describe_error(self.stepper.emulator):
             note += f" ({error})"
-        self.report("noted", note)
+        self.show_note(note)

@@ -51,6 +51,10 @@ class WindowRunState:
         """A copy of the run that executes slightly ahead, in order to describe its steps."""
         return self.snapshot_maker.lookahead
 
+    def show_note(self, text: str) -> None:
+        """Ask the window to show a short message to the user."""
+        self.report("noted", text)
+
     def describe_step(self, position: int) -> Step:
         """Return the description of a step of the current branch."""
         return self.lookahead.describe_step(self.config, self.stepper, position, hurried=True)
@@ -74,7 +78,7 @@ class WindowRunState:
     def restart(self, new_seed: bool = False, live: bool | None = None) -> None:
         """Start the run over, with the same seed or a new one.
 
-        `live` says whether the new run is live. By default, it is if this one has been.
+        A `live` run waits for the user's requests. By default, the run keeps its current mode.
         """
         seed = secrets.randbits(_SEED_BITS) if new_seed else None
         self._prepare_replay()
@@ -84,9 +88,9 @@ class WindowRunState:
             self.stepper.restart(seed, live)
 
     def restart_with_clients(self) -> None:
-        """Start a live run over as an ordinary one, with its automatic clients."""
+        """Restart a live run, in which the user makes the requests, with automatic clients."""
         self.restart(live=False)
-        self.report("noted", "The run has restarted and is no longer live")
+        self.show_note("The run has restarted and is no longer live")
 
     def go_to_branch(self, number: int, position: int) -> None:
         """Move to a position of the branch with this number."""

@@ -93,7 +93,7 @@ class CaptionEditor(QWidget):
             snapshot = self._session.snapshot
             if snapshot is None or snapshot.bookmarks is None:
                 return
-            self._open(snapshot.bookmarks.here)
+            self._open(snapshot.bookmarks.current)
         self.caption_field.setFocus()
 
     def finish(self) -> None:
@@ -112,7 +112,7 @@ class CaptionEditor(QWidget):
         self._close()
         snapshot = self._session.snapshot
         if snapshot is not None and snapshot.bookmarks is not None:
-            self._session.request("remove_bookmark", snapshot.bookmarks.here)
+            self._session.request("remove_bookmark", snapshot.bookmarks.current)
 
     def _open(self, bookmark: Bookmark) -> None:
         self._bookmark = bookmark
@@ -134,7 +134,7 @@ class CaptionEditor(QWidget):
         """Finish the edit if the run has left the step of the bookmark."""
         if self._bookmark is None or snapshot.bookmarks is None:
             return
-        if self._bookmark.without_caption != snapshot.bookmarks.here.without_caption:
+        if self._bookmark.without_caption != snapshot.bookmarks.current.without_caption:
             self.finish()
 
     def _on_busy_changed(self, is_busy: bool) -> None:

@@ -97,7 +97,7 @@ def test_acting_in_the_branch_leaves_its_violation_behind(explored):
 
 def test_the_branch_is_saved_with_its_violation_and_bookmarks(explored, tmp_path):
     session = explored(HARMLESS, A_COMES_FIRST)
-    do(session, "put_bookmark", session.snapshot.bookmarks.here, "Too early", "")
+    do(session, "put_bookmark", session.snapshot.bookmarks.current, "Too early", "")
     do(session, "save", str(tmp_path / "run.jsonl"))
     other = explored(HARMLESS)
     do(other, "open", str(tmp_path / "run.jsonl"))

@@ -85,7 +85,9 @@ def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened,
     shown = opened()
     for step in (2, 6):
         go_to(shown, step)
-        request(shown, "put_bookmark", shown.session.snapshot.bookmarks.here, "It ends badly", "")
+        request(
+            shown, "put_bookmark", shown.session.snapshot.bookmarks.current, "It ends badly", ""
+        )
     request(shown, "act", "crash", 1)
     request(shown, "save", str(tmp_path / "run.jsonl"))
     shown.actions_table["present"].setChecked(True)

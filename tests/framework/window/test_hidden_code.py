@@ -90,7 +90,7 @@ def test_an_exported_page_has_the_code_only_while_it_is_shown(solution, tmp_path
     session = solution.session
     page = tmp_path / "run.html"
     if has_bookmark:
-        session.request("put_bookmark", session.snapshot.bookmarks.here, "It fails", "")
+        session.request("put_bookmark", session.snapshot.bookmarks.current, "It fails", "")
     for is_shown in (False, True):
         session.show_code(is_shown)
         session.request("export", str(page))

@@ -177,7 +177,7 @@ def quiz(opened):
     shown = opened(TALK.replace('print("device", self.index, "is done")', "1 / 0"))
     for step, *caption in ((3, "Who fails?", "Device 1."), (8, "Device 1 is gone.", "")):
         go_to(shown, step)
-        request(shown, "put_bookmark", shown.session.snapshot.bookmarks.here, *caption)
+        request(shown, "put_bookmark", shown.session.snapshot.bookmarks.current, *caption)
     go_to(shown, 9)
     request(shown, "act", "crash", 1)
     request(shown, "finish")

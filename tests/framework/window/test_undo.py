@@ -11,7 +11,7 @@ def do(session, name, *arguments):
 
 
 def bookmark(session, text):
-    do(session, "put_bookmark", session.snapshot.bookmarks.here, text, "")
+    do(session, "put_bookmark", session.snapshot.bookmarks.current, text, "")
 
 
 def state_of(session):
@@ -28,7 +28,7 @@ EDITS = (
     lambda session: do(session, "act_as_typed", "heal"),
     lambda session: bookmark(session, "Everybody"),
     lambda session: bookmark(session, "Nobody"),
-    lambda session: do(session, "remove_bookmark", session.snapshot.bookmarks.here),
+    lambda session: do(session, "remove_bookmark", session.snapshot.bookmarks.current),
     lambda session: do(session, "act", "crash", 2),
     lambda session: do(session, "restart", True),
 )
