@@ -153,8 +153,8 @@ class Checklist:
     def _is_blocked(self, case: Case) -> bool:
         """Return whether the verdicts so far already keep a case from being tested.
 
-        That is so if the verdict on a prerequisite blocks the case. It is also so if a prerequisite
-        that must pass has no verdict yet, and is itself blocked.
+        A case is blocked by the verdict on a prerequisite, or by a prerequisite that must pass, has
+        no verdict yet, and is itself blocked.
         """
         for name in case.needs:
             verdict = self._grader.known_verdicts.get(name)

@@ -195,7 +195,8 @@ def _report_misfits(
 ) -> None:
     """Warn of the numbers of devices that are left out. If nothing can run, raise the first error.
 
-    `misfits` has the errors by the requirement that is not met, and then by the number of devices.
+    `misfits` groups the errors by the requirement that is not met, and then by the number of
+    devices.
     """
     for requirement, errors_by_size in misfits.items():
         if not has_runnable_points:

@@ -544,7 +544,7 @@ def _approximate_formula(sample: NoisyMeans, rate: int, best: FittedCurve) -> fo
 def _advise_separating_size(sample: NoisyMeans, contenders: dict[int, FittedCurve]) -> str:
     """Return advice on how to tell the remaining rates apart, such as "measure up to 200".
 
-    `contenders` has the fitted curve of each rate. The advised size is large enough whichever rate
+    `contenders` maps each rate to its fitted curve. The advised size is large enough whichever rate
     is the true one. If there is no such size, the advice is to collect more data.
     """
     if CONSTANT in contenders:

@@ -184,7 +184,7 @@ class _LineDescriber:
     def _is_obvious(self, write: Write) -> bool:
         """Return whether a write needs no comment, because the code shows its whole effect.
 
-        That is so if the target did not exist before, and is now either a literal or still absent.
+        The target must not have existed before, and must now be either a literal or still absent.
         """
         if write.old is not ABSENT:
             return False

@@ -276,7 +276,7 @@ def _is_late_message(subject: Subject) -> bool:
 def _make_provided_code_test(config: RunConfig) -> IsProvided:
     """Return a function that tells whether a statement was provided by the course.
 
-    That is so if it is unchanged from the template, or lies in an exercise folder of the course
+    A provided statement is unchanged from the template, or lies in an exercise folder of the course
     other than the one that the student works in.
     """
     template = UnchangedCode(config.lecture)

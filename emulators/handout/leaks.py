@@ -28,7 +28,7 @@ def find_leaks(
 ) -> Iterator[str]:
     """Yield a warning for each possible leak, and raise `UsageError` for a certain one.
 
-    For each path in the handout, `sources` has the instructor's file and `contents` has what
+    For each path in the handout, `sources` gives the instructor's file and `contents` gives what
     students get of it. `roots` are the folders of the course.
     """
     for name, file in sources.items():

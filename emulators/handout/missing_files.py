@@ -43,7 +43,7 @@ class _LectureTrial(NamedTuple):
 def find_missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterator[str]:
     """Yield a warning for each file that some lectures use, but that is not handed out.
 
-    `numbers` are the lectures, and `given` has the contents of the handout's files by their paths.
+    `numbers` are the lectures, and `given` maps the paths of the handout's files to their contents.
     """
     course = current_course()
     known_paths = {Path(root, name).resolve() for root in course.roots for name in given}
@@ -79,7 +79,7 @@ def _has_undeclared_data(handout_files: set[Path]) -> bool:
 def _is_left_behind(path: Path, known_paths: set[Path]) -> bool:
     """Return whether students would lack a path that is not itself among the `known_paths`.
 
-    That is so for an existing file, and for a non-empty folder with no known path inside it.
+    They would lack any existing file, and any non-empty folder with no known path inside it.
     """
     if not path.is_dir():
         return path.is_file()

@@ -659,7 +659,7 @@ class Scheduler:
         """Prepare a call of `run`: notify the hooks, set up switching, and clear any interrupt.
 
         Tasks may switch to each other directly, bypassing the loop, unless the loop has to see each
-        step. That is so if it runs only `once`, or has `after_step` hooks to call.
+        step because it runs only `once` or has `after_step` hooks to call.
         """
         for hook in self.after_step:
             hook(None)  # None says that no item has run yet

@@ -136,7 +136,7 @@ class Dispatcher:
     """Delivers events to those properties of a run that have the same `Property.watches`.
 
     If any of them watches the devices, the device of an event is inspected before the event is
-    delivered. `event_counts` has the number of events of each kind so far.
+    delivered. `event_counts` counts the events of each kind so far.
     """
 
     def __init__(self, run: Simulation, watches: tuple[str, ...]) -> None:

@@ -63,7 +63,7 @@ def eligible_corner_cases(
 def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner]) -> RunConfig:
     """Return a configuration with the constants, network and limits of the corner cases in `mix`.
 
-    `corners` has the corner cases by name. Setting the number of devices is left to the caller.
+    `corners` maps names to corner cases. Setting the number of devices is left to the caller.
     """
     names = tuple(mix)
     if not names:

@@ -671,7 +671,7 @@ def _describe_failure(result: Result) -> str:
 
     failure = result.failures[0]
     if failure.problem == DEADLOCK_PROBLEM:
-        if is_deadlock(result) and emulator.standing:  # `standing` has the unfinished devices
+        if is_deadlock(result) and emulator.standing:  # Some devices have not finished.
             return f"Deadlock: {_describe_waiting_devices(result)}"
         return "Deadlock: the devices wait forever"
     where = "" if failure.device is None else f" at device {failure.device}"

@@ -85,7 +85,7 @@ def describe_mix(mix: Iterable[str]) -> str:
 def format_mix(mix: Iterable[str]) -> str:
     """Return a text such as ``corner cases: long backlog, equal values``, or "" for no mix.
 
-    `mix` has the names of the corner cases of a run. `NO_MIX` stands for none, and is left out.
+    `mix` names the corner cases of a run. `NO_MIX` stands for none, and is left out.
     """
     names = [name.replace("_", " ") for name in mix if name != NO_MIX]
     return f"corner cases: {', '.join(names)}" if names else ""

@@ -350,9 +350,9 @@ class Watchdog:
     def _detect_endless_loop(self, real_seconds: float, cpu_seconds: float) -> bool:
         """Return whether a stall of this duration is to be treated as an endless loop.
 
-        That is so if it has passed a time limit. Inside `strict_watchdog`, it is also so if the
-        loop fills the memory, or if the same call stack was an endless loop before. For that
-        purpose, this records the call stacks of each loop that it detects.
+        A stall counts as endless once it exceeds a time limit. Inside `strict_watchdog`, it also
+        counts if the loop fills the memory, or if the same call stack was an endless loop before.
+        For that purpose, this records the call stacks of each loop that it detects.
         """
         has_computed_too_long = real_seconds >= STALL_TIMEOUT and cpu_seconds >= _MIN_CPU_SECONDS
         has_timed_out = has_computed_too_long or real_seconds >= _MAX_STALL_TIMEOUT

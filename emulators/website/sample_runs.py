@@ -142,7 +142,7 @@ def _build_fault_free_config(
 def _render_sample(config: RunConfig, may_fail: bool) -> Run | None:
     """Do a run and return its page. Return None if it is no good as a sample.
 
-    That is so if it hangs or sends nothing, or if it fails and `may_fail` is not set.
+    A run is rejected if it hangs or sends nothing, or if it fails and `may_fail` is not set.
     """
     recorder = RunRecorder(most=_MAX_EVENTS, explains=True)
     try:

@@ -58,7 +58,7 @@ class ClusterPool(ThreadPool):
     ) -> None:
         """Connect to the Dask scheduler at `address`.
 
-        - `purpose` has the words for error messages.
+        - `purpose` supplies the wording of error messages.
         - `config_of` returns the run configuration of a job, given the job's arguments. With it, a
           job gets that program's files and a worker process. Without it, it runs in a Dask thread.
         - `most` limits the number of simultaneous jobs.

@@ -111,8 +111,7 @@ def _find_last_step_edges(
 def _is_never_updated(changes: Sequence[ValueChange]) -> bool:
     """Return whether the `changes` of a value show that the program never updated it.
 
-    That is so if the value was never set, was only initialized, or was changed by no line of the
-    program.
+    Such a value was never set, was only initialized, or was changed by no line of the program.
     """
     if not changes:
         return True

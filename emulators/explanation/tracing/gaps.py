@@ -32,7 +32,8 @@ class Gaps:
     def is_superseded(self, earlier: Execution, later: Execution) -> bool:
         """Return whether a gap between two executions has made the earlier one out of date.
 
-        That is so if its statement ran again, or if one of its variables was assigned again.
+        An execution is out of date if its statement ran again, or if one of its variables was
+        assigned again.
         """
         gap_statements = self._collect_untraced(later.cause.device, earlier.number, later.number)
         return any(_supersedes(statement, earlier.statement) for statement in gap_statements)

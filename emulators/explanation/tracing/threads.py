@@ -43,8 +43,8 @@ def find_message_scope(message: Cause, execution: Execution) -> MessageScope:
 def _outlasts_statement(message: Cause, execution: Execution) -> bool:
     """Return whether the code after `execution` is still handling the `message` that it used.
 
-    That is so for a parameter, after a statement that takes a single message, and in a loop over
-    messages that were taken before.
+    Handling continues if the message is a parameter, after a statement that takes a single message,
+    and in a loop over messages that were taken before.
     """
     receiver = _find_receiving_execution(message, execution.call)
     if receiver is None:  # the message has been passed in from elsewhere

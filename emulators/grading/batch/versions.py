@@ -81,8 +81,8 @@ def _find_doubt(best: _GradedVersion, started_versions: list[_GradedVersion]) ->
 def _is_safe_to_prefer(best: _GradedVersion, rival: _GradedVersion) -> bool:
     """Return whether `best` may count instead of `rival` without asking a person.
 
-    That is so if both files score in the same cases. It is also so if `best` has the stronger claim
-    to be the submission, and scores in every case in which `rival` does.
+    Either both files must score in the same cases, or `best` must have the stronger claim to be the
+    submission and score in every case in which `rival` does.
     """
     best_cases = _find_scoring_cases(best.record)
     rival_cases = _find_scoring_cases(rival.record)

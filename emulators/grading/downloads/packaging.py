@@ -82,8 +82,8 @@ class ProgramPackage:
     def is_as_handed_in(self) -> bool:
         """Return whether a failure to load would be the student's, and not caused by packaging.
 
-        That is so if we have changed and left out nothing, or if the unchanged program has a syntax
-        error.
+        Packaging is ruled out if we have changed and left out nothing, or if the unchanged program
+        has a syntax error.
         """
         contents = self._contents
         path = self._program.path

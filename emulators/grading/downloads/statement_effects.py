@@ -180,8 +180,8 @@ class StatementEffects:
     def _may_run_devices(self, call: ast.Call, imports: Mapping[str, str]) -> bool:
         """Return whether a call may run devices. `imports` maps variables to dotted names.
 
-        That is so if the call starts a runner or creates a device. It is also so if the call passes
-        a device class to a function that comes neither from the notebook nor from Python's library.
+        Such a call starts a runner, creates a device, or passes a device class to a function that
+        comes neither from the notebook nor from Python's library.
         """
         receiver = _find_leading_name(call.func)
         package, *inner_names = imports.get(receiver, "").split(".")

@@ -59,7 +59,7 @@ def raise_if_unfinished(
 
 
 def is_todo_of_case(text: str, case: CurrentCase | None) -> bool:
-    """Return whether a `todo` concerns a case. Its `text` has the method's name before a colon."""
+    """Return whether a `todo` concerns a case. Its `text` names the method before a colon."""
     if case is None or not case.parts:
         return True
     method, _, _ = text.partition(":")

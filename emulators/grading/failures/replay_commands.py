@@ -66,7 +66,8 @@ def _is_expressible_as_options(config: RunConfig) -> bool:
 def _drop_unreached_limits(run: GradedRun) -> RunConfig:
     """Return a run's configuration, without the case's limits if these have made no difference.
 
-    That is so if the run has stayed within both the case's limits and the lecture's default ones.
+    They are dropped if the run has stayed within both the case's limits and the lecture's default
+    ones.
     """
     if run.ended.startswith("limit") or not _is_within_limits(run, run.config):
         return run.config

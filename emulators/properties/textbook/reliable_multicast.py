@@ -391,7 +391,7 @@ class Validity(Multicast):
     def is_queued(self, run: RunView, content: Hashable, sender: int) -> bool:
         """Return whether a payload is just waiting its turn behind the sender's earlier payloads.
 
-        That is so if the sender has recently delivered an earlier one, and has not skipped ahead.
+        The sender must have delivered an earlier one recently, without skipping ahead.
         """
         contents = [payload for payload, device in self.senders.items() if device == sender]
         # `_events` has the first delivery of each payload by each device.

@@ -347,7 +347,7 @@ def _apply_verdict(end: Step, verdict: RunVerdict) -> Step:
 def _completes_violation(end: Step, verdict: RunVerdict) -> bool:
     """Return whether the last events of the run have caused its failure.
 
-    That is so if the failure lies in the final step, and some property was violated by an event
+    The failure must lie in the final step, and some property must have been violated by an event
     rather than by the check at the end.
     """
     if end.failure is None or end.failure.step != end.number:
