@@ -552,7 +552,7 @@ class Submission(StudentProgram):
     def require_work(self, untouched: int = 0) -> None:
         """End the case as *not implemented yet* if the student has done too little.
 
-        That is so if more than `untouched` of the methods that the student has to write are still
+        This happens if more than `untouched` of the methods that the student has to write are still
         as in the template. Use it in a case that the template itself would pass.
         """
         parts = open_parts(self.file, self.name_of(self.algorithm))
@@ -563,7 +563,7 @@ class Submission(StudentProgram):
     def needs_devices(self, usual: int, few: int) -> bool:
         """Return whether the program has a number of devices built in.
 
-        That is so if it addresses a missing device in a network of `few`, but not of `usual` ones.
+        Such a program addresses a missing device among `few` devices, but not among `usual` ones.
         """
         return self._addresses_missing_device(few) and not self._addresses_missing_device(usual)
 

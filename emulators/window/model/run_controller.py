@@ -108,7 +108,7 @@ class RunController(RunNavigator):
         elif should_confirm and not is_visible:
             notes.insert(0, outcome.format_confirmation(self._read_device_names()))
         if notes:
-            self.report("noted", ". ".join(notes))
+            self.show_note(". ".join(notes))
 
     def _perform(self, line: str) -> PerformedAction:
         """Carry out a typed action. If the stepper goes back for it, remove the later output."""
@@ -146,7 +146,7 @@ class RunController(RunNavigator):
         undone_branches = self.snapshot_maker.undone_branches
         undone_branches.add(old_branch.number)
         undone_branches.discard(self.stepper.branch.number)
-        self.report("noted", f"Undone: {with_names(edit.description, self._read_device_names())}")
+        self.show_note(f"Undone: {with_names(edit.description, self._read_device_names())}")
 
     def redo(self) -> None:
         """Restore the edit that was undone last."""
@@ -161,7 +161,7 @@ class RunController(RunNavigator):
         if old_branch.parent is not None and not has_own_steps:
             undone_branches.add(old_branch.number)
         undone_branches.discard(self.stepper.branch.number)
-        self.report("noted", f"Redone: {with_names(edit.description, self._read_device_names())}")
+        self.show_note(f"Redone: {with_names(edit.description, self._read_device_names())}")
 
     @contextmanager
     def _replaying(self, edit: Edit | None) -> Iterator[None]:
@@ -206,7 +206,7 @@ class RunController(RunNavigator):
         note = f"Saved as {path}"
         if unplayed_note := describe_unplayed_bookmarks(self.stepper):
             note += f"; {unplayed_note}"
-        self.report("noted", note)
+        self.show_note(note)
 
     def export(self, path: str) -> None:
         """Export the current branch in the format that the suffix of the path selects."""
@@ -218,7 +218,7 @@ class RunController(RunNavigator):
             story = build_branch_story(self.config, self.stepper)
             self.report("slides_wanted", (story, file))
         else:
-            self.report("noted", export_run(self._build_export_data(suffix), file))
+            self.show_note(export_run(self._build_export_data(suffix), file))
 
     def _build_export_data(self, suffix: str) -> dict[str, Any]:
         """Return the data of the current branch, for an exported file with this suffix."""
