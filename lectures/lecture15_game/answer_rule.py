@@ -63,59 +63,22 @@ class NodeAnswer(NamedTuple):
         return sorted(nodes)
 
 
-class AnswerRule(NodeRule):
-    """Base class that follows what each node knows of the others, and has each answer checked.
+class _ValueAgeRule(NodeRule):
+    """Base class that infers from the clients' operations which values are older than others.
 
     A value is *completed* once a client has finished writing or reading it. It is known to be older
     than another value if it was completed before a client began to write or read the other. Any
-    other value may be newer, so an answer that relies on one is checked again after each read.
-
-    In tasks 1 and 2, nodes may answer without asking anybody. So reads are checked only from the
-    first one for which a node has consulted another, and the same applies to writes.
+    other value may be newer.
     """
-
-    vacuous = ("checked_count", "no node has consulted another and then answered")
-    checked_operations: frozenset[str] = frozenset()
-    """Which of "read" and "write" are being checked. A subclass may set some from the start."""
-    storage_hint = ""
-    """The hint for an answer whose value a majority lacks."""
 
     def __init__(self, clients: int) -> None:
         super().__init__(clients)
-        self.device_knowledge: dict[int, Knowledge] = {}  # of the gateway and the nodes
-        self.message_knowledge: dict[int, Knowledge] = {}  # by the serial number of the message
-        self.received_values: dict[int, list[int]] = {}  # by node, in the order of arrival
-        self.are_values_visible = False  # whether a message between nodes has shown a written value
-        self.open_requests: dict[int, _ForwardedRequest] = {}  # by the gateway's request number
         self.invocations: dict[int, _Invocation] = {}  # the latest of each client
         self.completion_ranks: dict[int, int] = {}
         """For each completed value, how many other values were completed before it."""
         self.older_counts: dict[int, int] = {}
         """For each value, how many values are known to be older: those with a rank below this."""
         self.repeated_values: set[int] = set()  # Their age is unknown, as they were written twice.
-        self.accepted_answers: dict[int, list[NodeAnswer]] = {}
-        """By value, the answers to check again if more values turn out to be older than it."""
-        self.checked_count = 0
-        self._request_receipts: dict[int, Event] = {}  # by the gateway's request number
-        self._answer_sends: dict[int, Event] = {}  # likewise
-
-    def begin(self, number_of_devices: int) -> None:
-        """Start the gateway and the nodes without any knowledge."""
-        super().begin(number_of_devices)
-        devices = [GATEWAY, *self.nodes]
-        no_knowledge = (_NO_PROGRESS,) * number_of_devices
-        self.device_knowledge = dict.fromkeys(devices, no_knowledge)
-        self.received_values = {device: [] for device in devices}
-
-    def check_answer(self, answer: NodeAnswer) -> None:
-        """Check an answer that a node is sending. Subclasses override this."""
-        raise NotImplementedError
-
-    def looked_at(self) -> str:
-        """Return a summary of what was checked, such as "24 answers"."""
-        return f"{self.checked_count:,} answers"
-
-    # -- the operations of the clients
 
     def on_invoke(self, event: Event) -> None:
         """Note that a client begins an operation, and how many values are completed by then.
@@ -146,8 +109,83 @@ class AnswerRule(NodeRule):
         self.completion_ranks.setdefault(value, len(self.completion_ranks))
         if invocation.completed_count > self.older_counts[value]:
             self.older_counts[value] = invocation.completed_count
-            for answer in self.accepted_answers.pop(value, ()):
-                self.require_stored(answer, event)
+            self.recheck_answers(value, event)
+
+    def recheck_answers(self, value: int, response: Event) -> None:
+        """Override this to react when a `response` proves more values to be older than `value`."""
+        raise NotImplementedError
+
+    def _is_older(self, value: int, other_value: int) -> bool:
+        """Return whether the clients' operations prove that `value` is older than `other_value`.
+
+        They do if a read or a write of `value` had returned before a read or a write of
+        `other_value` began. The age of a value that was written twice is unknown.
+        """
+        if value == other_value or value in self.repeated_values:
+            return False
+        rank = self.completion_ranks.get(value)
+        # Values are ranked in the order of completion, so the older ones have the lowest ranks.
+        return rank is not None and rank < self.older_counts[other_value]
+
+
+class AnswerRule(_ValueAgeRule):
+    """Base class that tracks what each node knows, and calls `check_answer` when a node answers.
+
+    A subclass states its rule in `check_answer`, where it can require two things:
+
+    - The node has heard from enough nodes since the request: see `NodeAnswer.consulted_nodes`.
+    - The node knows that at least half of the nodes have the answer's value, or one that may be
+      newer, so that no later majority can miss it: see `require_stored`.
+
+    In tasks 1 and 2, nodes may answer without asking anybody. So reads are checked only from the
+    first one for which a node has consulted another, and the same applies to writes.
+    """
+
+    vacuous = ("checked_count", "no node has consulted another and then answered")
+    checked_operations: frozenset[str] = frozenset()
+    """Which of "read" and "write" are being checked. A subclass may set some from the start."""
+    storage_hint = ""
+    """The hint for an answer whose value a majority lacks."""
+
+    def __init__(self, clients: int) -> None:
+        super().__init__(clients)
+        self.checked_count = 0
+
+        # What the nodes know, from the messages that have reached them.
+        self.device_knowledge: dict[int, Knowledge] = {}  # of the gateway and the nodes
+        self.message_knowledge: dict[int, Knowledge] = {}  # by the serial number of the message
+        self.received_values: dict[int, list[int]] = {}  # by node, in the order of arrival
+        self.are_values_visible = False  # whether a message between nodes has shown a written value
+
+        # What remains to be checked.
+        self.open_requests: dict[int, _ForwardedRequest] = {}  # by the gateway's request number
+        self.accepted_answers: dict[int, list[NodeAnswer]] = {}
+        """By value, the answers to check again if more values turn out to be older than it."""
+
+        # The events that a report shows, by the gateway's request number.
+        self._request_receipts: dict[int, Event] = {}
+        self._answer_sends: dict[int, Event] = {}
+
+    def begin(self, number_of_devices: int) -> None:
+        """Start the gateway and the nodes without any knowledge."""
+        super().begin(number_of_devices)
+        devices = [GATEWAY, *self.nodes]
+        no_knowledge = (_NO_PROGRESS,) * number_of_devices
+        self.device_knowledge = dict.fromkeys(devices, no_knowledge)
+        self.received_values = {device: [] for device in devices}
+
+    def check_answer(self, answer: NodeAnswer) -> None:
+        """Check an answer that a node is sending. Subclasses override this."""
+        raise NotImplementedError
+
+    def recheck_answers(self, value: int, response: Event) -> None:
+        """Check earlier answers with `value` again, now that more values are known to be older."""
+        for answer in self.accepted_answers.pop(value, ()):
+            self.require_stored(answer, response)
+
+    def looked_at(self) -> str:
+        """Return a summary of what was checked, such as "24 answers"."""
+        return f"{self.checked_count:,} answers"
 
     # -- messages
 
@@ -239,8 +277,8 @@ class AnswerRule(NodeRule):
     def require_stored(self, answer: NodeAnswer, *later_events: Event) -> None:
         """Report an answer whose value a later majority might not find.
 
-        That is the case if, as far as the answering node knew, more than half of the nodes had only
-        older values.
+        A majority can miss the value if, as far as the answering node knew, more than half of the
+        nodes had only older values.
 
         An answer that passes is stored, because a later read may prove that more values are older.
         The answer is then checked again, with the response to that read in `later_events`.
@@ -273,18 +311,6 @@ class AnswerRule(NodeRule):
         known_values = self.received_values[node][:value_count]
         # The latest values are the most likely ones not to be older, so try them first.
         return all(self._is_older(value, answer.value) for value in reversed(known_values))
-
-    def _is_older(self, value: int, other_value: int) -> bool:
-        """Return whether the clients' operations prove that `value` is older than `other_value`.
-
-        They do if a read or a write of `value` had returned before a read or a write of
-        `other_value` began. The age of a value that was written twice is unknown.
-        """
-        if value == other_value or value in self.repeated_values:
-            return False
-        rank = self.completion_ranks.get(value)
-        # Values are ranked in the order of completion, so the older ones have the lowest ranks.
-        return rank is not None and rank < self.older_counts[other_value]
 
     def report_answer(
         self, answer: NodeAnswer, reason: str, hint: str, *later_events: Event
