@@ -74,7 +74,7 @@ class OwnVote(consensus.Consensus):
             )
 
     def looked_at(self) -> str:
-        """Return how many votes were compared with proposals."""
+        """Return a summary of what was checked, such as "5 first votes"."""
         return f"{self._checked_count} first votes"
 
 

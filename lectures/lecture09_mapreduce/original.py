@@ -103,10 +103,10 @@ def _count_reducers(run: GradedRun) -> int:
 
 
 def drop_trailing_books(books: Sequence[str], dealt: Container[str]) -> Sequence[str]:
-    """Return `books` without the books at the end that no mapper was given.
+    """Return `books` up to the last one that the master has dealt to a mapper.
 
-    `dealt` has the books that mappers were given. The first book is always kept, because the master
-    has to assign at least one.
+    The original template's master deals only the first few books, so the rest must not count as
+    missing. The first book is kept even if it is not in `dealt`, since a job needs at least one.
     """
     end = len(books)
     while end > 1 and books[end - 1] not in dealt:

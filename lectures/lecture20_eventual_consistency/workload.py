@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload
@@ -24,11 +24,15 @@ _AMOUNTS = (1, 2, 5, 10)
 
 
 def _build_update_request(
-    method: str, data_types: tuple[type[DataType], ...], **suggestions: Any
+    method: str,
+    data_types: tuple[type[DataType], ...],
+    parameter: str,
+    suggestions: Sequence[Any] | Callable[[Replica], Sequence[Any]],
 ) -> ClientRequest:
     """Return the request that calls an update method at replicas with one of these data types.
 
-    A single keyword names the method's argument, and gives the values to suggest for it.
+    `parameter` is the name of the method's only parameter. `suggestions` are the values that the
+    user is offered for it, or a function that returns them for a replica.
     """
 
     def update(replica: Replica, argument: Any) -> None:
@@ -37,12 +41,12 @@ def _build_update_request(
     def has_data_type(device: object) -> bool:
         return isinstance(device, Replica) and isinstance(device.data, data_types)
 
-    return ClientRequest(update, values=suggestions, to=has_data_type)
+    return ClientRequest(update, values={parameter: suggestions}, to=has_data_type)
 
 
 def _build_counter_request(method: str) -> ClientRequest:
     """Return the request to increment or to decrement a counter."""
-    request = _build_update_request(method, (BaseCounter,), amount=_AMOUNTS)
+    request = _build_update_request(method, (BaseCounter,), "amount", _AMOUNTS)
     return request._replace(words=f"{method} by {{amount}}", refuses=_explain_invalid_amount)
 
 
@@ -96,11 +100,13 @@ WORKLOAD = Workload(
     {
         "increment": _build_counter_request("increment"),
         "decrement": _build_counter_request("decrement"),
-        "write": _build_update_request("write", (BaseRegister,), value=_ELEMENTS),
+        "write": _build_update_request("write", (BaseRegister,), "value", _ELEMENTS),
         "add": _build_update_request(
-            "add", (BaseSet, GrowingSet), element=_suggest_elements_to_add
+            "add", (BaseSet, GrowingSet), "element", _suggest_elements_to_add
         ),
-        "remove": _build_update_request("remove", (BaseSet,), element=_suggest_elements_to_remove),
+        "remove": _build_update_request(
+            "remove", (BaseSet,), "element", _suggest_elements_to_remove
+        ),
         "share": ClientRequest(_resend_data, to=("SendOnce",), words="send its data again"),
         "get": ClientRequest(_get_cart, to=("Shopper",), words="get the cart"),
         "put": ClientRequest(_put_cart, values={"value": _ELEMENTS}, to=("Shopper",)),
