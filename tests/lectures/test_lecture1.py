@@ -21,7 +21,7 @@ from tests.lectures.lecture01.runs import (
     limit_floods,
     list_termination_checks,
     rate_class,
-    require_learning,
+    require_secrets_from_messages,
 )
 
 # -- task 1: everybody learns everything
@@ -41,7 +41,7 @@ def test_everybody_knows_everything(submission):
     submission.runs(devices=(5, 11), seeds=3).satisfy(everybody_learns_everything)
     delayed_runs = build_hostile_runs(submission, devices=(3, 7), latency=(0, 1.0))
     delayed_runs.satisfy(everybody_learns_everything)
-    require_learning(submission)
+    require_secrets_from_messages(submission)
 
 
 @case(
@@ -55,7 +55,7 @@ def test_no_secret_comes_from_nowhere(submission):
     submission = limit_floods(submission)
     runs = build_hostile_runs(submission, devices=(3, 6), seeds=5)
     runs.satisfy(NothingInvented, every_secret_arrives)
-    require_learning(submission)
+    require_secrets_from_messages(submission)
 
 
 @case(
@@ -69,7 +69,7 @@ def test_every_run_returns(submission):
     submission = limit_floods(submission)
     runs = build_hostile_runs(submission, devices=(2, 3, 5, 10))
     runs.satisfy(textbook.Termination, every_secret_arrives)
-    require_learning(submission)
+    require_secrets_from_messages(submission)
 
 
 @case(
@@ -86,7 +86,7 @@ def test_fifty_devices(submission):
     if small_run.ended == "done":  # Otherwise, the previous case has already taken off a point.
         checks.append(textbook.Termination)
     submission.runs(devices=(choose_large_size(small_run),), seeds=2).satisfy(*checks)
-    require_learning(submission)
+    require_secrets_from_messages(submission)
 
 
 # -- task 2: fewer messages
@@ -99,7 +99,7 @@ def test_improved_everybody_knows_everything(submission):
     termination = list_termination_checks(submission, earlier_tasks=["Gossip"])
     runs = build_hostile_runs(submission, devices=(2, 3, 5, 10))
     runs.satisfy(everybody_learns_everything, NothingInvented, *termination)
-    require_learning(submission)
+    require_secrets_from_messages(submission)
 
 
 @case(
@@ -114,7 +114,7 @@ def test_improved_sends_fewer_messages(submission):
     checks = [everybody_learns_everything, NothingInvented, fewer_than_everybody_to_everybody]
     submission.runs(devices=(4, 10), seeds=2).satisfy(*checks)
     build_hostile_runs(submission, devices=(4, 5), seeds=3).satisfy(*checks)
-    require_learning(submission)
+    require_secrets_from_messages(submission)
 
 
 # -- task 3: the fewest messages
@@ -134,7 +134,7 @@ def test_improved_is_optimal(submission):
     rules = [no_extra_message_to_itself]
     submission.runs(devices=(2, 3, 4, 5, 8, 13), seeds=2).satisfy(*checks, rules=rules)
     build_hostile_runs(submission, devices=(4, 5), seeds=3).satisfy(*checks, rules=rules)
-    require_learning(submission)
+    require_secrets_from_messages(submission)
 
 
 # -- task 1b: on a ring
@@ -159,7 +159,7 @@ def test_everybody_on_the_ring_knows_everything(submission):
     termination = list_termination_checks(submission, earlier_tasks=["Gossip", "ImprovedGossip"])
     runs = build_hostile_runs(submission, devices=(2, 3, 4, 7, 12))
     runs.satisfy(only_neighbors_talk, everybody_learns_everything, NothingInvented, *termination)
-    require_learning(submission)
+    require_secrets_from_messages(submission)
 
 
 # -- task 2b (bonus): the fewest messages on a ring
@@ -183,4 +183,4 @@ def test_the_ring_is_optimal(submission):
         fewest_between_devices,
         rules=[no_extra_message_to_itself],
     )
-    require_learning(submission)
+    require_secrets_from_messages(submission)

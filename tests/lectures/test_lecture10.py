@@ -34,7 +34,7 @@ from tests.lectures.lecture10.runs import (
     choose_tie_options,
     excusing_a_lone_attacker,
     list_transaction_checks,
-    satisfy_with_work,
+    satisfy_and_require_mining,
 )
 
 SIGNED = "SignedBlockchainNetwork"
@@ -49,7 +49,7 @@ def test_one_miner_alone_puts_everything_into_its_chain(submission):
     """A single miner finds valid blocks, and puts each transaction into one."""
     runs = HonestMiners(submission, Counting).build_runs(devices=(2,), seeds=3)
     with excusing_a_lone_attacker(submission):
-        satisfy_with_work(runs, "valid_chains", *list_transaction_checks(submission))
+        satisfy_and_require_mining(runs, "valid_chains", *list_transaction_checks(submission))
 
 
 # -- task 3: the rule for the chains of other miners
@@ -114,7 +114,7 @@ def test_no_transaction_is_lost_in_a_fork(submission):
 @case(SIGNED, bonus=True, task="5")
 def test_signed_transactions_get_into_the_chain(submission):
     """SignedBlockchainNetwork: every signed transaction gets into the chain; all miners agree."""
-    satisfy_with_work(
+    satisfy_and_require_mining(
         submission.runs(devices=(2, 4, 6), seeds=2, limits=LONG),
         "valid_chains",
         "common_prefix",
@@ -133,7 +133,7 @@ def test_signed_transactions_get_into_the_chain(submission):
 def test_no_forged_transaction_is_taken_from_a_client(submission):
     """SignedBlockchainNetwork: a transaction that is altered or unsigned is rejected."""
     runs = submission.runs(devices=(2, 4), seeds=2, network=build_forging_clients, limits=LONG)
-    satisfy_with_work(runs, no_forged_transaction_is_taken)
+    satisfy_and_require_mining(runs, no_forged_transaction_is_taken)
 
 
 @case(

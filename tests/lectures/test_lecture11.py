@@ -24,7 +24,7 @@ from tests.lectures.lecture11.runs import (
     build_runs,
     build_slow_runs,
     choose_seeds,
-    has_patient_client,
+    has_adjustable_timeout,
     require_join_by_messages,
     require_real_answers,
 )
@@ -56,7 +56,7 @@ def test_the_client_finds_all_data(submission):
     large_runs.satisfy(*checks, requests_follow_known_links)
     require_real_answers(submission)
     build_full_circle_runs(submission, devices=(6,), network=NO_JOIN).satisfy(*checks)
-    if has_patient_client(submission):  # Let a GET overtake its PUT.
+    if has_adjustable_timeout(submission):  # Let a GET overtake its PUT.
         hostile_runs = submission.stress(runs=4, devices=(4, 6), network=NO_JOIN)
         hostile_runs.satisfy("data_found", "keys_at_owners")
 

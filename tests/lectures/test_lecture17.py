@@ -25,7 +25,7 @@ from tests.lectures.lecture17.checks import (
 from tests.lectures.lecture17.replication_steps import BACKUP, PRIMARY
 from tests.lectures.lecture17.replication_stories import (
     a_replaced_backup_acknowledges_late,
-    is_never_heard,
+    a_replica_is_cut_off_from_the_start,
     the_backup_is_not_heard,
     the_backups_take_turns,
     the_primary_hears_of_no_view,
@@ -33,7 +33,7 @@ from tests.lectures.lecture17.replication_stories import (
     the_primary_is_cut_off,
     the_state_does_not_arrive,
     the_view_server_hears_nobody,
-    two_crash,
+    two_replicas_crash,
 )
 from tests.lectures.lecture17.runs import (
     CALL_RULES,
@@ -150,11 +150,11 @@ def test_the_store_survives_crashes(submission):
     """When two replicas crash, one after the other, no operation is lost or executed twice."""
     runs = submission.runs(devices=(6,), seeds=1, settings=BUSY_CLIENTS, limits=SHORT)
     check_replication(runs, "answered_unless_stuck", "termination", all_calls_are_made)
-    check_replication_story(submission, two_crash(PRIMARY, BACKUP, write="append"))
-    check_replication_story(submission, two_crash(BACKUP, PRIMARY, write="put"))
+    check_replication_story(submission, two_replicas_crash(PRIMARY, BACKUP, write="append"))
+    check_replication_story(submission, two_replicas_crash(BACKUP, PRIMARY, write="put"))
     check_replication_story(submission, the_primary_is_alone_for_a_while)
-    check_replication_story(submission, is_never_heard(PRIMARY))
-    check_replication_story(submission, is_never_heard(BACKUP))
+    check_replication_story(submission, a_replica_is_cut_off_from_the_start(PRIMARY))
+    check_replication_story(submission, a_replica_is_cut_off_from_the_start(BACKUP))
 
 
 @case(

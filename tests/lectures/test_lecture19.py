@@ -41,10 +41,10 @@ from tests.lectures.lecture19.faults import (
     stall_link,
 )
 from tests.lectures.lecture19.runs import (
-    ONLY_BANK_1_IS_IMPATIENT,
+    BANK_1_TIMES_OUT_FIRST,
+    BOTH_TYPES,
     SAFETY,
     SYNC,
-    SYNC_AND_ASYNC,
     build_network,
     inject_at_each_message,
     require_blocking_scenario,
@@ -69,7 +69,7 @@ SCENARIO_HINT = "follow the run without faults: in which round is each message s
 @case("TwoPhaseCommit", task="2")
 def test_all_commit(submission):
     """If every bank can commit and nothing fails, they all commit, but not before all vote."""
-    require_promises(submission, types=SYNC_AND_ASYNC, devices=(3, 4, 6))
+    require_promises(submission, types=BOTH_TYPES, devices=(3, 4, 6))
     require_promises(submission, devices=(4,), network=build_network(distant_bank=2))
     require_every_vote(submission)
 
@@ -78,7 +78,7 @@ def test_all_commit(submission):
 def test_one_no_aborts_all(submission):
     """If one account refuses, all banks abort."""
     for closed_bank in (1, 2, 3):
-        require_promises(submission, closed=closed_bank, types=SYNC_AND_ASYNC, devices=(4,))
+        require_promises(submission, closed=closed_bank, types=BOTH_TYPES, devices=(4,))
     for closed_bank in (1, 2):
         require_promises(submission, closed=closed_bank, network=build_network(distant_bank=1))
         require_promises(submission, closed=closed_bank, network=build_network(distant_bank=2))
@@ -108,7 +108,7 @@ def test_a_late_message(submission):
     duplicating_network = {**build_network(distant_bank=2), "duplicate": 1}
     inject_at_each_message(submission, [lose_message], network=duplicating_network)
     inject_at_each_message(
-        submission, [stall_link(3)], guarantees=SAFETY, network=ONLY_BANK_1_IS_IMPATIENT
+        submission, [stall_link(3)], guarantees=SAFETY, network=BANK_1_TIMES_OUT_FIRST
     )
     require_safety(submission, story=a_vote_comes_after_the_decision)
     network_faults = ("loss", "duplicate", "delay", "partition")
@@ -214,9 +214,9 @@ def test_asking_is_no_guessing(submission):
     require_promises(submission, the_uncertain_wait, devices=(3, 4), adversary=CrashBeforeLastVote)
     two_long_crashes = combine(crash_sender(LONG), crash_receiver(LONG))
     inject_at_each_message(submission, [two_long_crashes], devices=(4,))
-    for then_it_crashes in (False, True):
-        story = a_bank_is_asked_before_it_votes(then_it_crashes)
-        require_safety(submission, story=story, network=ONLY_BANK_1_IS_IMPATIENT)
+    for with_crash in (False, True):
+        story = a_bank_is_asked_before_it_votes(with_crash)
+        require_safety(submission, story=story, network=BANK_1_TIMES_OUT_FIRST)
     # Without this step, banks that never ask each other would pass, since they never guess either.
     inject_at_each_message(submission, [crash_sender(FOREVER)])
     require_promises_under_stress(submission, runs=20)

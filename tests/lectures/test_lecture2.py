@@ -22,22 +22,22 @@ from tests.lectures.lecture02.completeness import (
 from tests.lectures.lecture02.delivery import all_arrive, the_network_is_used
 from tests.lectures.lecture02.rings import build_broken_ring
 from tests.lectures.lecture02.runs import (
-    BRIEF,
     LONG,
+    LONG_WITH_FEW_MESSAGES,
     SHORT,
     build_ring_runs,
     build_runs,
     require_far_delivery,
-    require_learning,
+    require_routes_from_messages,
     require_routes_over_the_link,
     satisfy_despite_early_routing,
     stress_far_messages,
 )
 
 # The methods that a student must have written for tasks 1, 2 and 4.
-RING_PARTS = ("RipCommunication.__init__",)
-MERGE_PARTS = (*RING_PARTS, "merge_tables")
-RULE_PARTS = (*MERGE_PARTS, "routing_table_complete")
+RING_METHODS = ("RipCommunication.__init__",)
+MERGE_METHODS = (*RING_METHODS, "merge_tables")
+COMPLETENESS_METHODS = (*MERGE_METHODS, "routing_table_complete")
 
 ANY_ORDER = (0, 0.5)
 """A range of delays in seconds, so wide that tables overtake each other."""
@@ -46,7 +46,7 @@ ANY_ORDER = (0, 0.5)
 # -- task 1: the ring
 
 
-@case("RipCommunication", task="1", parts=RING_PARTS, hint=WRAP_AROUND_HINT)
+@case("RipCommunication", task="1", parts=RING_METHODS, hint=WRAP_AROUND_HINT)
 def test_the_devices_form_a_ring(submission):
     """Every device talks to its two neighbors on the ring, and to no other device."""
     runs = build_runs(submission, devices=(3, 4, 10), seeds=1, limits=SHORT)
@@ -61,7 +61,7 @@ def test_the_devices_form_a_ring(submission):
     points=3,
     task="2",
     after=[test_the_devices_form_a_ring],
-    parts=MERGE_PARTS,
+    parts=MERGE_METHODS,
     hint="add one link to the distance in an offer; when is the route new, and when is it better?",
 )
 def test_the_tables_are_right(submission):
@@ -73,21 +73,21 @@ def test_the_tables_are_right(submission):
     checks = [NoEarlyStop, ShortestRoutes(build_ring)]
     rules = ["offer_rule", "whole_merge"]
     satisfy_despite_early_routing(usual_runs, delayed_runs, checks, rules)
-    require_learning(submission, SHORT, usual_runs.repair)
+    require_routes_from_messages(submission, SHORT, usual_runs.repair)
 
 
 @case(
     "RipCommunication",
     task="2",
     after=[test_the_tables_are_right],
-    parts=MERGE_PARTS,
+    parts=MERGE_METHODS,
     hint="does merge_tables return None when nothing changes, and leave the old table unchanged?",
 )
 def test_no_table_is_sent_without_a_change(submission):
     """The tables converge, and the network is not flooded once they have stopped changing."""
     runs = build_ring_runs(submission, devices=(4, 5, 10), seeds=2)
     runs.satisfy(routes_are_learned_and_come_to_rest)
-    require_learning(submission, SHORT, runs.repair)
+    require_routes_from_messages(submission, SHORT, runs.repair)
 
 
 # -- task 4: when is my table complete?
@@ -97,7 +97,7 @@ def test_no_table_is_sent_without_a_change(submission):
     "RipCommunication",
     task="4",
     after=[test_the_tables_are_right],
-    parts=RULE_PARTS,
+    parts=COMPLETENESS_METHODS,
 )
 def test_the_rule_says_when_a_table_is_complete(submission):
     """`routing_table_complete` returns True when the table is complete, but not at the start."""
@@ -111,7 +111,7 @@ def test_the_rule_says_when_a_table_is_complete(submission):
     task="4",
     needs=[test_the_rule_says_when_a_table_is_complete],
     after=[test_the_tables_are_right],
-    parts=RULE_PARTS,
+    parts=COMPLETENESS_METHODS,
     hint="rule A counts rows; what does rule B know about a ring?",
 )
 def test_the_rule_never_says_so_too_early(submission):
@@ -154,7 +154,7 @@ def test_all_stop_and_no_message_is_stranded(submission):
     """TerminatingRip: every device stops, but only after every RoutableMessage has arrived."""
     checks = [AllRoutes, the_network_is_used, all_arrive, textbook.Termination]
     submission = submission.or_improved(
-        "RipCommunication", *checks, devices=(4,), seeds=2, limits=BRIEF
+        "RipCommunication", *checks, devices=(4,), seeds=2, limits=LONG_WITH_FEW_MESSAGES
     )
     seeds = 8 if submission.is_original else 2  # Original files do not face the adversary below.
     runs = build_runs(submission, devices=(3, 4, 10), seeds=seeds, limits=LONG)
@@ -180,4 +180,4 @@ def test_a_failed_link_is_routed_around(submission):
     runs = build_runs(submission, devices=(3, 4, 6, 10), seeds=3, limits=LONG)
     runs.satisfy(ShortestRoutes(build_broken_ring), the_link_has_worked)
     require_routes_over_the_link(submission)
-    require_learning(submission, LONG)
+    require_routes_from_messages(submission, LONG)

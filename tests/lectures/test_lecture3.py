@@ -16,9 +16,9 @@ from tests.lectures.lecture03.runs import (
 )
 from tests.lectures.lecture03.scenarios import (
     ANY_ORDER,
+    build_constant_delay_scenario,
     delay_some_answers,
     slow_down_some_messages,
-    use_constant_delay,
 )
 
 # -- task 4: Lamport clocks
@@ -75,7 +75,7 @@ def test_cristian_keeps_up_with_drift(submission):
 @case("Ntp", points=2, task="8")
 def test_the_time_of_the_server_does_not_count(submission):
     """Ntp: the time that the server needs to answer does not make the clock wrong."""
-    network = use_constant_delay(0.08)
+    network = build_constant_delay_scenario(0.08)
     runs = build_async_runs(submission, seconds=15, devices=(2, 4), seeds=1, network=network)
     runs.satisfy("bounded_error")
     require_first_correction(submission)

@@ -13,13 +13,13 @@ from tests.lectures.lecture04.checks import (
     everyone_works,
     late_messages_undo_nothing,
 )
-from tests.lectures.lecture04.excuses import excuse_timing_failures
+from tests.lectures.lecture04.excuses import excusing_timing_failures
 from tests.lectures.lecture04.ring import (
     RING,
     check_ring,
     has_own_late_joiner,
     require_heartbeats,
-    require_use_of_messages,
+    require_message_driven_turns,
     stress_ring,
     those_that_live_go_on,
 )
@@ -54,7 +54,7 @@ RING_CHECKS = (textbook.MutualExclusion, those_that_live_go_on)
 @case(ALL_LOCKS, given=True, hint="what lets a device enter while another one is still inside?")
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is in the critical section (ME1)."""
-    with excuse_timing_failures(submission):
+    with excusing_timing_failures(submission):
         submission.runs(devices=(2, 3, 5), seeds=2, limits=LONG).satisfy(textbook.MutualExclusion)
         submission.stress(runs=24, devices=(3, 4, 6)).satisfy("mutual_exclusion")
         submission.schedules(devices=2, states=2_000).satisfy("mutual_exclusion")
@@ -68,7 +68,7 @@ def test_never_two_are_inside(submission):
 )
 def test_everyone_gets_in(submission):
     """{algorithm}: every device that wants to enter gets in, repeatedly (ME2)."""
-    with excuse_timing_failures(submission):
+    with excusing_timing_failures(submission):
         runs = submission.runs(devices=(2, 3, 5), seeds=4, max_rounds=300, max_time=30)
         runs.satisfy(textbook.EveryoneEnters, textbook.Fairness, everyone_works)
         submission.schedules(devices=3, states=1_500, bounds=Bounds(work=1)).satisfy("can_finish")
@@ -82,7 +82,7 @@ def test_everyone_gets_in(submission):
 )
 def test_late_messages_do_no_harm(submission):
     """{algorithm}: every device gets in, no matter how late some messages are."""
-    with excuse_timing_failures(submission):
+    with excusing_timing_failures(submission):
         runs = submission.runs(
             types=ASYNC, devices=(3,), seeds=8, network=SOME_VERY_LATE, max_time=200
         )
@@ -122,7 +122,7 @@ def test_the_largest_that_is_alive_leads(submission):
 def test_the_ring_works_while_nobody_fails(submission):
     """Without failures, devices send heartbeats and keep working, never two at once."""
     check_ring(submission, *RING_CHECKS, seeds=2)
-    require_use_of_messages(submission)
+    require_message_driven_turns(submission)
     require_heartbeats(submission)
 
 
@@ -137,7 +137,7 @@ def test_the_ring_works_while_nobody_fails(submission):
 def test_the_ring_survives_a_failure(submission):
     """When a device fails, with or without the token, the others continue."""
     check_ring(submission, those_that_live_go_on, devices=(3, 5), seeds=7, network=crash_at(2))
-    require_use_of_messages(submission)
+    require_message_driven_turns(submission)
 
 
 @case(
@@ -153,7 +153,7 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
     seeds = 6 if submission.is_original else 2  # Such a file gets no runs against the adversary.
     check_ring(submission, *RING_CHECKS, devices=(4, 6), seeds=seeds, network=crash_at(1, 8))
     stress_ring(submission, "mutual_exclusion", "carries_on", runs=16)
-    require_use_of_messages(submission)
+    require_message_driven_turns(submission)
 
 
 @case(
@@ -166,7 +166,7 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
 )
 def test_a_new_device_joins_the_ring(submission):
     """A device that starts late joins the ring and works, and so do all the others."""
-    require_use_of_messages(submission)
+    require_message_driven_turns(submission)
     if has_own_late_joiner(submission):
         check_ring(submission, *RING_CHECKS, seeds=1)
     else:

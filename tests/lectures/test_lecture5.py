@@ -16,9 +16,9 @@ from tests.lectures.lecture05.checks import (
 )
 from tests.lectures.lecture05.runs import (
     ASYNC,
-    LATE,
+    LONG_DELAYS,
+    LONG_RUN,
     OVERTAKING,
-    PATIENT,
     RELIABILITY,
     SHORT,
     choose_group_agreement,
@@ -83,7 +83,9 @@ def test_the_total_order_is_fifo(submission):
     submission = submission.or_improved("TOSEQMulticast")
     require_order(submission, "fifo")
     # FIFO order alone is easy: two provided classes have it, as does one that drops what is late.
-    submission.runs(devices=(3,), seeds=1, mix=(), **LATE).satisfy("total_order", NothingSkipped)
+    submission.runs(devices=(3,), seeds=1, mix=(), **LONG_DELAYS).satisfy(
+        "total_order", NothingSkipped
+    )
     fast_runs = submission.runs(types=ASYNC, devices=(4,), seeds=2, mix=(), max_time=12)
     fast_runs.satisfy(NoFixedTurns)
 
@@ -114,7 +116,7 @@ def test_the_order_is_total(submission):
 def test_nobody_waits_for_another_group(submission):
     """FifoOverlapMulticast: the groups overlap, and every recipient delivers a payload once."""
     require_some_delivery(submission, size=3)
-    runs = submission.runs(devices=(6,), seeds=2, mix=(), **PATIENT)
+    runs = submission.runs(devices=(6,), seeds=2, mix=(), **LONG_RUN)
     runs.satisfy(multicast.Grouped, GroupsOverlap)
     require_reliability(submission, devices=(3, 6), agreement=choose_group_agreement(submission))
 

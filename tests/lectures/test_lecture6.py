@@ -21,10 +21,10 @@ from tests.lectures.lecture06.king_checks import (
 )
 from tests.lectures.lecture06.king_runs import (
     RuleUse,
-    build_late_king_runs,
+    build_async_king_runs,
     can_check_king_rules,
     check_honest_devices,
-    require_messages,
+    require_decisions_from_messages,
     require_no_dictator,
 )
 from tests.lectures.lecture06.lies import find_lies
@@ -116,7 +116,7 @@ def test_king_agrees(submission):
     check_honest_devices(
         submission, consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, **unanimity
     )
-    require_messages(submission)
+    require_decisions_from_messages(submission)
 
 
 @case(
@@ -133,7 +133,7 @@ def test_king_keeps_what_all_propose(submission):
     require_integrity_despite_liars(submission, lies)
     # A single vote also keeps what all propose, with one king or none, but a liar can split it.
     require_agreement_on_split_votes(submission, lies)
-    require_messages(submission)
+    require_decisions_from_messages(submission)
 
 
 @case(
@@ -152,7 +152,7 @@ def test_king_agrees_though_a_device_lies(submission):
         require_agreement_whoever_lies(submission, lies, seeds=10)
     if not can_check_rules or submission.has_broken_a_rule:
         require_agreement_whoever_lies(submission, lies, seeds=40)
-    require_messages(submission)
+    require_decisions_from_messages(submission)
 
 
 @case(
@@ -169,7 +169,7 @@ def test_only_the_king_is_heard_in_its_round(submission):
     build_hostile_runs(submission, runs=60).satisfy(*BYZANTINE_CONSENSUS, rules=["king_rules"])
     if submission.has_broken_a_rule:  # Only a few lies turn a broken rule into a disagreement.
         build_hostile_runs(submission, runs=300, devices=(5, 6)).satisfy(*BYZANTINE_CONSENSUS)
-    require_messages(submission)
+    require_decisions_from_messages(submission)
 
 
 # -- task 1b (bonus): a king that lies
@@ -191,7 +191,7 @@ def test_a_byzantine_king(submission):
         submission, consensus.ByzantineIntegrity, faulty=[0], devices=(5, 9), seeds=2, **unanimity
     )
     require_agreement_despite_second_liar(submission)
-    require_messages(submission)
+    require_decisions_from_messages(submission)
 
 
 # -- task 1c (bonus): without rounds
@@ -206,9 +206,9 @@ def test_a_byzantine_king(submission):
 )
 def test_a_king_without_rounds(submission):
     """AsyncKing: in async, all devices decide the same value, even if messages are late."""
-    runs = build_late_king_runs(submission, runs=30, devices=(4, 5, 9))
+    runs = build_async_king_runs(submission, runs=30, devices=(4, 5, 9))
     runs.satisfy(*AGREEMENT, choose_validity(submission))
-    require_messages(submission)
+    require_decisions_from_messages(submission)
     require_no_dictator(submission)
 
 

@@ -28,7 +28,7 @@ from tests.lectures.lecture09.runs import (
     require_correct_counts,
     require_no_new_mistakes,
     require_own_work,
-    satisfy_patiently,
+    satisfy_allowing_slow_workers,
 )
 
 VISIT_METHODS = ("do_some_work", "handle_ingoing")
@@ -47,7 +47,7 @@ def test_the_master_deals_out_the_tasks(submission):
     """Every book goes to a mapper, and every partition goes to one reducer."""
     with prepare_job(submission) as job:
         runs = job.build_runs(mappers=(2, 5), seeds=2, limits=BRIEF)
-        satisfy_patiently(runs, the_books_are_dealt_out)
+        satisfy_allowing_slow_workers(runs, the_books_are_dealt_out)
 
 
 # -- task 4: the shuffle
@@ -65,7 +65,7 @@ def test_the_shuffle_gives_each_word_its_partition(submission):
     require_own_work(submission)
     with prepare_job(submission) as job:
         runs = job.build_runs(mappers=(2, 5), seeds=3, limits=BRIEF)
-        satisfy_patiently(runs, every_word_has_one_partition)
+        satisfy_allowing_slow_workers(runs, every_word_has_one_partition)
 
 
 # -- task 4: the reducers
@@ -83,7 +83,7 @@ def test_reducers_visit_the_mappers(submission):
     with prepare_job(submission) as job:
         runs = job.build_runs(mappers=(2, 5), seeds=2, mix=(), limits=LONG)
         rules = [every_reducer_visits_every_mapper]
-        satisfy_patiently(runs, every_reducer_hears_from_every_mapper, rules=rules)
+        satisfy_allowing_slow_workers(runs, every_reducer_hears_from_every_mapper, rules=rules)
 
 
 @case(
@@ -110,7 +110,7 @@ def test_words_travel_by_visits_only(submission):
     """The words reach the reducers in messages from the mappers, not through the master."""
     with prepare_job(submission) as job:
         runs = job.build_runs(mappers=(2, 5), seeds=1, limits=LONG)
-        satisfy_patiently(runs, words_come_by_visits)
+        satisfy_allowing_slow_workers(runs, words_come_by_visits)
     probe_with_one_book(submission, results_come_from_the_mappers)
     with submission.only_a_rule():
         probe_with_one_book(submission, the_master_gets_no_counts)
@@ -141,7 +141,7 @@ def test_the_books_are_counted(submission):
     """The words of the 20 books in ex9data/books are counted correctly."""
     with prepare_job(submission, BOOKS_FOLDER=REAL_BOOKS, NUMBER_OF_BOOKS=0) as job:
         runs = job.build_runs(mappers=(4,), types=("async",), seeds=1, limits=LONG)
-        satisfy_patiently(runs, "word_counts")
+        satisfy_allowing_slow_workers(runs, "word_counts")
     probe_with_one_book(submission, results_come_from_the_mappers)
 
 

@@ -25,8 +25,8 @@ FLOOD_MESSAGES_PER_PAIR = 300
 """For a program that does not end even with two devices."""
 MAX_MESSAGES = 100_000
 
-CHATTY_MESSAGES = 300
-"""Task 1 allows this many messages among 10 devices, but then 50 devices would take too long."""
+MESSAGE_LIMIT_FOR_LARGE_RUN = 300
+"""A program may send this many messages among 10 devices, but is then too slow to run with 50."""
 
 
 # -- the budget for floods
@@ -78,7 +78,7 @@ def is_spread_at_once(run):
 
 def choose_large_size(small_run):
     """Return the size of the largest network to test, given a run with 10 devices."""
-    return 50 if small_run.statistics.sent < CHATTY_MESSAGES else 20
+    return 50 if small_run.statistics.sent < MESSAGE_LIMIT_FOR_LARGE_RUN else 20
 
 
 # -- runs
@@ -102,7 +102,7 @@ def build_hostile_runs(submission, devices, seeds=10, **options):
 # -- parts of several cases
 
 
-def require_learning(submission):
+def require_secrets_from_messages(submission):
     """Fail a program that computes the secrets instead of learning them from messages.
 
     One run is enough to show that, and inspecting the devices at every event is slow.

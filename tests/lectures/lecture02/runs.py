@@ -22,7 +22,7 @@ from tests.lectures.lecture02.rings import close_the_ring, is_far, split_ring
 
 SHORT = Limits(rounds=100, time=10, messages=4_000)
 LONG = Limits(rounds=1000, time=100, messages=50_000)
-BRIEF = LONG._replace(messages=5_000)
+LONG_WITH_FEW_MESSAGES = LONG._replace(messages=5_000)
 """As much time as `LONG`, but a flood is stopped much sooner."""
 MAX_FLOOD_MESSAGES = 4_000
 
@@ -105,7 +105,7 @@ def routes_too_early(config, repair):
     return failure.problem.startswith("KeyError") and is_outside_merge
 
 
-def require_learning(submission, limits, repair=None):
+def require_routes_from_messages(submission, limits, repair=None):
     """Fail a program that computes its routes from the indices, instead of learning them.
 
     On a whole ring, the two cannot be told apart, so the program runs on a split ring. It need not

@@ -18,9 +18,9 @@ from tests.lectures.lecture03.scenarios import (
     ANY_ORDER,
     FAST,
     SLOW,
+    build_constant_delay_scenario,
+    build_unequal_delay_scenario,
     maximize_drift,
-    use_constant_delay,
-    use_unequal_delays,
 )
 
 MAX_MESSAGES = 3_000
@@ -86,7 +86,7 @@ def require_first_correction(submission):
     default_runs = build_async_runs(submission, BRIEF_SECONDS, devices=(2, 4), seeds=2)
     default_runs.satisfy("bounded_error", close_to_the_true_time, each=True)
     for delay in STEADY_DELAYS:
-        build_brief_run(submission, use_constant_delay(delay)).satisfy("bounded_error")
+        build_brief_run(submission, build_constant_delay_scenario(delay)).satisfy("bounded_error")
     require_time_from_messages(submission, "bounded_error")
 
 
@@ -106,10 +106,10 @@ def require_time_from_messages(submission, *checks):
     An honest client cannot tell a slow request from a slow answer, so it must have a different
     error in these two situations. Both runs must also satisfy `checks`.
     """
-    slow_answer_runs = build_brief_run(submission, use_unequal_delays(FAST, SLOW))
+    slow_answer_runs = build_brief_run(submission, build_unequal_delay_scenario(FAST, SLOW))
     slow_answer_run = check_first_run(submission, slow_answer_runs, checks)
     slow_answer_error = measure_mean_error(slow_answer_run)
-    slow_request_runs = build_brief_run(submission, use_unequal_delays(SLOW, FAST))
+    slow_request_runs = build_brief_run(submission, build_unequal_delay_scenario(SLOW, FAST))
     slow_request_run = check_first_run(submission, slow_request_runs, checks)
     slow_request_error = measure_mean_error(slow_request_run)
 

@@ -16,12 +16,12 @@ ANY_ORDER = {"latency": "0s:0.5s"}
 """Delays vary so much that messages overtake each other."""
 
 
-def use_constant_delay(seconds):
+def build_constant_delay_scenario(seconds):
     """Return a scenario in which every message takes the same time."""
     return {"latency": f"{seconds}s"}
 
 
-def use_unequal_delays(request_delay, answer_delay):
+def build_unequal_delay_scenario(request_delay, answer_delay):
     """Return a scenario without drift, in which requests and answers take different times."""
     return {
         "latency": f"{request_delay}s",

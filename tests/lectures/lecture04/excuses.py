@@ -19,7 +19,7 @@ LIVENESS_SENTENCES = (
 
 
 @contextmanager
-def excuse_timing_failures(submission):
+def excusing_timing_failures(submission):
     """Replace a failure in the `with` block by a milder outcome if timing alone explains it.
 
     A provided class that is unchanged, but too slow, counts as not implemented yet. A `TokenRing`

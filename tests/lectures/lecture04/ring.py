@@ -202,7 +202,7 @@ def survives_failures(submission):
 # -- taking turns by the clock
 
 
-def require_use_of_messages(submission):
+def require_message_driven_turns(submission):
     """Fail a ring whose devices take turns by the clock instead of passing a token.
 
     Such devices take turns just as quickly when all messages are lost. In a real ring, the devices

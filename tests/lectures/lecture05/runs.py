@@ -17,9 +17,9 @@ SHORT = Limits(rounds=60, time=6)
 
 OVERTAKING = {"types": ASYNC, "latency": (0, 0.3)}
 """Options for runs in which messages overtake each other now and then."""
-LATE = {"types": ASYNC, "latency": (0, 1), "limits": Limits(time=12)}
+LONG_DELAYS = {"types": ASYNC, "latency": (0, 1), "limits": Limits(time=12)}
 """Options for runs in which messages overtake each other so often that a wrong order shows."""
-PATIENT = {"types": ASYNC, "limits": Limits(time=60, messages=1_000)}
+LONG_RUN = {"types": ASYNC, "limits": Limits(time=60, messages=1_000)}
 """Options for runs that are long enough for an application that seldom sends."""
 FEW_PAYLOADS = [{"seeds": 8, "settings": {"CONTENTS": count, "PAUSE": 0.02}} for count in (2, 3)]
 """Smaller runs, which a report can show instead of a long one."""
@@ -60,7 +60,7 @@ def add_two_digit_runs(runs, submission):
 
 def require_some_delivery(submission, size):
     """Fail a program that delivers nothing, or is unreliable, in one run with `size` devices."""
-    runs = submission.runs(devices=(size,), seeds=1, smaller=FEW_PAYLOADS, **PATIENT)
+    runs = submission.runs(devices=(size,), seeds=1, smaller=FEW_PAYLOADS, **LONG_RUN)
     runs.satisfy(*RELIABILITY, multicast.Delivered)
 
 
@@ -76,7 +76,7 @@ def require_reliability(submission, devices, agreement="agreement"):
     # If the applications never stop sending, the network is quiet only by chance. Use more seeds.
     seeds = 1 if has_payload_limit(submission) else 10
     options = {"devices": (2, 3), "seeds": seeds, "mix": ()}
-    submission.runs(smaller=FEW_PAYLOADS, **options, **PATIENT).satisfy(NothingHeldBack)
+    submission.runs(smaller=FEW_PAYLOADS, **options, **LONG_RUN).satisfy(NothingHeldBack)
     overtaking_runs = submission.runs(smaller=FEW_PAYLOADS, max_time=30, **options, **OVERTAKING)
     overtaking_runs.satisfy(NothingHeldBack)
 
@@ -90,14 +90,14 @@ def require_order(submission, order, *, devices=(3, 5), rules=(), delivery=MostI
     enough is delivered for an order to mean something. If it fails, the case is not tested.
     """
     try:
-        submission.runs(devices=(3,), seeds=2, mix=(), **LATE).satisfy(delivery)
+        submission.runs(devices=(3,), seeds=2, mix=(), **LONG_DELAYS).satisfy(delivery)
     except Failed as failure:
         raise CouldNotRun(f"there is no order to judge: {failure.happened}") from None
 
     runs = submission.runs(devices=(2, 4), seeds=1, limits=SHORT)
-    runs += submission.runs(devices=devices, seeds=2, **LATE)
+    runs += submission.runs(devices=devices, seeds=2, **LONG_DELAYS)
     runs = add_two_digit_runs(runs, submission)
-    runs += submission.runs(devices=(3,), seeds=3, latency=(0, 8), mix=(), **PATIENT)
+    runs += submission.runs(devices=(3,), seeds=3, latency=(0, 8), mix=(), **LONG_RUN)
     runs.satisfy(order, rules=rules)
     submission.stress(runs=40).satisfy(order, rules=rules)
 
@@ -112,7 +112,7 @@ def require_attempt_at_fifo(submission):
     other problem is ignored here, because the case itself reports it.
     """
     try:
-        runs = submission.runs(devices=(3,), seeds=8, mix=(), **LATE)
+        runs = submission.runs(devices=(3,), seeds=8, mix=(), **LONG_DELAYS)
         if runs.passes(OrderOfArrival, until_failure=True):
             runs.satisfy("fifo")
     except CouldNotRun:
@@ -138,4 +138,4 @@ def choose_group_agreement(submission):
 
 def require_voting(submission):
     """Fail a class that orders payloads without asking all devices, or ignores their votes."""
-    submission.runs(devices=(4,), seeds=1, **LATE).satisfy(AllHaveAVote, NoSequencer)
+    submission.runs(devices=(4,), seeds=1, **LONG_DELAYS).satisfy(AllHaveAVote, NoSequencer)

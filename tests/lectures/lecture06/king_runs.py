@@ -14,7 +14,7 @@ from tests.lectures.lecture06.runs import (
     build_async_runs,
     build_hostile_runs,
     build_sync_runs,
-    run_pilot,
+    perform_unanimous_run,
 )
 
 LENIENT_CLASSES = {
@@ -56,8 +56,8 @@ def check_honest_devices(
         return check_original_king(submission, guarantees, devices, faulty, other_checks, **options)
     # If a run fails, the report looks among smaller runs for a shorter example. Three devices need
     # only one phase, but tolerate no liar. With a liar, try many seeds of the first size instead.
-    smaller_form = {"devices": devices[:1], "seeds": 30} if faulty else {"devices": (3, 4)}
-    runs = build_sync_runs(submission, devices=devices, smaller=[smaller_form], **options)
+    small_run_options = {"devices": devices[:1], "seeds": 30} if faulty else {"devices": (3, 4)}
+    runs = build_sync_runs(submission, devices=devices, smaller=[small_run_options], **options)
     properties = [guarantee(faulty=faulty) for guarantee in guarantees]
     satisfy_with_rules(runs, [*other_checks, *properties], rule_use)
     return True
@@ -90,9 +90,9 @@ def check_original_king(submission, guarantees, sizes, faulty, other_checks, **o
 def find_built_in_liars(submission, devices):
     """Return the devices that the student has programmed to lie, in a network of size `devices`.
 
-    Only files from the original course have such liars. A pilot run reveals them.
+    Only files from the original course have such liars. A unanimous run reveals them.
     """
-    return original_properties.find_liars(run_pilot(submission, devices, proposal=1))
+    return original_properties.find_liars(perform_unanimous_run(submission, devices, proposal=1))
 
 
 def satisfy_with_rules(runs, checks, rule_use):
@@ -115,14 +115,14 @@ def satisfy_with_rules(runs, checks, rule_use):
 
 def can_check_king_rules(submission):
     """Return whether a program uses rounds and messages so that `king_rules` can follow it."""
-    run = run_pilot(submission, devices=5, proposal=1, checks=("king_rules",))
+    run = perform_unanimous_run(submission, devices=5, proposal=1, checks=("king_rules",))
     return "king_rules" in run.judged
 
 
-def build_late_king_runs(submission, runs, devices):
+def build_async_king_runs(submission, runs, devices):
     """Return this number of `runs` of `AsyncKing`, in which the adversary delays messages."""
     # If a run fails, the report looks among these smaller runs for a shorter example.
-    smaller_form = {
+    small_run_options = {
         "types": ("async",),
         "devices": (3, 4),
         "seeds": 10,
@@ -132,14 +132,14 @@ def build_late_king_runs(submission, runs, devices):
     # With many values, votes are often tied, and each device may break the tie differently.
     constants = {"NUMBER_OF_VALUES": (10,)}
     return build_hostile_runs(
-        submission, runs=runs, devices=devices, constants=constants, smaller=[smaller_form]
+        submission, runs=runs, devices=devices, constants=constants, smaller=[small_run_options]
     )
 
 
 # -- programs that bypass the algorithm
 
 
-def require_messages(submission):
+def require_decisions_from_messages(submission):
     """Fail a program whose devices agree through the class variables of their application.
 
     The two sides of a partition propose different values, and neither may decide the other's. King

@@ -1,7 +1,7 @@
 """Works out which lies a Byzantine device can tell in a student's own messages."""
 
 from emulators.api.lectures import Missing
-from tests.lectures.lecture06.runs import run_pilot
+from tests.lectures.lecture06.runs import perform_unanimous_run
 
 ADDRESS_FIELDS = ("_source", "_destination")
 
@@ -17,8 +17,8 @@ def find_lies(submission):
     Only fields that carry votes are included. A field carries votes if it is called `value`, or if
     its content depends on what the devices propose. Raises `Missing` if there is no such field.
     """
-    values_if_0 = collect_field_values(run_pilot(submission, devices=5, proposal=0))
-    values_if_1 = collect_field_values(run_pilot(submission, devices=5, proposal=1))
+    values_if_0 = collect_field_values(perform_unanimous_run(submission, devices=5, proposal=0))
+    values_if_1 = collect_field_values(perform_unanimous_run(submission, devices=5, proposal=1))
     lies = {}
     for field in sorted(values_if_0.keys() & values_if_1.keys()):
         if field.endswith((".value", "._value")) or values_if_0[field] != values_if_1[field]:

@@ -31,8 +31,8 @@ def build_paxos_runs(submission, devices, **options):
     mistake, so such a file gets only the odd sizes among `devices`, if there are any.
     """
     if not submission.is_original:
-        smaller_form = {"devices": (3,), "seeds": 8}
-        return build_async_runs(submission, devices=devices, smaller=[smaller_form], **options)
+        small_run_options = {"devices": (3,), "seeds": 8}
+        return build_async_runs(submission, devices=devices, smaller=[small_run_options], **options)
     odd_sizes = [size for size in devices if size % 2 == 1]
     return build_async_runs(submission, devices=odd_sizes or devices, **options)
 

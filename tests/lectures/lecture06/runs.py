@@ -35,7 +35,7 @@ def build_hostile_runs(submission, **options):
     return submission.stress(limits=STRESS_LIMITS, judged_apart="consensus_reached", **options)
 
 
-def run_pilot(submission, devices, proposal, checks=()):
+def perform_unanimous_run(submission, devices, proposal, checks=()):
     """Perform one run with rounds in which all devices propose the same value, and return it.
 
     It shows how the program behaves. `checks` are the names of properties that follow the run.

@@ -40,11 +40,11 @@ def list_smaller_runs(submission):
     """
     extra_servers = count_extra_servers(submission)
     sizes = (8,) if submission.algorithm == SHADOW else (6, 7)
-    forms = []
+    run_options = []
     for record_count, size in product((1, 2), sizes):
         settings = {"RECORDS_PER_CLIENT": record_count}
-        forms.append({"devices": (size + extra_servers,), "seeds": 5, "settings": settings})
-    return forms
+        run_options.append({"devices": (size + extra_servers,), "seeds": 5, "settings": settings})
+    return run_options
 
 
 # -- scenarios

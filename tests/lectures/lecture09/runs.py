@@ -33,7 +33,7 @@ WORD_LISTS = f"{SMALL_BOOKS}/word_lists"
 
 BRIEF = Limits(time=20, messages=20_000)
 LONG = Limits(time=60, messages=20_000)
-PATIENT = Limits(rounds=6000, time=600)
+SLOW_WORKER_LIMITS = Limits(rounds=6000, time=600)
 """For a program that makes its own workers slow, as task 7 suggests."""
 
 MIN_DEVICES = 6
@@ -148,7 +148,7 @@ def build_overtaking_runs(job, **options):
 # -- programs that slow down their own workers
 
 
-def satisfy_patiently(runs, *checks, rules=()):
+def satisfy_allowing_slow_workers(runs, *checks, rules=()):
     """Require that runs pass the checks, and give a slow program a second chance.
 
     If the first attempt fails and some run was stopped while its workers were still busy, all runs
@@ -169,7 +169,7 @@ def satisfy_patiently(runs, *checks, rules=()):
 
     # Even with the same limits, a second attempt tells whether only a rule is broken.
     if needs_more_time:
-        runs = runs.with_limits(PATIENT)
+        runs = runs.with_limits(SLOW_WORKER_LIMITS)
     runs.satisfy(*checks, each=True, rules=rules)
 
 
@@ -207,7 +207,7 @@ def require_correct_counts(submission, rules=()):
     """Require correct counts in a few ordinary jobs."""
     with prepare_job(submission) as job:
         runs = job.build_runs(mappers=(2, 3, 5), seeds=3, limits=LONG)
-        satisfy_patiently(runs, "word_counts", rules=rules)
+        satisfy_allowing_slow_workers(runs, "word_counts", rules=rules)
 
 
 def require_no_new_mistakes(submission, runs, *checks, stress_runs=0):
@@ -218,14 +218,14 @@ def require_no_new_mistakes(submission, runs, *checks, stress_runs=0):
     `checks` apply in both attempts.
     """
     try:
-        satisfy_patiently(runs, "word_counts", *checks)
+        satisfy_allowing_slow_workers(runs, "word_counts", *checks)
         if stress_runs and not submission.is_original:
             build_stress_runs(submission, runs, stress_runs).satisfy("word_counts")
     except Failed:
         if counts_ordinary_jobs_correctly(submission):
             raise
         lenient_counts = create_lenient_counts(submission, runs.configs[0].settings)
-        satisfy_patiently(runs, create_lenient_check(lenient_counts), *checks)
+        satisfy_allowing_slow_workers(runs, create_lenient_check(lenient_counts), *checks)
 
 
 def build_stress_runs(submission, runs, run_count):
@@ -235,7 +235,7 @@ def build_stress_runs(submission, runs, run_count):
         settings=runs.configs[0].settings,
         devices={config.devices for config in runs.configs},
         constants={},  # Otherwise, the adversary would choose its own.
-        limits=PATIENT._replace(messages=LONG.messages),
+        limits=SLOW_WORKER_LIMITS._replace(messages=LONG.messages),
     )
 
 
@@ -281,10 +281,12 @@ def require_backup_tasks(submission):
         # The first ordinary run is collected to learn which devices are the mappers.
         finished_runs = []
         ordinary_runs = job.build_runs(mappers=(3,), seeds=1, limits=LONG)
-        satisfy_patiently(ordinary_runs.with_checks(finished_runs.append), "word_counts")
+        satisfy_allowing_slow_workers(
+            ordinary_runs.with_checks(finished_runs.append), "word_counts"
+        )
         scenario = create_slow_mapper_scenario(finished_runs[0])
         slow_runs = job.build_runs(mappers=(3,), seeds=10, network=scenario, limits=LONG)
-        satisfy_patiently(slow_runs, "word_counts")
+        satisfy_allowing_slow_workers(slow_runs, "word_counts")
 
 
 def create_slow_mapper_scenario(run):

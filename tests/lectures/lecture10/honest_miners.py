@@ -17,7 +17,7 @@ from tests.lectures.lecture10.runs import (
     EASY_BLOCKS,
     LONG,
     choose_sizes,
-    satisfy_with_work,
+    satisfy_and_require_mining,
 )
 
 MAX_START_DELAY = 20
@@ -78,14 +78,16 @@ class HonestMiners:
         """
         if not self._attackers_by_size:
             try:
-                satisfy_with_work(self.build_runs(**options), *checks, on_run=self._forks.add_run)
+                satisfy_and_require_mining(
+                    self.build_runs(**options), *checks, on_run=self._forks.add_run
+                )
                 return
             except Failed:
                 self._attackers_by_size = self._find_attackers(options["devices"])
                 if not self._attackers_by_size:
                     raise
         marked_runs = self.build_runs(attackers_by_size=self._attackers_by_size, **options)
-        satisfy_with_work(marked_runs, *checks, on_run=self._forks.add_run)
+        satisfy_and_require_mining(marked_runs, *checks, on_run=self._forks.add_run)
 
     def _find_attackers(self, sizes):
         """Return the attackers by network size. Only a file of the original course may have any."""

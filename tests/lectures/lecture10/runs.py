@@ -145,7 +145,7 @@ def list_transaction_checks(submission):
     return ["no_transaction_lost", "mining_ends"]
 
 
-def satisfy_with_work(runs, *checks, on_run=None):
+def satisfy_and_require_mining(runs, *checks, on_run=None):
     """Require that the checks hold in all runs, and that at least one run does real work.
 
     Real work means that transactions are sent, blocks are mined and chains are exchanged. A single

@@ -192,16 +192,16 @@ def check_all_data_is_found(run, join_time=BEFORE_START):
 
 def report_missing_answer(run, guid, data, join_time):
     """Return the violation for an item that the client does not get back after `join_time`."""
-    when = "" if join_time == BEFORE_START else "after the JOIN "
+    time_prefix = "" if join_time == BEFORE_START else "after the JOIN "
     sends = list_request_events(run, "send", "GetReqMessage", guid, since=join_time)
     if not sends:
-        reason = f"{when}the client does not ask for {guid}"
+        reason = f"{time_prefix}the client does not ask for {guid}"
         return run.wrong(reason, at_end=True, about=about.missing(CLIENT, "GetReqMessage"))
 
     last_answer = find_last_answer(run, guid, since=join_time)
     arrivals = list_arrivals(run, "GetReqMessage", guid, since=join_time)
     return run.wrong(
-        f"{when}the client does not get {data!r} back",
+        f"{time_prefix}the client does not get {data!r} back",
         *sends[-MAX_SHOWN_HOPS:],
         at_end=True,
         about=blame_get(run, guid, arrivals, last_answer, read_address_bits(run)),

@@ -62,7 +62,7 @@ def build_full_circle_runs(submission, devices, **options):
 
 def build_slow_runs(submission):
     """Return runs in which messages overtake each other, with delays that the client tolerates."""
-    if has_patient_client(submission):
+    if has_adjustable_timeout(submission):
         return submission.stress(runs=20, devices=(4, 5, 6))
     return build_runs(submission, devices=(4, 10), seeds=10, types=("async",), latency=(0, 0.2))
 
@@ -72,8 +72,8 @@ def choose_seeds(submission, usual, original):
     return original if submission.is_original else usual
 
 
-def has_patient_client(submission):
-    """Return whether the client can be told to wait for slow messages."""
+def has_adjustable_timeout(submission):
+    """Return whether a run can extend the client's timeout, which is the constant `patience`."""
     return not submission.is_original and bool(submission.constant("patience", 0))
 
 

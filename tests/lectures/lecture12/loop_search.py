@@ -209,11 +209,13 @@ def list_link_draws(discoveries):
     def choose_draw(low, high):
         return LINK_DRAW if high in discoveries.find_neighbors(low) else NO_LINK_DRAW
 
-    our_draws = [choose_draw(low, high) for low, high in combinations(range(discoveries.size), 2)]
+    template_draws = [
+        choose_draw(low, high) for low, high in combinations(range(discoveries.size), 2)
+    ]
     original_draws = []
     for high in range(discoveries.size):
         original_draws += [choose_draw(low, high) for low in range(high)]
-    return [our_draws, original_draws]
+    return [template_draws, original_draws]
 
 
 def interleave(first_items, second_items):

@@ -90,8 +90,8 @@ def find_ignored_receipt(run, key):
 def acknowledges(ack_receipt, key):
     """Return whether a received acknowledgment is for the message with this `key`."""
     ack = identify_message(ack_receipt)
-    goes_back = ack.sender == key.destination and ack_receipt.device == key.sender
-    return goes_back and ack.number == key.number
+    is_opposite_direction = ack.sender == key.destination and ack_receipt.device == key.sender
+    return is_opposite_direction and ack.number == key.number
 
 
 def locate_lost_request(run):

@@ -106,7 +106,7 @@ def one_client_gets_no_reply(story):
     wait_for_all_clients(story, answer_count=OPERATIONS)
 
 
-def all_comes_again(answer_count, pauses):
+def old_messages_are_repeated(answer_count, pauses):
     """Return a story in which all earlier messages to the server are delivered again.
 
     The story waits until each client has `answer_count` answers. It then repeats the messages once

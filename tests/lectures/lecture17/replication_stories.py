@@ -27,7 +27,7 @@ from tests.lectures.lecture17.settings import SILENCE, TAKEOVER_TIME
 # -- crashes
 
 
-def two_crash(first_victim, second_victim, write):
+def two_replicas_crash(first_victim, second_victim, write):
     """Return a story in which two replicas crash in turn, each after a reply has been lost.
 
     The victims are the first primary and the first backup, in either order. `write` is "put" or
@@ -84,7 +84,7 @@ def the_primary_is_alone_for_a_while(story):
     read_whole_store(story)
 
 
-def is_never_heard(replica):
+def a_replica_is_cut_off_from_the_start(replica):
     """Return a story in which a replica has to be replaced before its first ping has arrived."""
 
     def it_is_missing_from_the_start(story):

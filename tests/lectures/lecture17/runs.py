@@ -4,7 +4,7 @@ from emulators.api.lectures import Limits
 from lectures.lecture17_rpc.replica_rules import BackupFirst
 from tests.lectures.lecture17.brief_stories import BRIEF_STORIES
 from tests.lectures.lecture17.call_stories import (
-    all_comes_again,
+    old_messages_are_repeated,
     one_client_gets_no_reply,
     the_first_replies_are_lost,
 )
@@ -54,13 +54,13 @@ def check_story(submission, story, guarantees, *, devices=2, settings=CALLS_ON_C
 def require_single_execution(submission):
     """Require that the server never executes a duplicate request, however late it arrives."""
     check_story(submission, the_first_replies_are_lost, STORE_GUARANTEES, devices=3)
-    late_duplicates = all_comes_again(OPERATIONS, pauses=(1, 1, 300))
+    late_duplicates = old_messages_are_repeated(OPERATIONS, pauses=(1, 1, 300))
     check_story(submission, late_duplicates, STORE_GUARANTEES, settings=BUSY_CLIENTS)
     check_story(
         submission, one_client_gets_no_reply, STORE_GUARANTEES, devices=3, settings=BUSY_CLIENTS
     )
     # Indices and numbers with two digits expose a server that joins them into an ambiguous key.
-    many_duplicates = all_comes_again(MANY_OPERATIONS, pauses=(1,))
+    many_duplicates = old_messages_are_repeated(MANY_OPERATIONS, pauses=(1,))
     check_story(submission, many_duplicates, SERVER_GUARANTEES, devices=12, settings=MANY_CALLS)
 
 

@@ -14,7 +14,7 @@ from tests.lectures.lecture19.faults import MAX_TARGETS, MessageFaultAdversary
 from tests.lectures.lecture19.stories import a_bank_is_never_asked
 
 SYNC = ("sync",)
-SYNC_AND_ASYNC = ("sync", "async")
+BOTH_TYPES = ("sync", "async")
 NO_BANK = -1
 
 SAFETY = ("validity", "atomicity")
@@ -23,7 +23,7 @@ RULES = ("coordinator_rules", "participant_rules")
 INVARIANTS = (SoundDecision, KeptPromise)
 """The parts of the rules on which atomicity rests. They must hold even if a rule is broken."""
 
-ONLY_BANK_1_IS_IMPATIENT = {"clock": [{"device": [COORDINATOR, 2], "drift": -0.9}]}
+BANK_1_TIMES_OUT_FIRST = {"clock": [{"device": [COORDINATOR, 2], "drift": -0.9}]}
 """A network in which the timeouts of the coordinator and of bank 2 take ten times as long."""
 
 

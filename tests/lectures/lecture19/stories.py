@@ -70,10 +70,10 @@ def an_abort_is_cut_short(story):
 # -- task 6
 
 
-def a_bank_is_asked_before_it_votes(then_it_crashes):
+def a_bank_is_asked_before_it_votes(with_crash):
     """Return a story in which bank 2 answers an `Ask` from bank 1, and only then gets `Prepare`.
 
-    With `then_it_crashes`, bank 2 crashes and restarts in between.
+    With `with_crash`, bank 2 crashes and restarts in between.
     """
 
     def the_prepare_is_held(story):
@@ -81,11 +81,11 @@ def a_bank_is_asked_before_it_votes(then_it_crashes):
         story.hold(match_link(COORDINATOR, 2), "the messages from the coordinator to bank 2")
         is_answer = match_link(2, 1)
         lost_answers = story.lose(is_answer, "the answers from bank 2")
-        if then_it_crashes:
+        if with_crash:
             story.crash_after(is_answer, "an answer")
         situation = "a bank answers another bank before it has voted"
         has_answered = story.reach(lambda devices: lost_answers.events, PAST_DEADLINE, situation)
-        if has_answered and then_it_crashes:
+        if has_answered and with_crash:
             story.restart(2)
         story.heal()
         story.wait(LONG)
