@@ -189,7 +189,8 @@ def test_data_takes_another_way(submission):
     build_crash_runs(submission, devices=(10,), seeds=12).satisfy(*checks)
     build_crash_runs(submission, devices=(12,), seeds=10, link_probability=0.2).satisfy(*checks)
     submission.stress(runs=8).satisfy(*checks)
-    # With slow links, the second attempt fails, too.
+    # With slow links, the second attempt fails, too. `patient` excuses missing data if the run ends
+    # while messages are still pending.
     slow_runs = build_crash_runs(submission, devices=(12,), seeds=10, max_latency=1)
     slow_runs.satisfy(DataArrives(patient=True), SavedOnce)
 

@@ -39,7 +39,8 @@ RULES = ("vote_rules", "channel_rules")
 )
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is inside, and any two have asked a common device (ME1)."""
-    is_deadlock_free = submission.algorithm == "Sanders"  # Else there may be no quorums to compare.
+    # Maekawa may deadlock before any device enters, which leaves no quorums to compare.
+    is_deadlock_free = submission.algorithm == "Sanders"
     runs = submission.runs(devices=(2, 4, 7, 9), seeds=4, limits=SHORT)
     runs.satisfy("mutual_exclusion", "coteries", each=is_deadlock_free)
 

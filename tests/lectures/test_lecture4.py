@@ -150,7 +150,8 @@ def test_the_ring_survives_a_failure(submission):
 )
 def test_a_lost_token_is_replaced_by_one_only(submission):
     """After failures, only one new token is created, so two devices are never inside at once."""
-    seeds = 6 if submission.is_original else 2  # Such a file gets no runs against the adversary.
+    # A file from the original course gets more seeds, because `stress_ring` skips it.
+    seeds = 6 if submission.is_original else 2
     check_ring(submission, *RING_CHECKS, devices=(4, 6), seeds=seeds, network=crash_at(1, 8))
     stress_ring(submission, "mutual_exclusion", "carries_on", runs=16)
     require_message_driven_turns(submission)

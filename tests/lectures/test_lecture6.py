@@ -226,7 +226,7 @@ def test_paxos_numbers_are_unique(submission):
     """PAXOS: no two proposers use the same number."""
     runs = build_paxos_runs(submission, devices=(2, 3, 5, 11), seeds=3)
     runs.satisfy("own_numbers", proposals_are_made)
-    if not submission.is_original:  # That course does not ask for more than one attempt.
+    if not submission.is_original:  # The original course asks for only one attempt.
         build_runs_with_retries(submission, seeds=1).satisfy("own_numbers")
     require_rivals(submission)
 
@@ -244,7 +244,7 @@ def test_paxos_proposers_follow_the_rules(submission):
 
     A wrong proposer is often lucky: so it is judged by what it does, and not by what comes of it.
     """
-    if submission.is_original:  # There, no acceptor stays to inform a late proposer.
+    if submission.is_original:  # In the original course, no acceptor stays for a late proposer.
         require_proposer_rules(build_delayed_runs(submission, runs=100), a_value_is_proposed)
         slow_runs = build_async_runs(submission, devices=(5,), seeds=120, latency=LONG_DELAYS)
         require_proposer_rules(slow_runs)

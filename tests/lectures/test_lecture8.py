@@ -243,7 +243,9 @@ def test_the_shadow_is_read_only(submission):
 def test_clients_are_served_though_a_chunk_server_fails(submission):
     """GfsFailoverNetwork: a chunk server fails, and the others store what clients append."""
     with submission.trying_improved("GfsNetwork") as candidate:
-        if candidate is not submission:  # The failure of a stand-in is reported in one sentence.
+        if candidate is not submission:
+            # GfsNetwork is tested instead. If it fails, the task only counts as not implemented,
+            # so the failing run need not be recorded or explained.
             candidate = candidate.quietly()
         require_service_after_replica_crash(candidate)
         require_service(candidate, "same_records", "acknowledged_stored", devices=(7, 9), seeds=1)
@@ -259,16 +261,20 @@ def test_clients_are_served_though_a_chunk_server_fails(submission):
 def build_runs(submission, *, devices, limits=LONG, **options):
     """Return runs of a submission, with the `options` of `Submission.runs`.
 
-    `devices` has the network sizes for the template. If the program has more masters or chunk
+    `devices` are the network sizes for the template. If the program has more masters or chunk
     servers, the sizes are raised so that the number of clients stays the same.
     """
     extra_servers = count_extra_servers(submission)
     if submission.is_original:
-        pilot_size = 8 + extra_servers
+        # The original course's client stops the servers as soon as it has its own answer, which
+        # would strand the other clients. If a run with three clients shows that, prevent it.
+        size_with_three_clients = TEMPLATE_MASTERS + TEMPLATE_SERVERS + extra_servers + 3
         options = original.keep_servers_running(
-            submission, pilot_size, StaysUntilAllAreServed, options
+            submission, size_with_three_clients, StaysUntilAllAreServed, options
         )
-    elif options.get("network") is not crash_master:  # Smaller runs would end before that crash.
+    elif options.get("network") is not crash_master:
+        # A report shows a smaller run instead, if that fails too. This is of no use when the master
+        # crashes, because the smaller runs end before the crash.
         options["smaller"] = list_smaller_runs(submission)
     sizes = [size + extra_servers for size in devices]
     return submission.runs(devices=sizes, limits=limits, **options)
@@ -356,8 +362,8 @@ def require_service(submission, *checks, **options):
 def require_service_after_replica_crash(submission):
     """Require service in one run, in which a replica crashes just as the first record is sent."""
     submission = submission.with_seeds(1)
-    pilot_run = build_runs(submission, devices=(7,), types=SYNC).first_run()
-    if scenario := plan_replica_crash(pilot_run):
+    run_without_crash = build_runs(submission, devices=(7,), types=SYNC).first_run()
+    if scenario := plan_replica_crash(run_without_crash):
         require_service(submission, devices=(7,), types=SYNC, network=scenario)
 
 

@@ -175,7 +175,8 @@ def test_another_mapper_does_the_work_of_a_slow_one(submission):
     """BackupMapReduceNetwork: every word is counted exactly once, even if a mapper is slow."""
     with submission.trying_improved("MapReduceNetwork") as candidate:
         if candidate is not submission:
-            # A stand-in rarely has backup tasks. Seed 1 shows that, since a mapper stops for good.
+            # MapReduceNetwork is tested instead, and rarely has backup tasks. Seed 1 shows that
+            # quickly, since a mapper stops for good.
             quick_trial = limit_to_first_seed(candidate)
             require_backup_tasks(quick_trial)
             probe_with_one_book(quick_trial, results_come_from_the_mappers)

@@ -65,8 +65,8 @@ def trace_secret_owners(run, own_secrets):
 def select_carried_owners(send, owners, own_secrets):
     """Return those of the devices in `owners` whose secrets a sent message may carry.
 
-    `owners` are the devices whose secrets the sender can know. `own_secrets` has the secret of each
-    device as a set, which is empty if no readable message shows the secret.
+    `owners` are the devices whose secrets the sender can know. `own_secrets` gives each device's
+    secret as a set, which is empty if no readable message shows the secret.
     """
     secrets = read_message_secrets(send)
     if secrets is None:  # The message is opaque.

@@ -159,7 +159,7 @@ def require_far_delivery(submission, runs):
 def stress_far_messages(submission, *checks, runs, devices):
     """Require that some message needs forwarding, and apply the `checks` under the adversary.
 
-    `runs` is the number of runs, and `devices` has their sizes. A file from the original course is
+    `runs` is the number of runs, and `devices` are their sizes. A file from the original course is
     not tested, because that course asks for neither.
     """
     if not submission.is_original:

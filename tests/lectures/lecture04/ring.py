@@ -40,7 +40,7 @@ def those_that_live_go_on(run):
 def check_survivors_enter(run, last_changes):
     """Return a violation if a surviving device does not enter after the first `REPAIR` seconds.
 
-    `last_changes` has the last crash, restart or end of each device that has had such an event.
+    `last_changes` are the last crash, restart or end of each device that has had such an event.
     """
     failed_devices = sorted(event.device for event in last_changes if event.kind != "restart")
     survivors = [index for index in range(run.config.devices) if index not in failed_devices]

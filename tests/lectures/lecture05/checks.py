@@ -100,7 +100,7 @@ class MostIsDelivered(multicast.Multicast):
             payload for payload in self.senders if self.is_old(run, self.sending(payload))
         ]
         missing_payloads = [payload for payload in due_payloads if self.missing(run, payload)]
-        has_deliveries = bool(self.given)  # `given` has the deliverers of each payload.
+        has_deliveries = bool(self.given)  # `given` maps each payload to its deliverers.
         if has_deliveries and 2 * len(missing_payloads) <= len(due_payloads):
             return
         if self.is_busy(run):
@@ -229,7 +229,7 @@ class NoFixedTurns(multicast.Multicast):
 def measure_largest_lead(senders, device_count):
     """Return the largest difference that ever arises between two devices' numbers of payloads.
 
-    `senders` has the sender of each payload, in order. If the devices take strict turns, the result
+    `senders` lists who sent each payload, in order. If the devices take strict turns, the result
     is at most 1.
     """
     payload_counts = [0] * device_count

@@ -22,7 +22,7 @@ HAS_A_LIAR = "the original course asks for one liar, and this file already has o
 def require_integrity_despite_liars(submission, lies):
     """Require that if all honest devices propose one value, they decide it, whoever lies.
 
-    `lies` has the values that a liar may send, from `find_lies`. Raises `NotAsked` if no run had
+    `lies` are the values that a liar may send, from `find_lies`. Raises `NotAsked` if no run had
     anything to check.
     """
 

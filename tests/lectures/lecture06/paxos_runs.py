@@ -128,7 +128,7 @@ def require_all_rules(runs, *guarantees):
 
 def require_rivals(submission):
     """Fail a program with a single proposer, which keeps all rules because it has no rival."""
-    if submission.is_original:  # That course does not ask for more than one attempt.
+    if submission.is_original:  # The original course asks for only one attempt.
         return
     runs = build_async_runs(submission, devices=(3,), seeds=1, adversary=CrashesTheFirstProposer)
     runs.satisfy(a_rival_proposes)
@@ -186,7 +186,7 @@ def excusing_single_attempt(submission):
 
 def require_recovery_from_crashed_rival(submission):
     """Require a decision if the leading proposer crashes after a long delay in either phase."""
-    if submission.is_original:  # That course does not ask for more than one attempt.
+    if submission.is_original:  # The original course asks for only one attempt.
         return
     phase_1_answers = ("PromiseMessage",)
     phase_2_messages = ("RequestAcceptMessage", "AcceptMessage")

@@ -256,6 +256,7 @@ def nothing_forged_is_taken(run):
     """No miner takes a block with a forged transaction."""
 
     def describe_lie(chain):
+        """Return what is forged in a chain, or an empty string if nothing is."""
         if any(block.timestamp == FORGED_TIMESTAMP and block.transactions for block in chain):
             return "one of its transactions is forged"
         return ""

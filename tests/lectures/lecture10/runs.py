@@ -68,7 +68,8 @@ def find_size_with_two_honest_miners(submission, sizes):
 def find_attackers_among_ten(submission):
     """Return the indices of the miners that attack in a network of 10 devices."""
     attackers = inspect_roles(submission, 10).attackers
-    if submission.is_original and not attackers:  # There, only their behavior may give them away.
+    if submission.is_original and not attackers:
+        # In a file from the original course, attackers may differ only in their behavior.
         return find_attackers(submission, 10).keys()
     return attackers
 

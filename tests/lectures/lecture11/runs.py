@@ -99,7 +99,7 @@ def require_real_answers(submission):
 
 def require_join_by_messages(submission, *checks):
     """Fail a program whose nodes look each other up in global lists, or that fails the `checks`."""
-    if submission.is_original:  # That course does not say what a node may know.
+    if submission.is_original:  # The original course does not say what a node may know.
         return
     runs = build_runs(submission, devices=(16,), types=("async",), seeds=2, mix=FEW_PUTS)
     entry_node = submission.constant("entry_node", usual=2)

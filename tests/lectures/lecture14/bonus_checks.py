@@ -75,10 +75,12 @@ def those_that_live_are_done(run):
     crashed_devices = find_crashed_devices(run)
     for device in crashed_devices:
         run.exempt(device, "crashed")
-    entries = count_entries(run)
-    for device in range(run.config.devices):
-        if device not in crashed_devices and entries[device] < SAFE_MONITOR_ENTRIES:
-            progress = f"{entries[device]} of {SAFE_MONITOR_ENTRIES}"
+
+    survivors = [device for device in range(run.config.devices) if device not in crashed_devices]
+    task_counts = count_entries(run)  # A device enters the monitor once for each task.
+    for device in survivors:
+        if task_counts[device] < SAFE_MONITOR_ENTRIES:
+            progress = f"{task_counts[device]} of {SAFE_MONITOR_ENTRIES}"
             reason = f"device {device} has executed only {progress} tasks"
             return run.wrong(reason, about=[about.device(device), *locate_stuck_token(run)])
     return None

@@ -111,7 +111,7 @@ def no_message_arrives(story, cluster):
 def measure_pauses(sends, server):
     """Return the pauses, in seconds, between the bursts of messages that `server` has sent.
 
-    `sends` has the send events of all servers. Gaps within one burst are left out.
+    `sends` are the send events of all servers. Gaps within one burst are left out.
     """
     times = [send.seconds for send in sends if send.device == server]
     gaps = [later - earlier for earlier, later in pairwise(times)]

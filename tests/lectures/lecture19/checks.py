@@ -84,7 +84,7 @@ def check_blocking_scenario(run, expected_entries):
 def explain_lack_of_blocking(bank_states, down_devices, expected_entries):
     """Return why the end of a run does not show a blocked bank, or an empty string if it does.
 
-    `bank_states` has the last journal entry of each bank. One bank must be up and uncertain, and
+    `bank_states` are the banks' last journal entries. One bank must be up and uncertain, and
     the other must have one of the `expected_entries`, of which the report names the first.
     """
     if COORDINATOR not in down_devices:

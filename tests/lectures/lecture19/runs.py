@@ -86,7 +86,7 @@ def inject_at_each_message(submission, faults, then=(), guarantees=None, **optio
     def explore(fault_plan, fault_lists):
         """Check the run with `fault_plan`, and recurse with one more fault added to the plan.
 
-        The first of `fault_lists` has the candidates for the next fault, and so on.
+        The next fault comes from the first of `fault_lists`, and so on.
         """
         targets = check_fault_plan(runs, fault_plan, guarantees)
         if not fault_lists:
