@@ -23,7 +23,7 @@ from tests.lectures.lecture13.scripts import (
     TWO_AT_A_TIME,
     build_newcomer_runs,
     build_script_runs,
-    build_state_check,
+    prints,
 )
 
 BANK = "Bank"
@@ -142,7 +142,7 @@ def test_a_script_finds_what_is_on_its_way(submission):
     """In exercises/bank.txt, the snapshot finds 100 in transit from node 2 to node 1."""
     runs = build_script_runs(submission, MONEY_IN_TRANSIT)
     # Any exact snapshot keeps the guarantees. Only the rules lead to this particular one.
-    expected_states = build_state_check("Node 1 = 700", "Node 2 = 700", "channel(2->1) = 100")
+    expected_states = prints("Node 1 = 700", "Node 2 = 700", "channel(2->1) = 100")
     runs.satisfy(*GUARANTEES, who_begins_records, rules=[expected_states])
 
 
@@ -155,15 +155,11 @@ def test_a_script_finds_what_is_on_its_way(submission):
 def test_two_snapshots_of_one_script_differ(submission):
     """Two snapshots that are taken at the same time have separate records."""
     states_by_snapshot = {
-        1: build_state_check("Node 1 = 700", "Node 2 = 700", "channel(2->1) = 100"),
-        2: build_state_check(
-            "Node 1 = 700", "Node 2 = 400", "channel(1->2) = 300", "channel(2->1) = 100"
-        ),
+        1: prints("Node 1 = 700", "Node 2 = 700", "channel(2->1) = 100"),
+        2: prints("Node 1 = 700", "Node 2 = 400", "channel(1->2) = 300", "channel(2->1) = 100"),
     }
     for snapshot, expected_states in states_by_snapshot.items():
         runs = build_script_runs(submission, TWO_AT_A_TIME.format(snapshot=snapshot))
         runs.satisfy(*GUARANTEES, who_begins_records, rules=[expected_states])
-    newcomer_states = build_state_check(
-        "Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40"
-    )
+    newcomer_states = prints("Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40")
     build_newcomer_runs(submission).satisfy(*GUARANTEES, rules=[*RULES, newcomer_states])

@@ -97,7 +97,7 @@ def without_channels_to_the_newcomer(story):
 STATE_LINE = re.compile(r"(Node \d+|channel\(\d+->\d+\)) = -?\d+")
 
 
-def build_state_check(*expected_lines):
+def prints(*expected_lines):
     """Return a check that the printed snapshot has these lines, and that all other states are 0."""
 
     def states(run):
