@@ -121,7 +121,7 @@ class EveryoneKnowsAll(Property):
         return ""
 
     def looked_at(self) -> str:
-        """Return how many devices know everything."""
+        """Summarize how many devices know everything."""
         live_count = self.number_of_devices - len(self.crashed)
         return f"{live_count:,} devices know {live_count:,} secrets"
 
@@ -191,7 +191,7 @@ class NothingInvented(Property):
             )
 
     def looked_at(self) -> str:
-        """Return how many messages had secrets."""
+        """Summarize how many messages had secrets."""
         return words.plural(self._messages, "message")
 
     def exempt(self) -> dict[int, str]:

@@ -166,7 +166,7 @@ class Delivery(Property):
         return ""
 
     def looked_at(self) -> str:
-        """Return how many messages have arrived, and how many are still in transit."""
+        """Summarize how many messages have arrived, and how many are still in transit."""
         pending_count = self.undelivered.total()
         summary = f"{self._message_count - pending_count} of {self._message_count} arrived"
         if pending_count > 0:
@@ -286,7 +286,7 @@ class NoLoops(Property):
         return "there are no routes, and no message was routed"
 
     def looked_at(self) -> str:
-        """Return how many routes, and how many hops of messages, were followed."""
+        """Summarize how many routes, and how many hops of messages, were followed."""
         routes = words.plural(self._route_count, "route")
         hops = words.plural(sum(self.sends_by_hop.values()), "hop")
         return f"{routes}, {hops}"

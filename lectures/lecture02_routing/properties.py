@@ -162,7 +162,7 @@ class ShortestRoutes(Property):
         return "" if self._route_count else "no device can reach another one"
 
     def looked_at(self) -> str:
-        """Return how many routes were compared."""
+        """Summarize how many routes were compared."""
         return f"{self._route_count:,} routes"
 
     def exempt(self) -> dict[int, str]:
@@ -404,7 +404,7 @@ class NeighborsOnly(Property):
                 return
 
     def looked_at(self) -> str:
-        """Return how many links were used, in either direction."""
+        """Summarize how many links were used, in either direction."""
         undirected_links = {frozenset(link) for link in self.used_links}
         return f"{words.plural(len(undirected_links), 'link')} used"
 

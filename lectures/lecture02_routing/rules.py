@@ -124,7 +124,7 @@ class OfferRule(Property):
         return "" if self._table_count else "no table was sent after an offer"
 
     def looked_at(self) -> str:
-        """Return how many tables were checked."""
+        """Summarize how many tables were checked."""
         return words.plural(self._table_count, "table")
 
 
@@ -236,7 +236,7 @@ class WholeMerge(Property):
                 return
 
     def looked_at(self) -> str:
-        """Return how many merges were checked."""
+        """Summarize how many merges were checked."""
         return f"{words.plural(self._merge_count, 'table')} with several updates"
 
 

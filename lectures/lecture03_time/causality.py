@@ -88,7 +88,7 @@ class _StampProperty(Property):
         """
 
     def looked_at(self) -> str:
-        """Return how many stamps were checked."""
+        """Summarize how many stamps were checked."""
         return f"{len(self.stamps)} stamps"
 
     def _list_other_events(self, event_id: _EventId) -> list[_EventId]:
@@ -318,7 +318,7 @@ class Comparison(_StampProperty):
         self._report_pair(reason, first, second, hint=hint, subjects=[subject])
 
     def looked_at(self) -> str:
-        """Return how many pairs of stamps were compared."""
+        """Summarize how many pairs of stamps were compared."""
         return f"{sum(self.answer_counts.values())} pairs"
 
 

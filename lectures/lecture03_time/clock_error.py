@@ -185,7 +185,7 @@ class BoundedError(Property):
         self._report_error(reading, error, bound)
 
     def looked_at(self) -> str:
-        """Return the number of readings and the largest error."""
+        """Summarize the number of readings and the largest error."""
         return f"{len(self._errors)} readings, at most {max(self._errors, default=0):.3f} s off"
 
     def _get_true_time(self, event: Event) -> float:

@@ -59,5 +59,5 @@ class NewNumbers(Property):
             self._unanswered_requests.pop((event.device, number), None)
 
     def looked_at(self) -> str:
-        """Return how many requests there were."""
+        """Summarize how many requests there were."""
         return words.plural(self._request_count, "request")

@@ -82,5 +82,5 @@ class CarriesOn(Property):
             )
 
     def looked_at(self) -> str:
-        """Return how many devices have entered."""
+        """Summarize how many devices have entered."""
         return f"{len(self._last_entries)} of {self.number_of_devices} devices have entered"

@@ -58,5 +58,5 @@ class KeptWhileInside(Property):
             )
 
     def looked_at(self) -> str:
-        """Return how many devices have entered."""
+        """Summarize how many devices have entered."""
         return f"{len(self._last_entries)} of {self.number_of_devices} devices have entered"

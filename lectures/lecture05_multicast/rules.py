@@ -110,5 +110,5 @@ class RisingProposals(Property):
             self._delivery_events[device] = event
 
     def looked_at(self) -> str:
-        """Return how many proposals there were."""
+        """Summarize how many proposals there were."""
         return words.plural(self._vote_count, "proposal")

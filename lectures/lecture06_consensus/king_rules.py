@@ -311,7 +311,7 @@ class KingRules(Property):
         return self._deviation or "no phase was completed"
 
     def looked_at(self) -> str:
-        """Return how many values were compared with the rules."""
+        """Summarize how many values were compared with the rules."""
         if self._deviation:
             return f"{self._checked_count} values, until {self._deviation}"
         return f"{self._checked_count} values"

@@ -146,7 +146,7 @@ class ElectionRules(Property):
         return "" if self._vote_count else "nothing was sent"
 
     def looked_at(self) -> str:
-        """Return how many votes were checked."""
+        """Summarize how many votes were checked."""
         return words.plural(self._vote_count, "vote")
 
     def _observe_message(self, event: Event) -> None:

@@ -316,7 +316,7 @@ class SameRecords(Replicas):
         return ""
 
     def looked_at(self) -> str:
-        """Return how many copies were compared, and how many records are in all of them."""
+        """Summarize how many copies were compared, and how many records are in all of them."""
         all_records = format_record_count(len(self._request_events))
         summary = (
             f"{self._replicated_record_count} of {all_records} "

@@ -270,7 +270,7 @@ class Acknowledged(Replicas):
         return ""
 
     def looked_at(self) -> str:
-        """Return for how many records a client was told ok."""
+        """Summarize for how many records a client was told ok."""
         acknowledged_requests = {answer.request for answer in self._list_ok_answers()}
         all_records = format_record_count(len(self._request_events))
         return f"ok for {len(acknowledged_requests)} of {all_records}"

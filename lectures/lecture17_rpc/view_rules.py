@@ -176,7 +176,7 @@ class ViewRules(ViewProperty):
     def _may_be_silent(self, replica: int, now: float) -> bool:
         """Return whether the view server was entitled to treat a replica as silent.
 
-        That is so if the replica has not pinged for long enough. It is also so if a ping has ended
+        It may do so if the replica has not pinged for long enough, and also if a ping has ended
         a silence only recently, because the view server may have chosen the new view before that
         ping, and announce it only now.
         """

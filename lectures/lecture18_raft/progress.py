@@ -321,7 +321,7 @@ class FewMessages(ServerProperty):
     def holds_at_rest(self) -> bool:
         """Return whether a stress test may end the run now: no leader will exceed its budget.
 
-        That is so if each leader's recent messages came no faster than the budget grows.
+        This holds if each leader's recent messages came no faster than the budget grows.
         """
         for (sender, _), times in self._recent_send_times.items():
             allowance = seconds(times[-1] - times[0]) * bounds.MESSAGES_PER_SECOND

@@ -91,7 +91,7 @@ class TermRules(OpenRequestProperty):
     def _handle_receipt(self, server: ServerState, event: Event, message: _RaftMessage) -> None:
         """Record the term of a received message, and check the receiver's term and vote.
 
-        The check is skipped while the receiver may be in the middle of a change. That is so if it
+        The check is skipped while the receiver may be in the middle of a change. It may be if it
         has yet to adopt a term that it has seen, or has voted for itself and may not have sent its
         requests yet.
         """

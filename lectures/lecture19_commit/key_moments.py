@@ -113,7 +113,7 @@ class CommitMoments(KeyMoments):
     def _describe_blocking(self, turn: Turn) -> _Captions:
         """Yield a caption if an uncertain bank asks for the decision in vain.
 
-        That is so if the coordinator is down, and every running bank that is asked is waiting too.
+        This happens if the coordinator is down, and every running bank that is asked also waits.
         One caption covers all waiting banks, so they get no further ones.
         """
         questions = turn.sent("Ask")
