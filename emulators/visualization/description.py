@@ -198,8 +198,6 @@ class RequestView(Struct, frozen=True):
     fields: tuple[str, ...] = ()
     values: tuple[str, ...] = ()
     """The suggested value for each field."""
-    of_client: bool = False
-    """A client's request can be made even after the device has ended."""
 
 
 class Light(Struct, frozen=True):

@@ -34,7 +34,6 @@ class Panels(TextTabs):
 
     def __init__(self, session: Session) -> None:
         super().__init__()
-        self.session = session
         self.devices = DeviceList(session)
         self.transit = TransitList(session)
         self.events = EventView(session)
