@@ -142,10 +142,10 @@ _BOLD = re.compile(r"\*\*[^*]+\*\*")
 _MARKUP = re.compile(r"[*`“]")
 
 
-def read_scenes(page: Path = PAGE) -> list[Scene]:
+def read_scenes() -> list[Scene]:
     """Return the scenes of the page. Raises `ValueError` for text that cannot be played."""
     scenes = []
-    for number, body in _SECTION.findall(page.read_text(encoding="utf-8")):
+    for number, body in _SECTION.findall(PAGE.read_text(encoding="utf-8")):
         command = _COMMAND.search(body)
         if command is None:
             raise ValueError(f"the scene of lecture {number} has no command")

@@ -211,16 +211,15 @@ def default_network_type(config: RunConfig) -> str:
     return "async" if config.declared_algorithm.needs_clocks else "sync"
 
 
-def default_device_count(config: RunConfig, at_least: int = 0) -> int:
+def default_device_count(config: RunConfig) -> int:
     """Return the default number of devices: 3, or the nearest number that suits the algorithm.
 
-    `at_least` raises the number from which the search starts. What suits the algorithm may depend
-    on constants of the exercise file. In that case the file is executed.
+    What suits the algorithm may depend on constants of the exercise file. In that case the file is
+    executed.
     """
     declared_range = config.declared_algorithm.devices
     min_devices, max_devices = declared_range or (DEFAULT_DEVICES, DEFAULT_DEVICES)
-    default_in_range = min(max(DEFAULT_DEVICES, min_devices), max_devices)
-    preferred = max(at_least, default_in_range)
+    preferred = min(max(DEFAULT_DEVICES, min_devices), max_devices)
     try:
         path = exercise_file(config)
         # Only a requirement of the lecture, or the roles in the file, can rule out a number.

@@ -38,21 +38,17 @@ _POSTPONEMENT_FACTOR = 8
 so that later attempts cost less in all than first ones."""
 
 
-def locate(
-    grader: Grader, failures: Mapping[str, Collection[int]], budget: float | None = None
-) -> Findings:
+def locate(grader: Grader, failures: Mapping[str, Collection[int]]) -> Findings:
     """Look for the lines that make some cases fail, at most one line for each algorithm.
 
     `failures` has the names of these cases, the most important first, each with the lines that its
-    explanation shows. The search ends after `budget` seconds or on Ctrl-C, and then returns what it
+    explanation shows. The search ends after `BUDGET` seconds or on Ctrl-C, and then returns what it
     has found so far.
     """
     if not failures:
         return Findings(status="nothing fails")
-    if budget is None:
-        budget = BUDGET
     try:
-        search = _LineSearch(grader, budget)
+        search = _LineSearch(grader, BUDGET)
     except (NotPassed, SyntaxError, OSError):  # The report says why the file cannot be read.
         return Findings()
     return search.run(failures)

@@ -30,8 +30,8 @@ class CaptionEditor(QWidget):
     toggled = signal(bool)
     """Emitted when the editor opens or closes."""
 
-    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
+    def __init__(self, session: Session) -> None:
+        super().__init__()
         self._session = session
         self._bookmark: Bookmark | None = None
         """The bookmark that is being edited, or None while the editor is closed."""
