@@ -17,18 +17,6 @@ pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 
 
-def assert_never_two_inside(result):
-    assert result.failures == []
-    inside = None
-    for event in result.trace:
-        if event.kind == "enter":
-            assert inside is None
-            inside = event.device
-        elif event.kind == "leave":
-            assert inside == event.device
-            inside = None
-
-
 def is_deadlocked(result):
     """Whether all wait with fewer grants than they need, and no message is on its way."""
     kinds = Counter(event.kind for event in result.trace)

@@ -13,7 +13,6 @@ from emulators.runs.run import EXERCISES, RunConfig
 from emulators.scenarios.network import Network
 from emulators.scenarios.schedule_options import Bounds
 
-DATA = Path(__file__).resolve().parent / "data"
 ONCE = Bounds(work=1)
 CRASH = Faults(crashes=1)
 LOSS = Faults(losses=1)

@@ -15,10 +15,6 @@ from tests.framework.grading.submitting import handed_in, verdicts
 from tests.framework.grading.suites import judging
 
 
-def outcomes(submission):
-    return [str(verdict.outcome) for verdict in verdicts(submission)]
-
-
 def test_a_wrong_one_fails_in_the_words_of_the_judgement_and_what_needs_it_is_not_judged(tmp_path):
     first, second = verdicts(handed_in(tmp_path, says="self.index"))
     assert first.outcome is Outcome.FAILED

@@ -14,7 +14,6 @@ from tests.framework.processes.real import TALKERS, real, started
 from tests.framework.simulation.test_student_failures import line_of
 from tests.running import EXERCISES
 
-both = pytest.mark.parametrize("kind", ["process", "zeromq"])
 slow = pytest.mark.slow
 posix = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such signals")
 DEMO = ("--lecture", 0, "--algorithm", "PingPong", "--type", "process")

@@ -5,10 +5,8 @@ from typing import Any
 import pytest
 
 from emulators.properties.property import Property
-from tests.framework.command_line import ROOT
 from tests.running import run
 
-DATA = ROOT / "tests/framework/data"
 LAYERS = """
 from emulators.Device import Device
 

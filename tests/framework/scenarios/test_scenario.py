@@ -1,5 +1,3 @@
-from pathlib import Path
-
 import pytest
 
 from emulators.base.errors import UsageError
@@ -7,8 +5,6 @@ from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.network import SCENARIO_FOLDER, Network, scenario_names
 from tests.framework.command_line import PING, refusal
 from tests.manual.pages import blocks_of
-
-PROJECT = Path(__file__).resolve().parents[3]
 
 MISTAKES = [
     ("loss = 2", "loss: 2 is not a probability from 0 to 1"),

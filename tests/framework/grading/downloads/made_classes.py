@@ -78,17 +78,11 @@ class MadeClass:
     comment_column: str | None = None
 
 
-def make(
-    system: str,
-    folder: Path,
-    programs: Programs = GOSSIP,
-    unpacked: bool = False,
-    big_video: bool = False,
-) -> MadeClass:
-    """Write the download and the sheet of a system into a folder. A big video has 60 MB."""
-    works = uploads(programs, system in ("gradescope", "repositories"), big_video)
+def make(system: str, folder: Path, unpacked: bool = False) -> MadeClass:
+    """Write the download and the sheet of a system into a folder."""
+    works = uploads(GOSSIP, system in ("gradescope", "repositories"))
     draft = _Draft()
-    sheet = _MAKERS[system](draft, programs, works)
+    sheet = _MAKERS[system](draft, GOSSIP, works)
     folder.mkdir(parents=True, exist_ok=True)
     download = folder / (system if unpacked else f"{system}.zip")
     if unpacked:

@@ -88,7 +88,7 @@ def zipped(files):
     return stream.getvalue()
 
 
-def uploads(programs, keeps_folders=False, big_video=False):
+def uploads(programs, keeps_folders=False):
     """The mishaps that can happen in every system. The first two get different points."""
     return [
         Work("none", RIGHT, {programs.file_name: programs.right}),
@@ -96,7 +96,7 @@ def uploads(programs, keeps_folders=False, big_video=False):
         Work("only the template", TEMPLATE, {programs.file_name: programs.template}),
         *_renamed(programs),
         *_wrapped(programs),
-        *_with_ballast(programs, keeps_folders, big_video),
+        *_with_ballast(programs, keeps_folders),
         *_without_program(programs),
         *_undecided(programs),
     ]
@@ -170,9 +170,9 @@ def _notebook(source):
     return json.dumps({"cells": cells, "metadata": {}, "nbformat": 4, "nbformat_minor": 4})
 
 
-def _with_ballast(programs, keeps_folders, big_video):
+def _with_ballast(programs, keeps_folders):
     program = {programs.file_name: programs.right}
-    video = b"\x00\x00\x00\x18ftypmp42" + bytes(60_000_000 if big_video else 2000)
+    video = b"\x00\x00\x00\x18ftypmp42" + bytes(2000)
     yield Work("a video", RIGHT, {"demo.mp4": video, **program})
     packages = "env/lib/python3.12/site-packages"
     project = {"env/pyvenv.cfg": "include-system-site-packages = false\nversion = 3.12.3\n"}
