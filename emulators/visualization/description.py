@@ -198,6 +198,9 @@ class RequestView(Struct, frozen=True):
     fields: tuple[str, ...] = ()
     values: tuple[str, ...] = ()
     """The suggested value for each field."""
+    of_client: bool = False
+    """A client's request can be made even after the device has ended. No view reads this field,
+    but it is a released key of the JSON of a story."""
 
 
 class Light(Struct, frozen=True):

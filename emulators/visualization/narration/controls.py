@@ -109,6 +109,7 @@ class ControlTracker:
                     words=request_template(name, request),
                     fields=tuple(request.values),
                     values=tuple(str(value) for value in values),
+                    of_client=index in self.clients,
                 )
 
     # -- timers
