@@ -89,7 +89,9 @@ def attack(config: RunConfig, runs: int, seed: int) -> AttackResult:
         answer = stress(models_of(config), seed=seed, runs=runs, effort=0)
     tally = answer.tally
     failure = answer.found
-    unchecked_promises = [name for name in config.promises if name not in tally.judged]
+    # A promise may have an argument, as in `linearizable=store`, which the tally omits.
+    promised_names = [promise.partition("=")[0] for promise in config.promises]
+    unchecked_promises = [name for name in promised_names if name not in tally.judged]
     row = [
         f"{config.lecture} {config.algorithm}",
         Path(config.exercises).name,
