@@ -34,7 +34,7 @@ SETTINGS = [
 INTRODUCTION = """\
 This tests the framework, not your solutions. For your own work:
   python3 exercise_runner.py grade --lecture 1"""
-DURATION = "It takes 2 to 3 minutes on two cores. All of it: python3 tests --all"
+DURATION = "It takes 2 to 4 minutes on two cores. All of it: python3 tests --all"
 
 
 def build_pytest_arguments(arguments: list[str]) -> list[str]:
