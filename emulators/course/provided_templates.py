@@ -148,7 +148,7 @@ def _write_temporary_copy(name: str, text: bytes) -> Path:
     from emulators.base.files import write_atomically
 
     copy = _folder_for_copies() / content_digest(text) / name
-    copy.parent.mkdir(exist_ok=True)
+    copy.parent.mkdir(parents=True, exist_ok=True)
     write_atomically(copy, text)  # Forked workers share the folder, and may be reading the file.
     return copy
 

@@ -101,6 +101,7 @@ _FORBIDDEN_EVENTS = (
     "code.__new__",
     # The operating system, and other ways to reach files
     "os.setxattr",
+    "os.removexattr",
     "shutil.chown",
     "fcntl.",
     "resource.",
@@ -119,7 +120,7 @@ _ALLOWED_DURING_IMPORT = (
 """Events that a library may raise while it is imported. On Windows, that is how it finds the
 console, the time zone or its own DLLs."""
 _HARMLESS_IN_LIBRARIES = ("code.__new__", "msvcrt.get_osfhandle", "ctypes.get_last_error")
-_FREQUENT_EVENTS = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
+FREQUENT_EVENTS = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
 """Harmless events that the framework raises all the time. The hook dismisses them first."""
 
 # Whatever `shutil`, `glob` and `pathlib` do ends in these events. By then the paths are strings,
@@ -134,6 +135,7 @@ _PATH_CHANGE_EVENTS = frozenset(
         "os.symlink",
         "os.chmod",
         "os.chown",
+        "os.chflags",
         "os.truncate",
         "os.utime",
         "os.chdir",
@@ -143,7 +145,7 @@ _LISTING_EVENTS = frozenset({"os.listdir", "os.scandir"})
 
 _THREAD_RUN = Thread.run.__code__
 _TIMER_RUN = Timer.run.__code__
-_IMPORTLIB_PREFIX = "<frozen importlib._bootstrap"
+IMPORTLIB_PREFIX = "<frozen importlib._bootstrap"
 _LINECACHE_FILE = linecache.updatecache.__code__.co_filename
 
 
@@ -232,20 +234,20 @@ class Confinement:
 
         Python calls it for every audit event, so the first check is the hot path.
         """
-        if event in _FREQUENT_EVENTS or not _has_rule(event):
+        if event in FREQUENT_EVENTS or not has_rule(event):
             return
         frames = _list_frames(sys._getframe(1))
         stack = [frame.f_code for frame in frames]
         library_calls = self._list_calls_below_student_code(stack)
         has_student_code = len(library_calls) < len(stack)
-        if not has_student_code or _is_harmless(event, by_library=bool(library_calls)):
+        if not has_student_code or is_harmless(event, by_library=bool(library_calls)):
             return
         imported_module = _find_imported_module(library_calls)
         if imported_module and event.startswith(_ALLOWED_DURING_IMPORT):
             return
 
         arguments = tuple(map(_strip_subclass, arguments))
-        offence = self._find_offence(event, arguments)
+        offence = self._file_rules.find_offence(event, arguments)
         if offence is None:
             return
         error = Forbidden(offence)
@@ -268,25 +270,11 @@ class Confinement:
         return calls
 
     def _is_student_code(self, code: CodeType) -> bool:
-        """Return whether the student is responsible for what a function does.
-
-        That includes the `run` of a thread or a timer, as it calls whatever the student has chosen.
-        """
-        if code is _THREAD_RUN or code is _TIMER_RUN:
+        """Return whether the student is responsible for what a function does."""
+        if runs_thread(code):
             return True
         is_in_trusted_file = code.co_filename.startswith(self._trusted_prefixes)
         return not is_in_trusted_file and code not in self._trusted_callers
-
-    def _find_offence(self, event: str, arguments: tuple[Any, ...]) -> str | None:
-        """Describe how a restricted event breaks its rule, or return None if it is allowed."""
-        if event == "open":
-            return self._file_rules.find_open_offence(*arguments)
-        if event in _PATH_CHANGE_EVENTS:
-            return self._file_rules.find_change_offence(event, _select_paths(arguments))
-        if event in _LISTING_EVENTS:
-            paths = _select_paths(arguments)
-            return self._file_rules.find_listing_offence(paths[0] if paths else ".")
-        return f"it calls {event}, which is not allowed during grading"
 
     def _is_students_path(
         self,
@@ -306,8 +294,8 @@ class Confinement:
         running_files = [code.co_filename for code in stack]
         if event == "open" and arguments[0] in running_files:
             return not any(code.co_filename == _LINECACHE_FILE for code in library_calls)
-        real_paths = [_resolve(path) for path in _select_paths(arguments[:1])]
-        is_import = any(code.co_filename.startswith(_IMPORTLIB_PREFIX) for code in library_calls)
+        real_paths = [_resolve(path) for path in select_paths(event, arguments)[:1]]
+        is_import = any(code.co_filename.startswith(IMPORTLIB_PREFIX) for code in library_calls)
         return not is_import or any(self._file_rules.is_secret(path) for path in real_paths)
 
 
@@ -337,38 +325,20 @@ class _FileRules:
         files = [*manifests, *_SYSTEM_FILES, *mimetypes.knownfiles]
         self._readable_prefixes = _make_prefixes(folders) + tuple(map(_resolve, files))
 
-    def find_open_offence(
-        self, path: object = None, mode: str | None = None, flags: int | None = None, *_: object
-    ) -> str | None:
-        """Describe a forbidden "open" event, or return None if it is allowed.
-
-        Any code can raise this event, with any arguments.
-        """
-        if not isinstance(path, (str, bytes)):
-            return None  # It is the descriptor of a file that is already open.
-        real_path = _resolve(path)
-        if _is_write_access(mode, flags) and not self._is_writable(real_path):
-            return f"it opens {_quote_path(path)} for writing"
-        if not self._is_readable(real_path) and real_path not in self._writable_folders:
-            return f"it opens {_quote_path(path)}"
+    def find_offence(self, event: str, arguments: tuple[Any, ...]) -> str | None:
+        """Describe how a restricted event breaks its rule, or return None if it is allowed."""
+        if offence := find_outside_effect(event, arguments, self._writable_folders):
+            return offence
+        for path in select_paths(event, arguments):
+            real_path = _resolve(path)
+            if event == "open" and not self._is_readable(real_path):
+                return f"it opens {_quote_path(path)}"
+            if event in _LISTING_EVENTS:
+                prefix = real_path + os.sep
+                # Imports have to list the folders of `sys.path`.
+                if not self._is_readable(prefix) and prefix not in self._import_path_prefixes:
+                    return f"it lists {_quote_path(path)}"
         return None
-
-    def find_change_offence(self, event: str, paths: list[str | bytes]) -> str | None:
-        """Describe a forbidden change, such as "os.rename", or return None if it is allowed."""
-        if all(self._is_writable(_resolve(path)) for path in paths):
-            return None
-        quoted_paths = ", ".join(map(_quote_path, paths))
-        return f"it calls {event} on {quoted_paths}"
-
-    def find_listing_offence(self, folder: str | bytes) -> str | None:
-        """Describe a forbidden listing of a folder, or return None if it is allowed.
-
-        The folders of `sys.path` may be listed, because imports need that.
-        """
-        prefix = _resolve(folder) + os.sep
-        if self._is_readable(prefix) or prefix in self._import_path_prefixes:
-            return None
-        return f"it lists {_quote_path(folder)}"
 
     def is_secret(self, real_path: str) -> bool:
         """Return whether a path is among the test suites or the solutions."""
@@ -382,10 +352,32 @@ class _FileRules:
         is_readable_folder = with_separator in self._readable_prefixes
         return is_readable_folder or real_path.startswith(self._readable_prefixes)
 
-    def _is_writable(self, real_path: str) -> bool:
-        if real_path == _NULL_DEVICE:
-            return True
-        return f"{real_path}{os.sep}".startswith(_make_prefixes(self._writable_folders))
+
+def find_outside_effect(
+    event: str, arguments: tuple[Any, ...], writable_folders: Iterable[str]
+) -> str | None:
+    """Describe how an event could change something outside some folders, or return None.
+
+    The paths of the folders must be resolved.
+    """
+    if event.startswith(_FORBIDDEN_EVENTS):
+        return f"it calls {event}, which is not allowed during grading"
+    writable_prefixes = tuple(f"{folder}{os.sep}" for folder in writable_folders)
+    paths = select_paths(event, arguments)
+    for path in paths:
+        real_path = _resolve(path)
+        if f"{real_path}{os.sep}".startswith(writable_prefixes):
+            continue
+        if event in _PATH_CHANGE_EVENTS:
+            return f"it calls {event} on {', '.join(map(_quote_path, paths))}"
+        if event == "open" and real_path != _NULL_DEVICE:
+            if not is_reading(event, arguments):
+                return f"it opens {_quote_path(path)} for writing"
+            # Later events could name files relative to this folder, as `shutil.rmtree` does, and
+            # would seem to be about the working folder.
+            if os.path.isdir(real_path):
+                return f"it opens {_quote_path(path)}"
+    return None
 
 
 # -- The folders of Python, the framework and the course
@@ -452,7 +444,7 @@ def _make_prefixes(folders: Iterable[Path | str]) -> tuple[str, ...]:
 # -- Events and their arguments
 
 
-def _has_rule(event: str) -> bool:
+def has_rule(event: str) -> bool:
     """Return whether student code is restricted in causing an audit event."""
     return (
         event == "open"
@@ -462,12 +454,19 @@ def _has_rule(event: str) -> bool:
     )
 
 
-def _is_harmless(event: str, by_library: bool) -> bool:
+def is_harmless(event: str, by_library: bool) -> bool:
     """Return whether an event with a forbidden prefix reaches nothing outside the process."""
     return event == "socket.gethostname" or (by_library and event in _HARMLESS_IN_LIBRARIES)
 
 
-def _is_write_access(mode: str | None, flags: int | None) -> bool:
+def is_reading(event: str, arguments: tuple[Any, ...]) -> bool:
+    """Return whether an event only reads a file or lists a folder."""
+    if event == "open":
+        return not _is_write_access(*arguments[1:3])
+    return event in _LISTING_EVENTS
+
+
+def _is_write_access(mode: str | None = None, flags: int | None = None) -> bool:
     """Return whether the mode of `open` or the flags of `os.open` allow changing the file."""
     if mode and set(mode) & set(_WRITE_MODES):
         return True
@@ -489,8 +488,18 @@ def _strip_subclass(value: Any) -> Any:
     return value
 
 
-def _select_paths(arguments: tuple[Any, ...]) -> list[str | bytes]:
-    return [argument for argument in arguments if isinstance(argument, (str, bytes))]
+def select_paths(event: str, arguments: tuple[Any, ...]) -> list[str | bytes]:
+    """Return the paths that an event is about, but not the descriptors of files that are open.
+
+    Any code can raise an event, with any arguments.
+    """
+    if event == "open":
+        arguments = arguments[:1]  # The mode is a string too.
+    elif event in _LISTING_EVENTS and arguments == (None,):
+        return [os.curdir]
+    # Unlike `open`, `io.FileIO` reports a `Path` as it is.
+    paths = [os.fspath(path) for path in arguments if isinstance(path, (str, bytes, os.PathLike))]
+    return [_strip_subclass(path) for path in paths]
 
 
 def _resolve(path: os.PathLike[str] | str | bytes) -> str:
@@ -513,6 +522,11 @@ def _list_frames(frame: FrameType | None) -> list[FrameType]:
     return frames
 
 
+def runs_thread(code: CodeType) -> bool:
+    """Return whether code is the `run` of a thread or timer, which calls what a student chose."""
+    return code is _THREAD_RUN or code is _TIMER_RUN
+
+
 def _find_imported_module(calls: list[CodeType]) -> str:
     """Return the name of the outermost module that is being imported in some calls, or "".
 
@@ -520,7 +534,7 @@ def _find_imported_module(calls: list[CodeType]) -> str:
     """
     name = ""
     for code, caller in pairwise(calls):
-        if code.co_name == "<module>" and caller.co_filename.startswith(_IMPORTLIB_PREFIX):
+        if code.co_name == "<module>" and caller.co_filename.startswith(IMPORTLIB_PREFIX):
             file = Path(code.co_filename)
             name = file.parent.name if file.stem == "__init__" else file.stem
     return name

@@ -9,6 +9,7 @@ block_edits        the edits that move or add statements
 syntax             helpers that inspect and build syntax trees
 candidates         selects the edits that are worth a trial, and orders them
 edited_program     runs an edited tree in place of the student's file
+scratch_folder     keeps an edited program from changing the user's files
 trials             tests an edit on one run or one case
 edit_checker       decides which runs and cases an edit has to pass
 findings           all that leaves this package: it names lines, but never an edit

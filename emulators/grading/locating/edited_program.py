@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from functools import lru_cache
 from math import inf
 from pathlib import Path
-from types import CodeType
+from types import CodeType, FrameType
 from typing import Any
 
 from emulators.grading.locating.edits import Edit, Part
@@ -98,6 +98,11 @@ class RunMeter:
 
     def _record_line(self, line: int) -> None:
         self.lines_by_run[-1].add(line)
+
+
+def is_edited_code(frame: FrameType) -> bool:
+    """Return whether a frame belongs to any file of a program that was loaded for a trial."""
+    return _CHECK_TIME in frame.f_builtins
 
 
 class EditableProgram:

@@ -22,6 +22,7 @@ from emulators.grading.locating.candidates import EditCandidate, find_student_li
 from emulators.grading.locating.edit_checker import EditChecker, EditRejection, EditSuccess
 from emulators.grading.locating.edited_program import EditableProgram, RunMeter
 from emulators.grading.locating.findings import Findings, LocatedLine, SearchStatus
+from emulators.grading.locating.scratch_folder import ScratchFolder, confining_edits
 from emulators.grading.locating.trials import CaseTrial, SearchOver, TrialRunner
 from emulators.grading.outcome import NotPassed
 from emulators.inspection.source import decode_source_leniently
@@ -48,10 +49,14 @@ def locate(grader: Grader, failures: Mapping[str, Collection[int]]) -> Findings:
     if not failures:
         return Findings(status="nothing fails")
     try:
-        search = _LineSearch(grader, BUDGET)
-    except (NotPassed, SyntaxError, OSError):  # The report says why the file cannot be read.
-        return Findings()
-    return search.run(failures)
+        with confining_edits() as scratch:
+            try:
+                search = _LineSearch(grader, BUDGET, scratch)
+            except (NotPassed, SyntaxError, OSError):  # The report says why it cannot be read.
+                return Findings()
+            return search.run(failures)
+    except OSError:  # There is no room for a scratch folder. The grade must not be lost for that.
+        return Findings(status="stopped")
 
 
 class _Attempt(NamedTuple):
@@ -75,13 +80,14 @@ class _Attempt(NamedTuple):
 class _LineSearch:
     """Works through the failures of one program, and counts what it has tried."""
 
-    def __init__(self, grader: Grader, budget: float) -> None:
+    def __init__(self, grader: Grader, budget: float, scratch: ScratchFolder) -> None:
         submission = grader.submission
         self._grader = grader
         self._budget = budget
         self._meter = RunMeter(deadline=time.monotonic() + budget)
         self._program = EditableProgram(submission.file, self._meter)
-        self._runner = TrialRunner(grader, self._program, self._meter)
+        self._runner = TrialRunner(grader, self._program, self._meter, scratch)
+        self._scratch = scratch
         self._student_lines = find_student_lines(self._program.tree, submission)
         self._lines_by_algorithm: dict[str, LocatedLine] = {}
         self._edit_count = 0
@@ -110,6 +116,7 @@ class _LineSearch:
             edit_count=self._edit_count,
             tried_edit_count=len(self._tried_lines),
             tried_line_count=len(set(self._tried_lines)),
+            hindered_line=self._scratch.hindered_line,
         )
 
     def _describe_progress(self) -> str:

@@ -17,6 +17,7 @@ from emulators.grading.execution.run_execution import BoundedText
 from emulators.grading.grader import Grader
 from emulators.grading.locating.edited_program import EditableProgram, RunMeter
 from emulators.grading.locating.edits import Edit
+from emulators.grading.locating.scratch_folder import ScratchFolder
 from emulators.grading.outcome import Failed, sanitize_text
 from emulators.grading.series.runs import Runs
 from emulators.grading.submission import Submission
@@ -185,13 +186,21 @@ class TrialRunner:
     deadline has passed. A `time_factor` multiplies the time that each run may take.
     """
 
-    def __init__(self, grader: Grader, program: EditableProgram, meter: RunMeter) -> None:
+    def __init__(
+        self, grader: Grader, program: EditableProgram, meter: RunMeter, scratch: ScratchFolder
+    ) -> None:
         self._program = program
+        self._scratch = scratch
         self._meter = meter
         self._unchanged_classes = grader.unchanged_classes
         # With `until_failure`, no case asks the reference solution whether it is sound.
         self._submission = replace(
-            grader.submission, evidence=False, until_failure=True, out=None, on_run=None
+            grader.submission,
+            folder=grader.submission.folder.absolute(),
+            evidence=False,
+            until_failure=True,
+            out=None,
+            on_run=None,
         )
 
     def run_case(self, case: Case, edit: Edit | None, time_factor: float = 1) -> CaseTrial:
@@ -252,7 +261,11 @@ class TrialRunner:
         self._meter.reset(run_limit)
         result = None
         try:
-            with self._program.using_edit(edit), capture_output(BoundedText()):
+            with (
+                self._scratch.as_working_folder(),
+                self._program.using_edit(edit),
+                capture_output(BoundedText()),
+            ):
                 result = function()
         except KeyboardInterrupt:
             if not self._meter.has_aborted:

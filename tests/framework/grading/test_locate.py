@@ -1,8 +1,14 @@
 """``grade --locate``: which line it names, when it stays silent, and what it leaves alone."""
 
 import ast
+import builtins
+import gc
 import json
+import os
 import signal
+import subprocess
+import sys
+import tempfile
 import textwrap
 from unittest.mock import Mock
 
@@ -22,6 +28,7 @@ from emulators.grading.locating.syntax import walk_editable_nodes
 from emulators.grading.submission import Submission
 from emulators.handout.front_pages import build_front_pages
 from emulators.simulation import watchdog
+from tests.framework.command_line import ROOT
 
 TEMPLATE = """from emulators.api.students import Device, MessageStub, todo
 
@@ -125,6 +132,90 @@ def test_the_grade_the_file_and_the_recordings_stay_as_they_are(program, tmp_pat
 
     assert state(locate=False) == state(locate=True)
     assert "located" not in graded(program, TOO_FEW, locate=False).as_dict()
+
+
+def with_dormant(statement, folder):
+    """Return a program that no edit repairs, and in which only an edit reaches a statement."""
+    top = f"""import atexit, builtins, io, logging, os, pathlib, shelve, shutil, threading, weakref
+FOLDER = {str(folder)!r}
+NOTES = {str(folder / "notes.txt")!r}
+"""
+    run = f"""self.heard = None
+        if self.index < 0:
+            builtins.is_reached = True
+            {statement}"""
+    return top + TEMPLATE.replace('todo("count")', run)
+
+
+@pytest.fixture
+def notes(tmp_path):
+    """A file of the user's, alone in a folder below the working folder."""
+    (tmp_path / "own").mkdir()
+    return written(tmp_path / "own" / "notes.txt", "mine")
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "for name in os.listdir('own'): os.remove('own/' + name)",
+        "open('own/notes.txt', 'w').close()",
+        "os.remove(NOTES)",
+        "os.remove(os.path.relpath(NOTES))",
+        "os.chdir(FOLDER); os.remove('notes.txt')",
+        "os.rename(NOTES, 'moved')",
+        "os.link(NOTES, 'link'); open('link', 'w').close()",
+        "pathlib.Path(NOTES).write_text('')",
+        "io.FileIO(pathlib.Path(NOTES), 'w').close()",
+        "logging.FileHandler(NOTES, 'w').close()",
+        "shelve.open(NOTES, 'n').close()",
+        "shutil.rmtree(FOLDER, ignore_errors=True)",
+        "os.system('echo > ' + NOTES)",
+        "threading.Thread(target=os.remove, args=[NOTES]).start()",
+        "weakref.finalize(self, os.remove, NOTES)",
+    ],
+)
+def test_an_edited_program_changes_no_file_of_the_user(program, notes, statement, monkeypatch):
+    monkeypatch.setattr(builtins, "is_reached", False, raising=False)
+    result = graded(program, with_dormant(statement, notes.parent))
+    gc.collect()
+    assert (builtins.is_reached, result.as_dict()["locating"]["ended"]) == (True, "finished")
+    assert [file.read_text("utf-8") for file in notes.parent.iterdir()] == ["mine"]
+
+
+@pytest.mark.slow
+def test_an_edited_program_leaves_no_exit_handler(program, notes):
+    written(program, with_dormant("atexit.register(os.remove, NOTES)", notes.parent))
+    arguments = ["grade", "--lecture", "42", "--exercises", "mine", "--locate"]
+    done = subprocess.run(
+        [sys.executable, ROOT / "exercise_runner.py", *arguments], capture_output=True
+    )
+    assert b"No line was found" in done.stdout
+    assert notes.exists()
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "pathlib.Path('own/device.log').write_text('started')",
+        "assert pathlib.Path('own/notes.txt').read_text() == 'mine'",
+        "assert os.listdir('own') == ['notes.txt']",
+        "tempfile.TemporaryDirectory().cleanup()",
+    ],
+)
+def test_the_line_is_found_in_a_program_that_uses_files(program, notes, statement):
+    source = f"import os, pathlib, tempfile\n{statement}\n{TOO_FEW}"
+    assert located_code(program, source) == ["while self.heard < self.number_of_devices - 2:"]
+
+
+def test_the_report_names_a_line_that_the_rules_have_hindered(program):
+    result = graded(program, f"open(__file__ + '.log', 'w').close()\n{TOO_FEW}")
+    assert "hindered line 1 of exercise42.py" in " ".join(result.report)
+
+
+def test_the_caller_has_its_own_folders_again_after_a_search(program):
+    before = (os.getcwd(), tempfile.gettempdir())
+    graded(program, TOO_FEW)
+    assert (os.getcwd(), tempfile.gettempdir()) == before
 
 
 def test_the_located_line_is_marked_in_the_explanation(program):

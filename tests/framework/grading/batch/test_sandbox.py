@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from emulators.grading.batch.access_rules import find_outside_effect
 from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.grading.batch.os_isolation import (
     LIMITS_ONLY,
@@ -159,6 +160,18 @@ def test_what_no_exercise_needs_is_refused_and_noted_though_the_fault_is_caught(
     assert (outcomes(record), record.problem) == ({"passed"}, "")
     assert [what for what in tried if what not in "\n".join(record.offences)] == []
     assert grades.read_text() == "mine"
+
+
+@pytest.mark.parametrize(
+    ("event", "arguments"),
+    [
+        pytest.param("open", (str(ROOT), None, os.O_RDONLY), id="a folder, as rmtree opens it"),
+        pytest.param("open", (ROOT / "LICENSE", "w", os.O_WRONLY), id="a Path, from FileIO"),
+        pytest.param("os.remove", (os.devnull, -1), id="the null device"),
+    ],
+)
+def test_what_may_be_read_cannot_be_changed(event, arguments, tmp_path):
+    assert find_outside_effect(event, arguments, [str(tmp_path)])
 
 
 @pytest.mark.slow
