@@ -9,12 +9,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 from emulators.base.blame import raise_if_framework_fault
 from emulators.base.outcomes import NOT_CHECKED
 from emulators.base.phrases import listed
+from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
 from emulators.explore import budget
 from emulators.explore.answer import (
@@ -142,7 +142,7 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
     config = replace(
         options.config, checks=options.replay_checks.checks, seed=options.config.seed or 0
     )
-    result, last_send_time = _run_once(config, options.save)
+    result, last_send_time = _run_once(config)
     # The report says "a single run was correct" if there are `unchecked_end_properties`. So they
     # are cleared whenever this run cannot support that claim.
     if result.ended == "interrupted":
@@ -156,8 +156,16 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
         return answer
 
     no_schedule = StepSchedule(())  # The seed in `config` determines an ordinary run.
-    example = Counterexample(violations[0], no_schedule, config, recording=options.save)
+    example = Counterexample(violations[0], no_schedule, config)
     example.broken_assumptions = describe_untolerated_faults(config, result.statistics, ())
+    if options.save is not None:
+        # The run is repeated for this, because a correct one must not replace the file.
+        try:
+            with suppress_output(), prepared(config, quiet=True, record=options.save) as run:
+                run.run_and_record()
+            example.recording = options.save
+        except UsageError as error:
+            example.save_error = f"{options.save}: {error}"
     return replace(
         answer,
         verdict=VIOLATED,
@@ -195,13 +203,10 @@ def _needs_ordinary_run(config: RunConfig, answer: ExploreAnswer) -> bool:
     return bool(answer.unchecked_end_properties) or answer.verdict in (BOUNDED, UNVIOLATED)
 
 
-def _run_once(config: RunConfig, recording: Path | None) -> tuple[Result, int]:
+def _run_once(config: RunConfig) -> tuple[Result, int]:
     """Run the program quietly, and return the result and the time of the last message sent."""
     watcher = _SendWatcher()
-    with (
-        suppress_output(),
-        prepared(config, quiet=True, record=recording, observers=[watcher]) as run,
-    ):
+    with suppress_output(), prepared(config, quiet=True, observers=[watcher]) as run:
         watcher.stop_run = run.emulator.scheduler.stop
         result = run.go()
     raise_if_framework_fault(result.failures)
