@@ -110,7 +110,12 @@ def check_folder(folder: Path) -> None:
     if not folder.is_dir():
         raise UsageError(f"{folder} is a file; the site needs a folder")
     has_visible_files = any(not path.name.startswith(".") for path in folder.iterdir())
-    if has_visible_files and not (folder / _COURSE_FILE).is_file():
+    # Anybody may have a course.json. Ours stays empty until the manifest has been written.
+    course_file = folder / _COURSE_FILE
+    holds_site = course_file.is_file() and (
+        course_file.stat().st_size == 0 or (folder / _MANIFEST_FILE).is_file()
+    )
+    if has_visible_files and not holds_site:
         raise UsageError(f"{folder} contains other files; name a new folder")
 
 

@@ -32,6 +32,12 @@ def test_a_folder_that_cannot_be_the_site_is_left_alone(given, told, tmp_path, m
     assert (tmp_path / "taken" / "mine.txt").read_text() == "mine"
 
 
+def test_a_course_json_of_the_users_does_not_make_a_folder_a_site(tmp_path, capsys):
+    (tmp_path / "course.json").write_text('{"room": 12}')
+    assert main(["site", str(tmp_path)]) == 2
+    assert "contains other files" in capsys.readouterr().err
+
+
 def test_without_npm_one_line_says_what_is_missing(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(shutil, "which", lambda name: None)
     assert main(["site", str(tmp_path / "new"), "--lectures", "0"]) == 2
