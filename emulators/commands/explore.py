@@ -38,6 +38,7 @@ from emulators.explore.report import answer_to_json, format_report, format_verdi
 from emulators.explore.run_search import run_search
 from emulators.explore.search_options import GRAPH_CHECKS, SearchOptions
 from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.prepared_run import check_recording_file
 from emulators.runs.signal_handlers import handle_signals
 from emulators.runs.stuck_code import (
     ENDLESS_LOOP_HINT,
@@ -176,8 +177,8 @@ def _prepare_search(request: ExploreRequest, record_path: Path | None) -> Search
     """
     if request.schedule is not None:
         request.warn_of(SEARCH_ONLY_OPTIONS, "with --schedule")
-    if record_path is not None and not record_path.parent.is_dir():
-        raise UsageError(f"cannot write {record_path}: there is no folder {record_path.parent}")
+    if record_path is not None:
+        check_recording_file(record_path)
     if request.replay is None:
         options = build_search_options(request)
     else:

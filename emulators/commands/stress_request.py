@@ -4,18 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 from emulators.base import input_limits
-from emulators.base.files import AtomicWriter
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import OUTPUT_GROUP, declare_record_option
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.options.values import BadValue
-from emulators.runs.prepared_run import open_recording_for_writing
+from emulators.runs.prepared_run import check_recording_file
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
 
 _DEFAULT_BUDGET_SECONDS = 30.0
@@ -209,23 +207,4 @@ class StressRequest(ProgramRequest):
         elif self.cluster:
             self.warn_of(["jobs"], "with --cluster")
         if self.record is not None:
-            check_writable(self.record, is_recording=True)
-
-
-def check_writable(path: Path, is_recording: bool = False) -> None:
-    """Raise `UsageError` if a file cannot be written, so that a long search is not wasted.
-
-    A recording may replace only certain files, so `is_recording` applies that rule too.
-    """
-    if path.is_dir():
-        raise UsageError(f"cannot write {path}: it is a folder")
-    if not path.parent.is_dir():
-        raise UsageError(f"cannot write {path}: there is no folder {path.parent}")
-    try:
-        if path.exists() and not path.is_file():
-            return  # a pipe, which can be opened only once
-        open_file = open_recording_for_writing if is_recording and path.exists() else AtomicWriter
-        with open_file(path):
-            pass  # without a commit, an existing file stays as it is
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+            check_recording_file(self.record)

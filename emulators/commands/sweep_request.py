@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from emulators.base import input_limits
+from emulators.base.files import check_output_file
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest, Request
 from emulators.options import values
@@ -277,7 +278,8 @@ class SweepRequest(Request):
         if self.cluster:
             self.warn_of(["jobs"], "with --cluster")
         reserved_paths = self._find_input_files()
-        for path in [*self.plot, self.csv, self.json]:
+        figures = [(path, path.suffix) for path in self.plot]
+        for path, suffix in [*figures, (self.csv, ".csv"), (self.json, ".json")]:
             if path is None:
                 continue
             real_path = os.path.realpath(path)
@@ -286,7 +288,7 @@ class SweepRequest(Request):
                     f"{path} is a program or is named twice: choose a different output file"
                 )
             reserved_paths.add(real_path)
-            _check_writable(path)
+            check_output_file(path, suffix)
 
     def _find_input_files(self) -> set[str]:
         """Return the real paths of the existing files that the varied options name."""
@@ -295,13 +297,3 @@ class SweepRequest(Request):
             for choice in axis:
                 arguments.extend(choice.arguments)
         return {os.path.realpath(argument) for argument in arguments if os.path.isfile(argument)}
-
-
-def _check_writable(path: Path) -> None:
-    """Raise `UsageError` unless a file can be written once its missing folders are created."""
-    if os.path.isdir(path):
-        raise UsageError(f"cannot write {path}: it is a folder")
-    nearest_ancestor = next(parent for parent in path.absolute().parents if os.path.exists(parent))
-    write_target = path if os.path.exists(path) else nearest_ancestor
-    if not nearest_ancestor.is_dir() or not os.access(write_target, os.W_OK):
-        raise UsageError(f"cannot write {path}: choose a folder that you can write to")

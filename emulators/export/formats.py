@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from emulators.base.files import write_atomically
+from emulators.base.files import check_output_file, write_atomically
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.export.html_page import render_page
 from emulators.export.run_data import MAX_EVENTS
@@ -43,7 +43,7 @@ SLIDE_FORMATS = {
 
 
 def check_path(path: Path, *endings: str) -> None:
-    """Raise `UsageError` unless a path has one of the suffixes `endings`, and its folder exists."""
+    """Raise `UsageError` unless a path has one of the suffixes `endings`, and can be written."""
     if path.suffix.lower() not in endings:
         similar_suffix = closest_match(path.suffix, endings)
         if similar_suffix:
@@ -53,6 +53,7 @@ def check_path(path: Path, *endings: str) -> None:
         raise UsageError(f"{path} does not end in {', '.join(endings)}; {hint}")
     if not path.parent.is_dir():
         raise UsageError(f"cannot write {path}: there is no folder {path.parent}")
+    check_output_file(path, path.suffix)
 
 
 def write_export(data: dict[str, Any], path: Path) -> str:

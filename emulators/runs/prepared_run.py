@@ -10,6 +10,7 @@ both observe its events.
 from __future__ import annotations
 
 import contextlib
+import os
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
@@ -18,7 +19,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from emulators.base.errors import Failure, UsageError
-from emulators.base.files import AtomicWriter
+from emulators.base.files import AtomicWriter, check_output_file
 from emulators.base.phrases import mentions_devices
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.Device import Device
@@ -379,15 +380,30 @@ def _open_recorder(
     return Recorder(writer.file, build_header(config), decisions, writer.commit)
 
 
+def check_recording_file(path: Path) -> None:
+    """Raise `UsageError` now if a recording could not be written later. This changes no file."""
+    if not os.path.isdir(path.parent):
+        raise UsageError(f"cannot write {path}: there is no folder {path.parent}")
+    check_output_file(path, path.suffix)  # A recording is recognized by its content alone.
+    _refuse_other_file(path)
+
+
 def open_recording_for_writing(path: Path) -> AtomicWriter:
     """Open a file for a recording. Raises `UsageError` rather than overwrite any other file."""
+    _refuse_other_file(path)
+    try:
+        return AtomicWriter(path, useful_in_part=True)
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+
+
+def _refuse_other_file(path: Path) -> None:
     from emulators.events.recording_reader import is_recording
 
     try:
         has_content = path.is_file() and path.stat().st_size > 0
         if has_content and not is_recording(path):
             raise UsageError(f"{path} exists and is not a recording: choose another name")
-        return AtomicWriter(path, useful_in_part=True)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
 

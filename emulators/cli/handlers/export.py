@@ -25,7 +25,7 @@ from emulators.export.repeated_run import load_recorded_data
 from emulators.export.run_data import story_to_data
 from emulators.export.saved_run import load_story
 from emulators.export.svg_diagram import render_svg
-from emulators.options.values import path
+from emulators.options.values import output_path, path
 from emulators.runs.stepping.bookmark_file import read_bookmarks
 
 
@@ -105,7 +105,7 @@ def _build_parser() -> CommandParser:
     )
     parser.add_argument(
         "--to",
-        type=path,
+        type=output_path,
         required=True,
         metavar="FILE",
         help="the file to write, such as run.html; its extension selects the format",

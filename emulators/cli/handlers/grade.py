@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from emulators.base.files import check_output_file
 from emulators.base.usage_error import UsageError
 from emulators.cli.handlers.command_table import EXIT_INTERRUPTED
 from emulators.cli.options.flags import add_json_option, add_quiet_option
@@ -38,7 +39,7 @@ from emulators.grading.reports import terminal_layout, text_report
 from emulators.grading.reports.course_platforms import PLATFORM_FORMATS, REPORT_FORMATS
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.options.declaration import Option, options_of
-from emulators.options.values import path
+from emulators.options.values import output_path
 
 _HELP_BY_REPORT_FORMAT = {
     "junit": "write the results as JUnit XML, for a build server",
@@ -46,6 +47,11 @@ _HELP_BY_REPORT_FORMAT = {
     "classroom": "write the results for a GitHub Classroom autograder",
     "classroom50": "write the results as the result.json of a Classroom 50 autograder",
     "html": "write an HTML report that can replay each failing run",
+}
+_SUFFIX_BY_REPORT_FORMAT = {
+    "junit": ".xml",
+    "html": ".html",
+    **dict.fromkeys(PLATFORM_FORMATS, ".json"),
 }
 
 
@@ -78,7 +84,9 @@ def build_parser() -> CommandParser:
     parser.add_help_option(solution_group)
     add_json_option(reports_group, "the results")
     for report_format, help_text in _HELP_BY_REPORT_FORMAT.items():
-        reports_group.add_argument(f"--{report_format}", type=path, metavar="FILE", help=help_text)
+        reports_group.add_argument(
+            f"--{report_format}", type=output_path, metavar="FILE", help=help_text
+        )
     _add_mutant_options(parser)
     return parser
 
@@ -169,6 +177,10 @@ def _grade_class(options: argparse.Namespace, request: ClassRequest) -> CommandR
 
 def _grade_submission(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
     """Grade one submission, print its results, and write the reports that `options` asks for."""
+    for report_format, suffix in _SUFFIX_BY_REPORT_FORMAT.items():
+        if file := getattr(options, report_format):
+            check_output_file(file, suffix)
+
     # A report for a course platform counts as a grade, so the program has to run in isolation.
     is_for_platform = any(getattr(options, name) for name in PLATFORM_FORMATS)
     request = replace(request, isolated=is_for_platform, pages=options.html is not None)

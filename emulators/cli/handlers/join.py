@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from emulators.base.files import is_same_file
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.cli.options.parsed_options import print_unless_quiet
@@ -17,7 +18,7 @@ from emulators.runs.prepared_run import open_recording_for_writing
 def main(arguments: list[str]) -> int:
     """Merge the recordings of several machines into one, and return the exit status."""
     options = _build_parser().read(arguments)
-    if options.file in options.parts:
+    if any(is_same_file(options.file, part) for part in options.parts):
         raise UsageError(f"join: {options.file} is a part; name the recording to write first")
     header, run_end, device_histories = join_history_parts(options.parts)
     try:

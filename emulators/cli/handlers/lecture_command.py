@@ -6,7 +6,6 @@ import argparse
 import inspect
 from collections.abc import Sequence
 
-from emulators.base.usage_error import UsageError
 from emulators.cli.handlers import run
 from emulators.cli.handlers.listing import print_list_if_asked
 from emulators.cli.options.parsed_options import build_request
@@ -25,7 +24,6 @@ from emulators.commands.run_request import RunRequest
 from emulators.commands.script_arguments import with_default_algorithm
 from emulators.course.catalog import current_course
 from emulators.experiments.report import align_columns
-from emulators.options.declaration import options_of
 
 _REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record")
 _IGNORED_OPTIONS = (*IGNORED_IN_MANY_RUNS, "html")
@@ -68,7 +66,6 @@ class LectureCommandHandler:
 
     def execute(self, options: argparse.Namespace) -> CommandResult | int:
         """Run the command and print its result. Return 0 if only a list was asked for."""
-        self._check_json_file(options)
         self._fill_in_defaults(options)
         request = build_request(options, self._request_class)
         if isinstance(request, RunRequest):
@@ -97,22 +94,6 @@ class LectureCommandHandler:
         if not options.algorithm and not options.list:
             program_options = {"lecture": options.lecture, "exercises": options.exercises}
             options.algorithm = with_default_algorithm(program_options)["algorithm"]
-
-    def _check_json_file(self, options: argparse.Namespace) -> None:
-        """Raise `UsageError` if ``--json`` seems to have swallowed a positional argument.
-
-        In ``COMMAND --json story.toml``, argparse takes the input file for the value of ``--json``,
-        so the file would be overwritten.
-        """
-        if options.json_file is None or options.json_file.suffix == ".json":
-            return
-        for name, option in options_of(self._request_class).items():
-            is_positional = option.is_on_command_line and not option.flags
-            if is_positional and getattr(options, name) is None:
-                noun = option.metavar.lower()
-                raise UsageError(
-                    f"--json would overwrite {options.json_file}; a {noun} comes before it"
-                )
 
 
 def _format_report(result: CommandResult) -> Sequence[str]:

@@ -15,7 +15,7 @@ from emulators.cli.options.run_options import (
 )
 from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
 from emulators.commands.stress import StressResult, stress
-from emulators.commands.stress_request import StressRequest, check_writable
+from emulators.commands.stress_request import StressRequest
 
 _REFUSED_OPTIONS = tuple(name for name in SINGLE_RUN_OPTIONS if name != "replay")
 _IGNORED_OPTIONS = ("log", "hosts", "index")
@@ -49,9 +49,6 @@ def execute(options: argparse.Namespace) -> StressResult | int:
         return 0
     check_single_run_options(options, "stress", _REFUSED_OPTIONS, _IGNORED_OPTIONS)
     request = build_request(options, StressRequest)
-    for output_file in (options.html, options.json_file):
-        if output_file:
-            check_writable(output_file)  # fail now, rather than after a long search
     with temporary_recording(options) as recording:
         result = stress(request, TerminalListener(options, recording))
         if not options.json:

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import argparse
 from collections.abc import Iterable, Mapping
-from itertools import pairwise
+from itertools import pairwise, permutations
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from emulators.base.usage_error import UnknownArgument, UsageError
@@ -105,6 +106,7 @@ class CommandParser(argparse.ArgumentParser):
         options.host = Host()
         writes_files = any(action.type is output_path for action in used_actions)
         if writes_files:
+            _check_outputs(used_actions, options)
             outlive_reader()  # a closed pipe must not keep the files from being written
         return options
 
@@ -254,6 +256,21 @@ def _refuse_abbreviated_course(text: str) -> NoReturn:
     `select_course` removes the full flag before parsing, so argparse only sees abbreviations.
     """
     raise argparse.ArgumentTypeError("write the name of this option in full")
+
+
+def _check_outputs(used_actions: list[argparse.Action], options: argparse.Namespace) -> None:
+    """Raise `UsageError` if an output would replace an input, another output or a foreign file."""
+    from emulators.base.files import check_output_file, is_same_file
+
+    path_by_name = {name: value for name, value in vars(options).items() if isinstance(value, Path)}
+    output_names = [action.dest for action in used_actions if action.type is output_path]
+    for name, other_name in permutations(path_by_name, 2):
+        path = path_by_name[name]
+        if name in output_names and is_same_file(path, path_by_name[other_name]):
+            raise UsageError(f"{path} is named twice: choose a different output file")
+    # In `bank --json script.txt`, argparse takes the input file for the value of --json.
+    if "json_file" in path_by_name:
+        check_output_file(options.json_file, ".json")
 
 
 def _was_passed(action: argparse.Action, options: argparse.Namespace) -> bool:

@@ -27,8 +27,8 @@ from emulators.events.recording_reader import Recorded
 from emulators.explanation.queries import explain
 from emulators.export.saved_run import save_run
 from emulators.properties.guard import raise_first_mistake
-from emulators.runs.prepared_run import open_recording_for_writing, report_recording_error
-from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording, save_recording
+from emulators.runs.prepared_run import check_recording_file, report_recording_error
+from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording
 from emulators.runs.signal_handlers import interruptible
 from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
@@ -69,7 +69,7 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
         terminal = TerminalStepper(config, stepper, options.show_all)
         stack.callback(terminal.close)
         if options.record:
-            _check_recording_file(options, config, stepper)
+            check_recording_file(options.record)
         run = _SteppedRun(config, stepper)
         keyboard = stack.enter_context(_open_keyboard())
 
@@ -119,18 +119,6 @@ def _open_run(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig
     with contextlib.closing(Recorded(options.replay)) as recording:
         run_summary.print_heading(recorded_config, recording)
     return recorded_config, stepper
-
-
-def _check_recording_file(options: argparse.Namespace, config: RunConfig, stepper: Stepper) -> None:
-    """Raise `UsageError` now, and not after all the stepping, if ``--record`` cannot be written."""
-    path = options.record
-    if options.replay and path.exists() and path.samefile(options.replay):
-        raise UsageError(f"{path} cannot be both replayed and recorded to")
-    if path.is_file():
-        with open_recording_for_writing(path):
-            pass  # Nothing is committed, so the old recording stays until the new one is complete.
-    else:
-        save_recording(config, stepper, path)
 
 
 def _write_recording(path: Path, config: RunConfig, stepper: Stepper) -> None:

@@ -102,5 +102,7 @@ def test_an_empty_scenario_or_script_is_mentioned(tmp_path, text):
     assert "has no commands" in command("bank", file, "--type", "async", "--devices", 4).err
 
 
-def test_json_does_not_take_the_script_of_the_bank_for_its_file():
-    assert "would overwrite" in refusal("bank", "--json", "bank.txt")
+def test_json_does_not_take_the_script_of_the_bank_for_its_file(tmp_path):
+    script = tmp_path / "bank.txt"
+    script.write_text("StartMaster")
+    assert "is not a .json file" in refusal("bank", "--json", script)

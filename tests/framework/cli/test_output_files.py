@@ -1,0 +1,75 @@
+"""An output replaces an earlier output of its kind, and no other file."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.framework.command_line import PING, command, in_one_process, refusal
+
+GRADE = ("grade", "--lecture", 1, "--seeds", 1)
+SWEEP = ("sweep", *PING, "--devices", "2,3", "--seeds", 1)
+SHORT_SEARCH = ("explore", *PING, "--devices", 8, "--strategy", "bfs", "--states", 50)
+REPORTS = [
+    pytest.param((*PING, "--json"), id="json"),
+    pytest.param((*GRADE, "--html"), id="html"),
+    pytest.param((*GRADE, "--junit"), id="junit"),
+    pytest.param((*SWEEP, "--csv"), id="csv"),
+]
+
+
+@pytest.fixture(autouse=True)
+def _in_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.fixture
+def recording():
+    command(*PING, "--record", "run.jsonl")
+    return Path("run.jsonl")
+
+
+def test_a_search_that_finds_nothing_keeps_the_saved_recording(recording):
+    before = recording.read_bytes()
+    assert "a single run was correct" in command(*SHORT_SEARCH, "--record", recording).out
+    assert recording.read_bytes() == before
+
+
+def test_a_search_records_a_violation_that_only_its_ordinary_run_finds(recording):
+    check = ("--check", "termination,all_received,message_budget=13")
+    assert "--schedule" not in command(*SHORT_SEARCH, *check, "--record", recording).out
+    replay = command("--replay", recording, *check)
+    assert replay.status == 1
+    assert "8 devices" in replay.out
+
+
+@pytest.mark.parametrize(
+    "arguments", [*REPORTS, (*GRADE, "--gradescope"), ("explore", *PING, "--record")]
+)
+def test_an_output_does_not_replace_a_file_of_another_kind(arguments):
+    notes = Path("notes.txt")
+    notes.write_text("important")
+    assert "notes.txt exists and is not a" in refusal(*arguments, notes)
+    assert notes.read_text() == "important"
+
+
+@pytest.mark.parametrize("arguments", REPORTS)
+def test_a_report_replaces_an_earlier_one_whatever_its_suffix(arguments):
+    Path("report.txt").touch()
+    assert [in_one_process(*arguments, "report.txt").status for _ in range(2)] == [0, 0]
+
+
+def test_json_does_not_replace_a_recording(recording):
+    assert "is not a .json file" in refusal(*PING, "--json", recording)
+
+
+def test_an_output_does_not_replace_an_input(recording):
+    file = recording.rename("run.log")
+    assert "named twice" in refusal("export", file, "--to", file.absolute())
+
+
+def test_two_outputs_cannot_share_a_file():
+    assert "named twice" in refusal(*PING, "--record", "run.json", "--json", "run.json")
+
+
+def test_join_does_not_replace_a_part_that_is_spelled_differently(recording):
+    assert "is a part" in refusal("join", recording.absolute(), recording)
