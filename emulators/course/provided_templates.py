@@ -147,14 +147,14 @@ def _write_temporary_copy(name: str, text: bytes) -> Path:
     """Write the text of a template to a temporary file that has its `name`."""
     from emulators.base.files import write_atomically
 
-    copy = _folder_for_copies() / content_digest(text) / name
-    copy.parent.mkdir(parents=True, exist_ok=True)
+    copy = folder_for_copies() / content_digest(text) / name
+    copy.parent.mkdir(exist_ok=True)
     write_atomically(copy, text)  # Forked workers share the folder, and may be reading the file.
     return copy
 
 
 @cache
-def _folder_for_copies() -> Path:
+def folder_for_copies() -> Path:
     """Return a temporary folder that is removed when this process exits."""
     from emulators.base.files import temporary_folder
 

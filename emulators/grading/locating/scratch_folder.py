@@ -23,6 +23,7 @@ from typing import Any, NoReturn
 
 from emulators.base.files import temporary_folder
 from emulators.base.source_locations import is_engine_file, location_of_frame
+from emulators.course.provided_templates import folder_for_copies
 from emulators.grading.batch import access_rules
 from emulators.grading.locating.edited_program import is_edited_code
 
@@ -102,6 +103,7 @@ class ScratchFolder:
 def confining_edits() -> Iterator[ScratchFolder]:
     """Provide the scratch folder for the edited programs that run within the block."""
     _install_audit_hook()
+    folder_for_copies()  # It outlives the search, so it must not be created in the scratch folder.
     with temporary_folder("locate-") as root, ExitStack() as stack:
 
         def replace(owner: object, name: str, value: object) -> None:
