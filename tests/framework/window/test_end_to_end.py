@@ -1,7 +1,8 @@
 """One person at a real screen (Xvfb), with keyboard and mouse (xdotool), from start to end.
 
 What was done is read from the recordings that the window saves. A recording that is there also
-means that all keys before it were obeyed. Every wait is for something, and gives up at a limit.
+means that all keys before it were obeyed, except those of a presenter remote. Every wait is for
+something, and gives up at a limit.
 """
 
 import contextlib
@@ -13,7 +14,9 @@ import signal
 import subprocess
 import sys
 import time
+from pathlib import Path
 
+import psutil
 import pytest
 
 from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
@@ -24,6 +27,21 @@ PATIENCE = 30.0
 START = "^Exercise Runner$"
 RUN = "^Lecture 4: SuzukiKasami"
 SAVE = "^Save the run"
+LOG_PAGE_TURNS = """
+import sys
+from pathlib import Path
+
+if sys.argv[0].endswith("exercise_runner.py"):
+    from emulators.window.model.session import Session
+
+    def turn_page_and_log(session, forwards, listener="window", turn_page=Session.turn_page):
+        turn_page(session, forwards, listener)
+        with Path(__file__).with_name("page_turns").open("a") as log:
+            print(listener, "forward" if forwards else "back", file=log)
+
+    Session.turn_page = turn_page_and_log
+"""
+"""A sitecustomize.py with which the window of a run logs each page that it has turned."""
 
 
 def cannot(reason):
@@ -188,8 +206,20 @@ def test_from_the_start_window_through_a_run(person):
         os.killpg(person.program.pid, 0)
 
 
-def test_a_presenters_keys_step_while_another_window_has_the_keyboard(person):
-    person.begin()
+@pytest.fixture
+def page_turns(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Install `LOG_PAGE_TURNS`, and return its log. Request it before `person`."""
+    (tmp_path / "sitecustomize.py").write_text(LOG_PAGE_TURNS, encoding="utf-8")
+    monkeypatch.setenv("PYTHONPATH", f"{tmp_path}{os.pathsep}{ROOT}", prepend=os.pathsep)
+    log = tmp_path / "page_turns"
+    log.touch()
+    return log
+
+
+def test_a_presenters_keys_step_while_another_window_has_the_keyboard(page_turns, person):
+    # Otherwise, F9 may have to compile pynput while the test is waiting for the window.
+    subprocess.run([sys.executable, "exercise_runner.py", "setup"], cwd=ROOT, check=True)
+    process = psutil.Process(int(person.do("getwindowpid", person.begin())))
     names = iter(range(1000))
 
     def steps():
@@ -197,22 +227,18 @@ def test_a_presenters_keys_step_while_another_window_has_the_keyboard(person):
 
     person.press("F9")
     assert steps() == 0  # the keys before are obeyed: it listens now
-    # Saving opens a dialog, which silences the remote. On a busy machine that can happen before the
-    # keys are reported, so they are pressed again with a longer pause.
-    position = 0
-    for pause in (0.5, 2, 8):
-        before = position
-        person.window(START)
-        person.press("Next", "Next", "Prior", "Next", "a")
-        time.sleep(pause)
-        position = steps()
-        if position == before + 2:
-            break
-    assert position == before + 2
+    [listener] = process.children()
+    person.window(START)
+    person.press("Next", "Next", "Prior", "a", "Next")
+    # These keys come through the listener's process, so Ctrl+S could overtake them. The window
+    # would then ignore them, as it must while a dialog is open.
+    turns = ["remote forward", "remote forward", "remote back", "remote forward"]
+    wait_for(lambda: page_turns.read_text("utf-8").splitlines() == turns, turns)
+    assert steps() == 2
 
     person.press("F9")
-    assert steps() == position
+    assert steps() == 2
+    assert not listener.is_running()
     person.window(START)
     person.press("Next")
-    time.sleep(pause)
-    assert steps() == position
+    assert steps() == 2
