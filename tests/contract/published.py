@@ -11,11 +11,13 @@ from typing import Any
 
 import msgspec
 import pytest
+from packaging.version import Version
 
 FOLDER = Path(__file__).resolve().parent
 FIXTURES = FOLDER / "fixtures.zip"
 RELEASES = FOLDER / "releases"
 COMMANDS = msgspec.toml.decode((FOLDER / "commands.toml").read_bytes())
+VERSIONS = msgspec.toml.decode((FOLDER / "versions.toml").read_bytes())
 
 
 @contextmanager
@@ -33,6 +35,15 @@ def words_of(line: str, folder: Path) -> tuple[list[str], str]:
     """Return the words of a command line, and the lines that are typed after it."""
     command, _, typed = line.replace("HERE", folder.as_posix()).partition(" < ")
     return shlex.split(command), typed.replace(";", "\n")
+
+
+def list_saved_runs(commit: str) -> dict[str, dict[str, Any]]:
+    """Return the entries of `[saved]` that a release can write, by the name of the recording."""
+    return {
+        f"saved-{name}": entry
+        for name, entry in COMMANDS["saved"].items()
+        if Version(entry["since"]) <= Version(VERSIONS[commit])
+    }
 
 
 def without_folder(recording: bytes, folder: Path) -> bytes:

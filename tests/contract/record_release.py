@@ -2,6 +2,7 @@
 
 Also makes releases/COMMIT.names.xz, with its modules and the names that it offers, and
 releases/COMMIT.json, with the keys of its answers in JSON. Only the keys are ever made again.
+An existing archive gains the runs of `[saved]` in commands.toml that it lacks.
 Usage: `python -m tests.contract.record_release COMMIT`.
 """
 
@@ -21,7 +22,15 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.contract.published import COMMANDS, FOLDER, RELEASES, answer, keys_in, words_of
+from tests.contract.published import (
+    COMMANDS,
+    FOLDER,
+    RELEASES,
+    answer,
+    keys_in,
+    list_saved_runs,
+    words_of,
+)
 
 PROGRAMS = [
     *("1 Gossip 5", "2 RipCommunication 5", "4 SuzukiKasami 5", "4 RicartAgrawala 4"),
@@ -118,6 +127,34 @@ def record_runs(release: Path, folder: Path) -> None:
     (folder / "runs.json").write_text(json.dumps(runs, indent=1), encoding="utf-8")
 
 
+def add_saved_runs(commit: str, release: Path, folder: Path) -> bool:
+    """Record the runs of `[saved]` that a folder lacks. Return whether there were any."""
+    runs = json.loads((folder / "runs.json").read_bytes())
+    missing = {name: entry for name, entry in list_saved_runs(commit).items() if name not in runs}
+    if not missing:
+        return False
+    if not (folder / "racing").exists():
+        (folder / "racing").mkdir()
+        shutil.copy(FOLDER / "racing_exercise.py", folder / "racing" / "demo.py")
+    shutil.copy(FOLDER / "racing_suite.py", release / "tests/lectures/test_lecture0.py")
+
+    for name, entry in missing.items():
+        (folder / "saved").mkdir()
+        result = call(release, folder, entry["line"])
+        recordings = list(folder.glob("saved/*.jsonl"))
+        if len(recordings) != 1:
+            sys.exit(f"{name} is not one recording:\n{(result.stdout + result.stderr).decode()}")
+        recordings[0].rename(folder / f"{name}.jsonl")
+        shutil.rmtree(folder / "saved")
+
+        words = entry["line"].split()
+        exercises = words[words.index("--exercises") + 1]
+        replay = call(release, folder, f"--replay {name}.jsonl --exercises {exercises}")
+        runs[name] = {"line": f"--exercises {exercises}", "status": replay.returncode}
+    (folder / "runs.json").write_text(json.dumps(runs, indent=1), encoding="utf-8")
+    return True
+
+
 def answered_keys(release: Path, folder: Path) -> dict[str, list[str]]:
     """Return the keys of the JSON that a release gives for each command line that it knows."""
     answers = {
@@ -141,6 +178,8 @@ def main(commit: str) -> None:
             record_runs(release, folder)
             pack(folder, target)
             record_names(release, RELEASES / f"{commit}.names.xz")
+        if add_saved_runs(commit, release, folder):
+            pack(folder, target)
         keys = json.dumps(answered_keys(release, folder), indent=0)
         (RELEASES / f"{commit}.json").write_text(f"{keys}\n", encoding="utf-8")
 

@@ -191,8 +191,10 @@ def test_the_recorder_follows_the_use_of_an_imported_module():
     assert list(imports_in(text)) == [("emulators", "todo"), ("emulators.todo", "todo")]
 
 
-def test_a_record_has_no_internal_names():
-    offered = RECORDS["7d95332b"]["offered"]
+@pytest.mark.parametrize("commit", RECORDS)
+def test_a_record_has_no_internal_names(commit):
+    offered = RECORDS[commit]["offered"]
     assert "Medium.send" in offered["emulators.api.students"]
     assert "BaseServer" in offered["lectures.lecture18_raft.given"]
     assert "emulators.why.tracer" not in offered
+    assert "emulators.explanation.line_roles" not in offered

@@ -12,7 +12,15 @@ from pathlib import Path
 
 import pytest
 
-from tests.contract.published import COMMANDS, RELEASES, answer, keys_in, published, words_of
+from tests.contract.published import (
+    COMMANDS,
+    RELEASES,
+    answer,
+    keys_in,
+    list_saved_runs,
+    published,
+    words_of,
+)
 from tests.framework.command_line import ROOT, command
 
 COMMITS = sorted(file.name.partition(".")[0] for file in RELEASES.glob("*.tar.xz"))
@@ -87,7 +95,35 @@ def replay(commit: str, name: str) -> str:
 
 
 def test_all_releases_so_far_have_their_archives():
-    assert {"1392694", "791e26b", "c191c3ae", "7d95332b"} <= set(COMMITS)
+    assert {"1392694", "791e26b", "c191c3ae", "7d95332b", "2bcd92ec"} <= set(COMMITS)
+
+
+@pytest.mark.parametrize("commit", COMMITS)
+def test_no_recorded_run_is_a_refusal(commit: str) -> None:
+    for name, then in RUNS[commit].items():
+        assert then["status"] != 2, name
+        assert b'{"e":"send"' in FILES[commit][f"{name}.jsonl"], name
+
+
+@pytest.mark.parametrize(
+    ("commit", "name"), [(commit, name) for commit in COMMITS for name in list_saved_runs(commit)]
+)
+def test_a_saved_run_opens_with_its_actions_and_bookmarks(commit, name, run):
+    header = FILES[commit][f"{name}.jsonl"].splitlines()[0].decode()
+    assert [text for text in list_saved_runs(commit)[name]["holds"] if text not in header] == []
+    with published(f"{name}.jsonl of {commit}"):
+        line = replay(commit, name).removesuffix(" --quiet")
+        status, printed, _ = run(line)
+        assert status == RUNS[commit][name]["status"]
+        assert ("a search has chosen" in printed) == ('"takeover"' in header)
+
+        for bookmark in json.loads(header).get("bookmarks", ()):
+            outputs = [run(f"{line} --type stepping --no-gui < bookmarks;quit").out]
+            if "seed" not in bookmark:  # `watch` plays only the recorded branch
+                outputs.append(run(f"watch {name}.jsonl --no-gui").out)
+            for output in outputs:
+                assert bookmark["text"] in output
+                assert bookmark.get("answer", "") in output
 
 
 @pytest.mark.slow

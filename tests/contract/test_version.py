@@ -1,15 +1,9 @@
 """The version number, by which pip and `new --update` know what is newer."""
 
-import sys
-from importlib import import_module
-
 from packaging.version import Version
 
 from emulators import __version__
-from tests.contract.published import FOLDER, RELEASES
-
-tomllib = import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
-VERSIONS = tomllib.loads((FOLDER / "versions.toml").read_text("utf-8"))
+from tests.contract.published import RELEASES, VERSIONS
 
 
 def test_every_release_has_its_version_number():
