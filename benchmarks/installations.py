@@ -21,7 +21,7 @@ from typing import NamedTuple
 from benchmarks.paths import ROOT
 
 RELEASE = "7d95332b"
-"""The commit of the release with which this version is compared."""
+"""The commit of the release with which this version is compared, as in the figures of README.md."""
 RUNNER = "exercise_runner.py"
 
 _MEMORY_PROBE = """

@@ -1,4 +1,4 @@
-"""The commands that people wait for, `stress` and `grade`, compared with the latest release.
+"""The commands that people wait for, `stress` and `grade`, compared with an earlier release.
 
 The release comes from the history of this repository. Both versions attack the same Raft files, and
 each grades its own reference solutions with its own suites. They run at the same time on one core,

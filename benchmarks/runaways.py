@@ -1,6 +1,6 @@
 """How long it takes to grade a beginner's endless loop or flood, compared with a correct solution.
 
-The programs are in data/runaways.toml. This version and the latest release each run `grade --jobs
+The programs are in data/runaways.toml. This version and an earlier release each run `grade --jobs
 1` on a program and on the reference solution. The figures are ratios of CPU time.
 """
 

@@ -2,7 +2,7 @@
 
 There are three measurements:
 
-    reports  grades wrong programs in this version and in the latest release, and scores the text
+    reports  grades wrong programs in this version and in an earlier release, and scores the text
              in the terminal. A program that passes in one version is left out there.
     time     compares the CPU time of a failing `grade` with and without tracing the failure.
     late     runs a program that fails long after its mistake.

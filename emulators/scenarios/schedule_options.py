@@ -129,7 +129,7 @@ class ScheduleOptions(NamedTuple):
     strict_fifo: bool = False
     """Whether a FIFO channel keeps its order even if a fault rearranges the inbox.
 
-    Up to release 1.3, a duplicate could reorder it, and the recordings of those runs rely on that.
+    Up to release 1.2, a duplicate could reorder it, and the recordings of those runs rely on that.
     """
 
     def to_json(self) -> dict[str, Any]:

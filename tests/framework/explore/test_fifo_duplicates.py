@@ -1,4 +1,4 @@
-"""A duplicate keeps a FIFO channel in order, except in recordings of release 1.3 and before."""
+"""A duplicate keeps a FIFO channel in order, except in recordings of release 1.2 and before."""
 
 from dataclasses import replace
 
