@@ -22,16 +22,24 @@ from types import CodeType, FrameType
 from typing import Any, NoReturn
 
 from emulators.base.files import temporary_folder
-from emulators.base.source_locations import is_engine_file, location_of_frame
+from emulators.base.source_locations import is_engine_file, is_program_file, location_of_frame
 from emulators.course.provided_templates import folder_for_copies
 from emulators.grading.batch import access_rules
 from emulators.grading.locating.edited_program import is_edited_code
 
 _MAX_COPIED_FILES = 500
 _MAX_COPIED_BYTES = 20_000_000
-_UNAUDITED_FUNCTIONS = (*access_rules.UNAUDITED_FUNCTIONS, "dbm.gnu.open", "dbm.ndbm.open")
+_UNAUDITED_FUNCTIONS = (
+    *access_rules.UNAUDITED_FUNCTIONS,
+    "dbm.gnu.open",
+    "dbm.ndbm.open",
+    "_thread.start_new_thread",  # Some releases of Python do not raise its event.
+    "threading._start_new_thread",
+)
 _DEFERRING_FUNCTIONS = ("atexit.register", "weakref.finalize.__init__")
 """These arrange a later call, say of `os.remove`, that would have no edited code on its stack."""
+_INSPECTING_FUNCTIONS = ("os.path.exists", "os.path.isdir", "os.path.isfile", "pathlib.Path.stat")
+"""These raise no audit event, but have to see the copies of the user's files."""
 _ENGINE_EVENTS = ("os.kill", "signal.", "ctypes.", "gc.", "sys.", "_thread.")
 """What the engine may do in the middle of a program, as when it handles Ctrl-Z."""
 
@@ -42,7 +50,7 @@ class ScratchFolder:
     """Holds the temporary files and the working folder of edited programs.
 
     The working folder stands in for the user's, which may be huge. So it starts empty, and gets a
-    copy of a file only when the program is about to read or list it.
+    copy of a file only when the program is about to read, list or inspect it.
     """
 
     def __init__(self, root: Path) -> None:
@@ -65,8 +73,14 @@ class ScratchFolder:
         finally:
             os.chdir(self._users_folder)
 
+    def may_provide(self, name: str) -> bool:
+        """Return whether a path could be in the working folder, without the cost of resolving."""
+        return not os.path.isabs(name) or name.startswith(str(self._working_folder))
+
     def provide(self, name: str | bytes, is_read: bool) -> None:
         """Copy from the user's folder what the program needs in order to use a path."""
+        if not self.may_provide(os.fsdecode(name)):
+            return
         path = Path(os.fsdecode(name)).resolve()
         if not path.is_relative_to(self._working_folder):
             return
@@ -113,7 +127,7 @@ def confining_edits() -> Iterator[ScratchFolder]:
         scratch = ScratchFolder(root)
         replace(sys.modules[__name__], "_scratch", scratch)
         replace(tempfile, "tempdir", str(root))
-        for qualified_name in (*_UNAUDITED_FUNCTIONS, *_DEFERRING_FUNCTIONS):
+        for qualified_name in _UNAUDITED_FUNCTIONS + _DEFERRING_FUNCTIONS + _INSPECTING_FUNCTIONS:
             owner_name, _, name = qualified_name.rpartition(".")
             with suppress(ImportError, AttributeError):  # Each system lacks some of them.
                 owner = resolve_name(owner_name)
@@ -123,9 +137,13 @@ def confining_edits() -> Iterator[ScratchFolder]:
 
 
 def _guard(function: Callable[..., Any], name: str) -> Callable[..., Any]:
-    """Return a version of a function that works for everybody but an edited program."""
+    """Return a version of a function that behaves differently only for an edited program."""
 
     def guarded(*arguments: Any, **keywords: Any) -> Any:
+        if name in _INSPECTING_FUNCTIONS:
+            if _scratch and arguments and _scratch.may_provide(str(arguments[0])):
+                _audit("os.listdir", arguments)
+            return function(*arguments, **keywords)
         calls = _list_calls_by_edited_code(sys._getframe(1))
         if name in _UNAUDITED_FUNCTIONS and calls is not None:
             _refuse(f"it calls {name}")
@@ -157,7 +175,8 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
             _refuse(offence)
 
     if _scratch:
-        is_read = event == "os.chdir" or access_rules.is_reading(event, arguments)
+        is_update = event == "open" and "r+" in arguments
+        is_read = is_update or event == "os.chdir" or access_rules.is_reading(event, arguments)
         with suppress(OSError):  # The program's own call will report that.
             for path in access_rules.select_paths(event, arguments):
                 _scratch.provide(path, is_read)
@@ -166,15 +185,18 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
 def _list_calls_by_edited_code(frame: FrameType | None) -> list[CodeType] | None:
     """Return the calls that lead from edited code to a frame, innermost first.
 
-    Return None if no edit is behind the frame. That includes our own copying, and an import by
-    Python, which does the same as in an ordinary run.
+    Return None if no edit is behind the frame. That includes our own copying, and the import of a
+    library, which does the same as in an ordinary run.
     """
     calls: list[CodeType] = []
     while frame is not None:
         code = frame.f_code
         if is_edited_code(frame) or (_scratch and access_rules.runs_thread(code)):
             return calls
-        if code is _audit.__code__ or code.co_filename.startswith(access_rules.IMPORTLIB_PREFIX):
+        if code is _audit.__code__:
+            return None
+        is_import = code.co_filename.startswith(access_rules.IMPORTLIB_PREFIX)
+        if is_import and not any(is_program_file(call.co_filename) for call in calls):
             return None
         calls.append(code)
         frame = frame.f_back

@@ -171,6 +171,7 @@ def notes(tmp_path):
         "shutil.rmtree(FOLDER, ignore_errors=True)",
         "os.system('echo > ' + NOTES)",
         "threading.Thread(target=os.remove, args=[NOTES]).start()",
+        "from multiprocessing.pool import ThreadPool; ThreadPool(1).map(os.remove, [NOTES])",
         "weakref.finalize(self, os.remove, NOTES)",
     ],
 )
@@ -180,6 +181,15 @@ def test_an_edited_program_changes_no_file_of_the_user(program, notes, statement
     gc.collect()
     assert (builtins.is_reached, result.as_dict()["locating"]["ended"]) == (True, "finished")
     assert [file.read_text("utf-8") for file in notes.parent.iterdir()] == ["mine"]
+
+
+def test_a_script_that_only_an_edit_imports_changes_no_file(program, notes, monkeypatch):
+    written(notes.with_name("tidy_up.py"), f"import os; os.remove({str(notes)!r})")
+    monkeypatch.syspath_prepend(notes.parent)
+    monkeypatch.setattr(builtins, "is_reached", False, raising=False)
+    graded(program, with_dormant("import tidy_up", notes.parent))
+    assert builtins.is_reached
+    assert notes.exists()
 
 
 @pytest.mark.slow
@@ -199,6 +209,9 @@ def test_an_edited_program_leaves_no_exit_handler(program, notes):
         "pathlib.Path('own/device.log').write_text('started')",
         "assert pathlib.Path('own/notes.txt').read_text() == 'mine'",
         "assert os.listdir('own') == ['notes.txt']",
+        "assert os.path.exists('own/notes.txt')",
+        "assert list(pathlib.Path('own').glob('*.txt'))",
+        "open('own/notes.txt', 'r+').close()",
         "tempfile.TemporaryDirectory().cleanup()",
     ],
 )
@@ -319,9 +332,9 @@ def test_a_course_can_turn_it_off(program, tmp_path):
         graded(program, TOO_FEW)
 
 
-@pytest.mark.parametrize("option", ["--submissions", "--gradescope"])
+@pytest.mark.parametrize("option", ["--submissions=mine", "--gradescope=results.json"])
 def test_it_is_refused_where_programs_need_a_sandbox(program, option, capsys):
-    assert main(["grade", "--lecture", "42", "--locate", option, "mine"]) == 2
+    assert main(["grade", "--lecture", "42", "--locate", option]) == 2
     assert "sandbox" in capsys.readouterr().err
 
 
