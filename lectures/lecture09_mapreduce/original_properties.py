@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import time
 from collections import Counter
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import attribute, index_of, peek
@@ -48,8 +49,12 @@ class OriginalWordCounts(WordCounts):
         """
         if self._client_has_file_list(run):
             return super().list_result_files(run)
-        paths = results_folder(self._results_folder).glob(_VISIBLE_FILES)
-        return [path.name for path in paths if path.stat().st_mtime >= self._start_time]
+        # In a sandbox, the program's working folder is not the project.
+        paths = [
+            *results_folder(self._results_folder).glob(_VISIBLE_FILES),
+            *Path(self._results_folder).glob(_VISIBLE_FILES),
+        ]
+        return sorted({path.name for path in paths if path.stat().st_mtime >= self._start_time})
 
     def read_counts_in_memory(self, run: RunView) -> Counts:
         """Return the word counts that the finished reducers hold in their attributes.

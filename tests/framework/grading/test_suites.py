@@ -265,6 +265,18 @@ def short_books(tmp_path, monkeypatch):
 
 
 @pytest.mark.usefixtures("short_books")
+def test_unlisted_results_are_found_in_the_working_folder_of_a_sandbox(tmp_path, monkeypatch):
+    monkeypatch.setattr("ex9data.files.PROJECT", tmp_path / "project")
+    source = (HERE / "originals" / "exercise9.py").read_text("utf-8")
+    source = source.replace("self.result_files", "self.outputs")
+    source = source.replace("in self.R_counts:", "in list(self.R_counts):")
+    source = source.replace("{self.R_counts[word]}", "{self.R_counts.pop(word)}")
+    (tmp_path / "exercise9.py").write_text(source, encoding="utf-8")
+    (case,) = (case for case in load_cases(9) if case.name == "every_word_is_counted_once")
+    all_pass([grade_case(case, Submission(9, tmp_path, seeds=1, evidence=False))])
+
+
+@pytest.mark.usefixtures("short_books")
 def test_a_mapper_may_store_a_token_that_repeats_a_word(tmp_path):
     """The original template splits books at spaces, and an instructor's books may have anything."""
     for book in (tmp_path / "ex9data" / "books").glob("*.txt"):
