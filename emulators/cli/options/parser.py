@@ -265,6 +265,8 @@ def _check_outputs(used_actions: list[argparse.Action], options: argparse.Namesp
     path_by_name = {name: value for name, value in vars(options).items() if isinstance(value, Path)}
     output_names = [action.dest for action in used_actions if action.type is output_path]
     for name, other_name in permutations(path_by_name, 2):
+        if (name, other_name) == ("record", "replay"):
+            continue  # Each command decides that: `stress` can shrink a recording in place.
         path = path_by_name[name]
         if name in output_names and is_same_file(path, path_by_name[other_name]):
             raise UsageError(f"{path} is named twice: choose a different output file")

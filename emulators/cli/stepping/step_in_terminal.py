@@ -13,6 +13,7 @@ from queue import SimpleQueue
 from types import ModuleType
 
 from emulators.base.errors import UsageError
+from emulators.base.files import is_same_file
 from emulators.base.outcomes import BAD
 from emulators.cli.handlers import run_summary
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
@@ -69,6 +70,8 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
         terminal = TerminalStepper(config, stepper, options.show_all)
         stack.callback(terminal.close)
         if options.record:
+            if options.replay and is_same_file(options.record, options.replay):
+                raise UsageError(f"{options.record} cannot be both replayed and recorded to")
             check_recording_file(options.record)
         run = _SteppedRun(config, stepper)
         keyboard = stack.enter_context(_open_keyboard())

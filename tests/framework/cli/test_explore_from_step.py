@@ -87,7 +87,7 @@ def test_the_printed_command_repeats_the_order(walk):
         (("--step", 2, "--devices", 3), "was recorded with devices 2"),
         (("--step", 2, "--byzantine", 0), "the recording says which devices are Byzantine"),
         (("--step", 2, "--type", "sync"), "the run is asynchronous at step 2"),
-        (("--step", 2, "--record", "run.jsonl"), "is named twice"),
+        (("--step", 2, "--record", "run.jsonl"), "cannot be both replayed and recorded to"),
     ],
 )
 def test_what_does_not_fit_the_recording_is_refused_in_one_line(walk, options, problem):

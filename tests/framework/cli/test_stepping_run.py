@@ -95,7 +95,7 @@ def test_a_recording_of_any_type_opens_in_steps_and_is_not_written_meanwhile(
     assert "Back to step 7, " in said
     status, _, problems = call(f"{replay} --record {file}")
     assert status == 2
-    assert "is named twice" in problems
+    assert "cannot be both replayed and recorded to" in problems
     assert file.read_bytes() == before
 
 

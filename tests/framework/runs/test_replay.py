@@ -67,7 +67,7 @@ def test_what_was_recorded_may_be_said_again_but_not_otherwise(tmp_path):
         f"{file} was recorded with devices 4, not 5: leave out --devices"
     )
     assert refusal("--replay", file, "--record", file) == (
-        f"{file} is named twice: choose a different output file"
+        f"{file} cannot be both replayed and recorded to"
     )
     assert file.read_bytes() == before
 
