@@ -35,6 +35,7 @@ from emulators.grading.grades import Grade
 from emulators.grading.reports.class_page import ClassOverview
 from emulators.grading.reports.student_page import render_student_page
 from emulators.processes.child_process import available_cores
+from emulators.runs.stepping.bookmark_file import has_bookmarks
 
 
 class ClassResult(CommandResult):
@@ -176,7 +177,9 @@ class _GradingSession:
             if self._store.load_result(job) is None:
                 pending_hand_ins.append(hand_in)
                 result_paths.append(self._store.get_result_path(job))
-                result_paths.append(self._store.results / job.entry.name / SUBMISSION_FOLDER)
+                folder = self._store.results / job.entry.name
+                result_paths.append(folder / SUBMISSION_FOLDER)
+                result_paths.extend(filter(has_bookmarks, folder.glob("*.jsonl")))
         return pending_hand_ins, result_paths
 
     def _discard_result(self, job: GradingJob) -> None:

@@ -69,6 +69,16 @@ def _encode_bookmark(bookmark: Bookmark, recorded_branch: BranchLike) -> _Stored
     return stored
 
 
+def has_bookmarks(path: Path) -> bool:
+    """Return whether a path leads to a recording into which somebody has saved bookmarks."""
+    try:
+        with path.open("rb") as file:
+            header_line = read_header_line(file).removeprefix(BOM_UTF8)
+        return bool(msgspec.json.decode(header_line).get("bookmarks"))
+    except (OSError, msgspec.MsgspecError, UnicodeDecodeError):
+        return False
+
+
 def read_bookmarks(path: Path) -> BookmarkedRecording:
     """Read the bookmarks and the story of a recording. Raises `UsageError` if they are damaged."""
     with contextlib.closing(Recorded(path)) as recorded, path.open("rb") as file:

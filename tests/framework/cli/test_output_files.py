@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from emulators.grading.mutants import load_mutants
 from tests.framework.command_line import PING, command, in_one_process, refusal
 
 GRADE = ("grade", "--lecture", 1, "--seeds", 1)
@@ -65,6 +66,32 @@ def test_json_does_not_replace_a_recording(recording):
 def test_an_output_does_not_replace_an_input(recording):
     file = recording.rename("run.log")
     assert "named twice" in refusal("export", file, "--to", file.absolute())
+
+
+def test_stress_shrinks_a_recording_in_place():
+    command("stress", *PING, "--faults", "loss", "--jobs", 1, "--record", "run.jsonl")
+    assert command("stress", "--replay", "run.jsonl", "--record", "run.jsonl").status == 1
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        ("--exercises", "class/ann", "--algorithm", "Gossip"),
+        pytest.param(("--submissions", "class", "--again", "ann"), marks=pytest.mark.slow),
+    ],
+)
+def test_grading_again_keeps_a_recording_with_bookmarks(source):
+    (mutant,) = (mutant for mutant in load_mutants(1) if mutant.name == "stops_one_short")
+    mutant.write(Path("class/ann"))
+    arguments = (*GRADE, *source, "--jobs", 1)
+    command(*arguments)
+    file = min(Path().rglob("*.jsonl"))
+    bookmarked = file.read_bytes().replace(b"{", b'{"bookmarks":[{"step":1}],', 1)
+    file.write_bytes(bookmarked)
+    command(*arguments)
+    contents = [path.read_bytes() for path in file.parent.glob(f"{file.stem}*")]
+    assert len(contents) == 2
+    assert bookmarked in contents
 
 
 def test_two_outputs_cannot_share_a_file():
