@@ -19,6 +19,7 @@ import mimetypes
 import os
 import sys
 import sysconfig
+from _thread import start_new_thread
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from itertools import pairwise
@@ -67,6 +68,8 @@ UNAUDITED_FUNCTIONS = (
 )
 """Dangerous functions that raise no audit event. Each is replaced with one that raises an event of
 the same name."""
+THREAD_STARTERS = ("_thread.start_new_thread", "threading._start_new_thread")
+"""These raise no audit event in some releases of Python, but the framework needs them."""
 
 _FORBIDDEN_EVENTS = (
     # Other processes
@@ -556,8 +559,11 @@ def _has_raised(call: FrameType) -> bool:
 
 
 def disable_unaudited_functions() -> None:
-    """Replace each of the `UNAUDITED_FUNCTIONS` that this Python has with one that refuses."""
-    for qualified_name in UNAUDITED_FUNCTIONS:
+    """Replace each of the `UNAUDITED_FUNCTIONS` that this Python has with one that refuses.
+
+    The `THREAD_STARTERS` then refuse only student code.
+    """
+    for qualified_name in UNAUDITED_FUNCTIONS + THREAD_STARTERS:
         module_name, _, function_name = qualified_name.partition(".")
         module_names = [module_name]
         if module_name == "os":
@@ -565,8 +571,17 @@ def disable_unaudited_functions() -> None:
         with contextlib.suppress(ImportError):
             for name in module_names:
                 namespace = vars(importlib.import_module(name))
-                if function_name in namespace:
+                if function_name not in namespace:
+                    continue
+                if qualified_name in THREAD_STARTERS:
+                    namespace[function_name] = _start_audited_thread
+                else:
                     namespace[function_name] = _make_refusing_function(qualified_name)
+
+
+def _start_audited_thread(*arguments: Any) -> int:
+    sys.audit("_thread.start_new_thread")
+    return start_new_thread(*arguments)
 
 
 def _make_refusing_function(event: str) -> Callable[..., NoReturn]:

@@ -33,8 +33,7 @@ _UNAUDITED_FUNCTIONS = (
     *access_rules.UNAUDITED_FUNCTIONS,
     "dbm.gnu.open",
     "dbm.ndbm.open",
-    "_thread.start_new_thread",  # Some releases of Python do not raise its event.
-    "threading._start_new_thread",
+    *access_rules.THREAD_STARTERS,
 )
 _DEFERRING_FUNCTIONS = ("atexit.register", "weakref.finalize.__init__")
 """These arrange a later call, say of `os.remove`, that would have no edited code on its stack."""
@@ -132,6 +131,10 @@ def confining_edits() -> Iterator[ScratchFolder]:
             with suppress(ImportError, AttributeError):  # Each system lacks some of them.
                 owner = resolve_name(owner_name)
                 replace(owner, name, _guard(getattr(owner, name), qualified_name))
+        # An aborted run may leave a redirection open, which puts a stale stream back when it is
+        # collected. The report would then go there.
+        for stream in ("stdin", "stdout", "stderr"):
+            replace(sys, stream, getattr(sys, stream))
         stack.callback(gc.collect)  # Windows cannot remove the files that runs have left open.
         yield scratch
 

@@ -225,6 +225,19 @@ def test_the_report_names_a_line_that_the_rules_have_hindered(program):
     assert "hindered line 1 of exercise42.py" in " ".join(result.report)
 
 
+def test_a_redirection_that_an_edit_leaves_open_does_not_swallow_the_report(program, tmp_path):
+    quiet = """
+import contextlib
+def be_quiet(device):
+    with contextlib.redirect_stdout(None):
+        yield
+"""
+    before = sys.stdout
+    graded(program, with_dormant("self.q = be_quiet(self); next(self.q)", tmp_path) + quiet)
+    gc.collect()
+    assert sys.stdout is before
+
+
 def test_the_caller_has_its_own_folders_again_after_a_search(program):
     before = (os.getcwd(), tempfile.gettempdir())
     graded(program, TOO_FEW)

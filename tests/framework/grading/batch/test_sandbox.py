@@ -130,6 +130,7 @@ REFUSED = {
     "socket.": "__import__('socket').socket()",
     "os.kill": "os.kill(os.getpid(), 0)",
     "ctypes.dlopen": "__import__('ctypes').CDLL('c')",
+    "_thread.start_": "__import__('_thread').start_new_thread(print, ())",
     "gc.get_objects": "__import__('gc').get_objects()",
     "sys.settrace": "__import__('sys').settrace(print)",
     "exercise1.py": f"open({str(SOLUTIONS / 'exercise1.py')!r})",
