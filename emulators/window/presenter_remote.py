@@ -19,7 +19,8 @@ from emulators.base.errors import UsageError
 from emulators.window import key_listener
 from emulators.workers.process import WorkerProcess
 
-_MAX_DUPLICATE_DELAY_SECONDS = 0.15
+_MAX_DUPLICATE_DELAY_SECONDS = 1.0
+"""On a busy computer, the listener's process reports a key tenths of a second after Qt does."""
 
 
 class PresenterRemote:

@@ -12,7 +12,11 @@ from PyQt6.QtCore import QCoreApplication
 from emulators.base.errors import UsageError
 from emulators.window import key_listener
 from emulators.window import presenter_remote as remote
-from emulators.window.presenter_remote import PresenterRemote, find_unavailable_reason
+from emulators.window.presenter_remote import (
+    DuplicateKeys,
+    PresenterRemote,
+    find_unavailable_reason,
+)
 from emulators.workers.process import WorkerProcess
 from tests.framework.window.walking import Heard, settled
 
@@ -174,3 +178,8 @@ def test_a_key_that_window_and_remote_both_hear_steps_once_while_it_is_listened_
     press("page_down")
     settled(session)
     assert (session.snapshot.position, changed.values) == (1, [True, False])
+
+
+def test_a_key_that_the_remote_reports_late_is_still_the_same_key():
+    keys = DuplicateKeys(clock=iter([0, 0.4]).__next__)
+    assert [keys.is_new("window", "step"), keys.is_new("remote", "step")] == [True, False]
