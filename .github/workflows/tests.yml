@@ -33,6 +33,8 @@ jobs:
       QT_QPA_PLATFORM: offscreen
     steps:
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0  # some tests unpack earlier releases
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
@@ -72,10 +74,14 @@ jobs:
     name: All slow tests and checks of the course
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
-      - run: sudo bash .ci/run slow content exhaustive
+        with:
+          fetch-depth: 0
+      # The check runs as root, and git trusts only the owner of a checkout.
+      - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: sudo bash .ci/run all slow
 
   same-as-linux:
     name: The same recording and grades under Wine

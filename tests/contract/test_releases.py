@@ -49,8 +49,8 @@ def named(start: str) -> list[tuple[str, str]]:
     return [(commit, name) for commit in COMMITS for name in FILES[commit] if start in name]
 
 
-def changed_suites() -> list[tuple[str, str]]:
-    """Return each suite once that differs from today's, or whose solution or helpers do."""
+def distinct_suites() -> list[tuple[str, str]]:
+    """Return the released suites. One with the same solution and helpers counts only once."""
     found = {}
     for commit, name in named("tests/lectures/test_lecture"):
         lecture = int(Path(name).stem.removeprefix("test_lecture"))
@@ -58,8 +58,7 @@ def changed_suites() -> list[tuple[str, str]]:
         files = [name, f"tests/solutions/exercise{lecture}.py"]
         files += [file for file in FILES[commit] if file.startswith(helpers)]
         then = tuple(FILES[commit][file] for file in files)
-        if then != tuple((ROOT / file).read_bytes() for file in files if (ROOT / file).exists()):
-            found[then] = commit, name
+        found[then] = commit, name
     return sorted(found.values())
 
 
@@ -183,7 +182,7 @@ def test_an_example_runs(commit, name, unpacked):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("commit", "name"), changed_suites())
+@pytest.mark.parametrize(("commit", "name"), distinct_suites())
 def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_path):
     from emulators.grading import Submission
     from emulators.grading.cases.suites import load_cases

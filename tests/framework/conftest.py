@@ -1,6 +1,7 @@
 """What holds for every test: the same examples on every machine, and none that a slow one fails."""
 
 import itertools
+import os
 import signal
 import sys
 from pathlib import Path
@@ -15,6 +16,7 @@ from tests.untouched import skip_changed
 
 settings.register_profile("suite", deadline=None, derandomize=True)
 settings.load_profile("suite")
+os.environ.setdefault("TEACHING_FRAMEWORK_SEEDS", "suite")  # for a bare `pytest FILE` too
 skip_changed()
 
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:

@@ -49,7 +49,6 @@ def test_another_device_may_act_before_a_step_that_shows_only_after_a_draw(tmp_p
 
 
 @pytest.mark.slow
-@pytest.mark.sampled_in_ci(every=12)
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.parametrize("faults", FAULTS, ids=str)
 def test_any_combination_of_bounds_covers_what_it_claims(faults, seed, tmp_path):
@@ -61,7 +60,6 @@ def test_any_combination_of_bounds_covers_what_it_claims(faults, seed, tmp_path)
 
 
 @pytest.mark.slow
-@pytest.mark.sampled_in_ci(every=8)
 @pytest.mark.parametrize("seed", range(24))
 def test_bounds_cover_what_they_claim_in_rounds(seed, tmp_path):
     rng = random.Random(seed)
@@ -71,7 +69,6 @@ def test_bounds_cover_what_they_claim_in_rounds(seed, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled_in_ci(every=6)
 @pytest.mark.parametrize("faults", [Faults(losses=1, duplicates=1), CRASH], ids=str)
 @pytest.mark.parametrize("limit", [{"depth": 4}, {"states": 30}, {}], ids=str)
 def test_several_processes_cover_what_they_claim(faults, limit, tmp_path):

@@ -74,7 +74,6 @@ class Dealt(Submission):
         return Submission.runs(replace(self, first=first), *names, **options)
 
 
-@pytest.mark.sampled_in_ci(every=6)
 @each_lecture
 def test_the_reference_solution_passes_on_200_seeds(lecture):
     few = Dealt(lecture, SOLUTIONS, seeds=2, in_turns=True)
@@ -287,7 +286,6 @@ def test_a_mapper_may_store_a_token_that_repeats_a_word(tmp_path):
     all_pass([grade_case(case, submission)])
 
 
-@pytest.mark.sampled_in_ci(every=5)
 @pytest.mark.usefixtures("short_books")
 @pytest.mark.parametrize(("lecture", "variant"), VARIANTS)
 def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_path):
@@ -342,7 +340,6 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
     return found
 
 
-@pytest.mark.sampled_in_ci(every=4)
 @pytest.mark.parametrize(
     "lecture",
     [n for n in list_lectures_with_suites() if re.search('smaller["=]', text_of_suite(n))],
@@ -383,7 +380,7 @@ def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
         verdicts = [made.grade(made.cases[name]) for name in mutant.caught_by]
         return [verdict for verdict in verdicts if not mutant.is_caught(verdict)]
 
-    found = missed(seeds=min(mutant.seed, 10)) and missed()
+    found = missed(seeds=min(mutant.seed, 10), until_failure=True) and missed()
     assert found == [], told(found)
 
 

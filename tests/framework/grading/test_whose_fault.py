@@ -89,7 +89,6 @@ def test_a_field_that_the_grader_cannot_read_is_the_submissions_matter(tmp_path)
 
 
 @pytest.mark.content
-@pytest.mark.sampled_in_ci(every=3)
 @pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_no_value_of_the_attributes_that_are_read_is_blamed_on_the_suite(lecture, tmp_path):
     value = VALUES[lecture % len(VALUES)]

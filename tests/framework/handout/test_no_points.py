@@ -142,7 +142,6 @@ def test_the_template_of_a_lecture_earns_no_point(given, lecture):
     assert list(earned(own, [lecture])) == []
 
 
-@pytest.mark.sampled_in_ci(every=7)
 @pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_no_template_of_another_lecture_earns_a_point(given, lecture):
     others = [(name, file) for name, file in given if TEMPLATES.get(name, lecture) != lecture]

@@ -64,7 +64,6 @@ def test_every_step_of_a_captioned_run_is_legible_and_clickable(lecture, is_alig
 
 
 @pytest.mark.slow
-@pytest.mark.sampled_in_ci(every=5)
 @pytest.mark.parametrize("is_aligned", [False, True])
 @pytest.mark.parametrize("lecture", LECTURES)
 def test_every_step_is_legible_and_clickable_in_a_wide_diagram(lecture, is_aligned):

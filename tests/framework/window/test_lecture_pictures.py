@@ -52,7 +52,6 @@ def test_the_lecture_view_has_no_overlapping_or_clipped_text_and_keeps_still(lec
 
 
 @pytest.mark.content
-@pytest.mark.sampled_in_ci(every=7)
 @pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize("lecture", range(21))
 def test_the_full_view_has_no_overlapping_or_clipped_text(lecture, size):

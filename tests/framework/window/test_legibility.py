@@ -77,7 +77,6 @@ def each_moment(shown):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled_in_ci(every=11)
 @pytest.mark.parametrize("is_full_screen", [False, True], ids=["window", "full screen"])
 @pytest.mark.parametrize("lecture", range(21))
 def test_a_captioned_run_is_legible_and_its_pictures_stay_in_place(app, lecture, is_full_screen):

@@ -1,0 +1,47 @@
+"""Which heavy tests the usual check leaves out."""
+
+import pytest
+
+from tests.selection import SECONDS_FOR_CHANGES, SHARES, choose_left_out
+
+MUTANT = "tests/framework/grading/test_suites.py::test_a_mutant[4-early]"
+WINDOW = "tests/framework/window/test_walk.py::test_it_walks"
+PAGE = "tests/manual/test_examples.py::test_a_page"
+
+
+def count_runs(test, changes=(), seconds=None):
+    turns = range(SHARES)
+    return sum(test not in choose_left_out(seconds or {test: 5}, turn, changes) for turn in turns)
+
+
+def test_a_heavy_test_runs_once_in_each_rotation():
+    assert count_runs(MUTANT) == 1
+
+
+@pytest.mark.parametrize("file", ["tests/contract/test_files.py", "tests/framework/test_house.py"])
+def test_the_promises_and_the_type_checker_always_run(file):
+    assert count_runs(f"{file}::test_it") == SHARES
+
+
+@pytest.mark.parametrize(
+    ("file", "test"),
+    [
+        ("tests/lectures/lecture04/checks.py", MUTANT),
+        ("lectures/lecture04_mutual_exclusion/__init__.py", MUTANT),
+        ("exercises/exercise4.py", MUTANT),
+        ("emulators/window/views/caption.py", WINDOW),
+        ("tests/framework/window/walking.py", WINDOW),
+        ("tests/framework/window/test_walk.py", WINDOW),
+        ("docs/how-to/debug.md", PAGE),
+    ],
+)
+def test_a_change_selects_its_own_tests(file, test):
+    assert [name for name in (MUTANT, WINDOW, PAGE) if count_runs(name, [[file]]) == SHARES] == [
+        test
+    ]
+
+
+def test_the_newer_change_comes_first_if_time_is_short():
+    seconds = dict.fromkeys([WINDOW, PAGE], SECONDS_FOR_CHANGES)
+    changes = [["README.md"], ["emulators/window/app.py"]]
+    assert count_runs(WINDOW, changes, seconds) < count_runs(PAGE, changes, seconds) == SHARES
