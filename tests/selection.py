@@ -1,6 +1,6 @@
 """A plugin that decides which tests are quick, and which heavy ones `--rotate` leaves out.
 
-The choice depends only on git's history and on heavy.txt, so a commit always gets the same tests.
+The choice depends only on git and heavy.txt, so a clean checkout of a commit repeats it.
 """
 
 import re
@@ -16,7 +16,7 @@ SHARES = 10
 RECENT_COMMITS = 30
 SECONDS_FOR_CHANGES = 800
 """Without this limit, a change to every package would make the usual check as long as `all`."""
-ALWAYS = re.compile(r"tests/contract/|test_house\.py|release")
+ALWAYS = re.compile(r"tests/contract/|test_house\.py|release|original")
 
 
 def pytest_addoption(parser):
@@ -68,11 +68,11 @@ def choose_left_out(seconds, turn, changes):
     left_out = {test for test in seconds if not ALWAYS.search(test)}
     left_out -= {test for test in seconds if crc32(test.encode()) % SHARES == turn % SHARES}
 
-    ranks = {}  # The newer the change and the cheaper the test, the sooner it is taken.
-    for age, files in enumerate(changes, start=1):
+    ranks = {}  # The latest change comes first. For the others, a test's cost counts too.
+    for age, files in enumerate(filter(None, changes)):
         for pattern in set(map(build_test_pattern, files)):
             for test in filter(re.compile(pattern).search, left_out):
-                ranks.setdefault(test, (age * seconds[test], test))
+                ranks.setdefault(test, (age * seconds[test], seconds[test], test))
     spent = 0
     for test in sorted(ranks, key=ranks.get):
         spent += seconds[test]
