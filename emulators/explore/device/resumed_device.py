@@ -71,8 +71,8 @@ def resume_devices(run: SteppingEmulator, program: ProgramModel) -> dict[int, Re
     _forward_calls_after_a_wait(run)
     # Suspended functions still refer to the old scheduler, so it is changed in place.
     old_scheduler: object = run.scheduler
-    vars(old_scheduler).clear()
     old_scheduler.__class__ = _ForwardingScheduler
+    vars(old_scheduler).clear()
     for device in devices.values():
         device.repeat_receiving_calls()
     return devices
@@ -296,6 +296,10 @@ class _ForwardingScheduler:
         scheduler = active_scheduler()
         assert scheduler is not None
         return scheduler.time_stamp()
+
+    def progress(self) -> int:
+        """Answer a late check of the old run by the watchdog, whose thread has no scheduler."""
+        return 0
 
     def __getattr__(self, name: str) -> Any:
         return getattr(active_scheduler(), name)

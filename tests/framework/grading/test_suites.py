@@ -76,10 +76,12 @@ class Dealt(Submission):
 
 @each_lecture
 def test_the_reference_solution_passes_on_200_seeds(lecture):
-    few = Dealt(lecture, SOLUTIONS, seeds=2, in_turns=True)
+    # Maekawa's algorithm may deadlock before anybody enters, so two runs can have nothing to check.
+    seeds = 6 if lecture == 4 else 2
+    few = Dealt(lecture, SOLUTIONS, seeds=seeds, in_turns=True)
     all_pass(Grader(load_cases(lecture), few).grade_all())
     if (missing := 200 - sum(few.dealt)) > 0:
-        more = replace(few, seeds=ceil(missing / few.dealt.count(2)))
+        more = replace(few, seeds=ceil(missing / few.dealt.count(seeds)))
         all_pass(Grader(load_cases(lecture), more).grade_all())
     assert sum(few.dealt) >= 200
 
