@@ -1,7 +1,7 @@
 """Safe ways to write files.
 
-A new file replaces the old one only once it is complete, an output never replaces a file of another
-kind, and a temporary folder is removed however the process ends.
+A new file replaces the old one only once it is complete, and a temporary folder is removed however
+the process ends.
 """
 
 from __future__ import annotations
@@ -9,28 +9,17 @@ from __future__ import annotations
 import contextlib
 import errno
 import os
-import re
 import stat
 import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO
 
-from emulators.base.usage_error import UsageError
-
 if TYPE_CHECKING:
     import subprocess
 
 _MAX_PARTIAL_NAME_LENGTH = 50
 """How much of a file's name goes into the name of its partial file, which adds a suffix."""
-_FIRST_LINE_BY_SUFFIX = {
-    ".json": rb"\{\}?\s*$",  # It is indented, unlike the header of a recording.
-    ".xml": rb"<\?xml ",
-    ".html": rb"<!DOCTYPE html>",
-    ".csv": rb".*\bruns,failed\b",
-}
-"""How our reports begin. These formats can be written under a name with any suffix."""
-_MAX_FIRST_LINE_BYTES = 4096
 
 
 class AtomicWriter:
@@ -61,7 +50,7 @@ class AtomicWriter:
         replaces_file = (
             self._target.is_file()
             and os.access(self._target.parent, os.W_OK)
-            and not _names_open_stream(path)
+            and not names_open_stream(path)
         )
         self._partial_path: Path | None = None
         """The file that `commit` moves into place, or None if there is nothing to move."""
@@ -96,7 +85,7 @@ class AtomicWriter:
                 self._partial_path.unlink()
 
 
-def _names_open_stream(path: Path) -> bool:
+def names_open_stream(path: Path) -> bool:
     """Return whether a path is like /dev/stdout, which may be redirected to an ordinary file."""
     return os.path.abspath(path).startswith(("/dev/std", "/dev/fd/", "/proc/"))
 
@@ -111,40 +100,6 @@ def write_atomically(path: Path, content: bytes) -> None:
     with AtomicWriter(path) as writer:
         writer.file.write(content)
         writer.commit()
-
-
-def check_output_file(path: Path, suffix: str) -> None:
-    """Raise `UsageError` unless `path` can take an output whose usual suffix is `suffix`.
-
-    An existing file must have that suffix, be empty, or begin like such an output. Missing folders
-    are accepted if they can be created. Call this before the work, so that none is wasted.
-    """
-    if os.path.isdir(path):
-        raise UsageError(f"cannot write {path}: it is a folder")
-    existing_ancestors = filter(os.path.exists, path.absolute().parents)
-    nearest_ancestor = next(existing_ancestors, path)  # On Windows, even the drive may be missing.
-    write_target = path if os.path.exists(path) else nearest_ancestor
-    if not nearest_ancestor.is_dir() or not os.access(write_target, os.W_OK):
-        raise UsageError(f"cannot write {path}: choose a file and folder that you can write to")
-
-    if path.suffix.lower() == suffix.lower() or not os.path.isfile(path):
-        return
-    if _names_open_stream(path):
-        return
-    try:
-        with path.open("rb") as file:
-            first_line = file.readline(_MAX_FIRST_LINE_BYTES)
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
-    if first_line and not re.match(_FIRST_LINE_BY_SUFFIX[suffix], first_line):
-        raise UsageError(f"{path} exists and is not a {suffix} file: choose another name")
-
-
-def is_same_file(path: Path, other: Path) -> bool:
-    """Return whether two paths lead to one ordinary file, or will once it has been written."""
-    if os.path.exists(path) and os.path.exists(other):
-        return path.is_file() and path.samefile(other) and not _names_open_stream(path)
-    return Path(os.path.realpath(path)) == Path(os.path.realpath(other))
 
 
 _CLEANER_CODE = "import sys; sys.stdin.read(); import shutil; shutil.rmtree(sys.argv[1], True)"

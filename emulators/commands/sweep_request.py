@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from emulators.base import input_limits
-from emulators.base.files import check_output_file
+from emulators.base.output_checks import check_output_file
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest, Request
 from emulators.options import values

@@ -6,7 +6,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from emulators.base.files import check_output_file, write_atomically
+from emulators.base.files import write_atomically
+from emulators.base.output_checks import check_output_file
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.export.html_page import render_page
 from emulators.export.run_data import MAX_EVENTS

@@ -19,7 +19,8 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from emulators.base.errors import Failure, UsageError
-from emulators.base.files import AtomicWriter, check_output_file
+from emulators.base.files import AtomicWriter
+from emulators.base.output_checks import check_output_file
 from emulators.base.phrases import mentions_devices
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.Device import Device

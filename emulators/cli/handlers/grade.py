@@ -9,7 +9,7 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from emulators.base.files import check_output_file
+from emulators.base.output_checks import check_output_file
 from emulators.base.usage_error import UsageError
 from emulators.cli.handlers.command_table import EXIT_INTERRUPTED
 from emulators.cli.options.flags import add_json_option, add_quiet_option

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from emulators.base.files import is_same_file
+from emulators.base.output_checks import is_same_file
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.cli.options.parsed_options import print_unless_quiet

@@ -260,7 +260,7 @@ def _refuse_abbreviated_course(text: str) -> NoReturn:
 
 def _check_outputs(used_actions: list[argparse.Action], options: argparse.Namespace) -> None:
     """Raise `UsageError` if an output would replace an input, another output or a foreign file."""
-    from emulators.base.files import check_output_file, is_same_file
+    from emulators.base.output_checks import check_output_file, is_same_file
 
     path_by_name = {name: value for name, value in vars(options).items() if isinstance(value, Path)}
     output_names = [action.dest for action in used_actions if action.type is output_path]

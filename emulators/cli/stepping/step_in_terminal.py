@@ -13,8 +13,8 @@ from queue import SimpleQueue
 from types import ModuleType
 
 from emulators.base.errors import UsageError
-from emulators.base.files import is_same_file
 from emulators.base.outcomes import BAD
+from emulators.base.output_checks import is_same_file
 from emulators.cli.handlers import run_summary
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.keyboard import TerminalKeyboard, find_terminal_stream

@@ -1,0 +1,53 @@
+"""Keeps an output from replacing an input, or a file of another kind."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+
+from emulators.base.files import names_open_stream
+from emulators.base.usage_error import UsageError
+
+_FIRST_LINE_BY_SUFFIX = {
+    ".json": rb"\{\}?\s*$",  # It is indented, unlike the header of a recording.
+    ".xml": rb"<\?xml ",
+    ".html": rb"<!DOCTYPE html>",
+    ".csv": rb".*\bruns,failed\b",
+}
+"""How our reports begin. These formats can be written under a name with any suffix."""
+_MAX_FIRST_LINE_BYTES = 4096
+
+
+def check_output_file(path: Path, suffix: str) -> None:
+    """Raise `UsageError` unless `path` can take an output whose usual suffix is `suffix`.
+
+    An existing file must have that suffix, be empty, or begin like such an output. Missing folders
+    are accepted if they can be created. Call this before the work, so that none is wasted.
+    """
+    if os.path.isdir(path):
+        raise UsageError(f"cannot write {path}: it is a folder")
+    existing_ancestors = filter(os.path.exists, path.absolute().parents)
+    nearest_ancestor = next(existing_ancestors, path)  # On Windows, even the drive may be missing.
+    write_target = path if os.path.exists(path) else nearest_ancestor
+    if not nearest_ancestor.is_dir() or not os.access(write_target, os.W_OK):
+        raise UsageError(f"cannot write {path}: choose a file and folder that you can write to")
+
+    if path.suffix.lower() == suffix.lower() or not os.path.isfile(path):
+        return
+    if names_open_stream(path):
+        return
+    try:
+        with path.open("rb") as file:
+            first_line = file.readline(_MAX_FIRST_LINE_BYTES)
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+    if first_line and not re.match(_FIRST_LINE_BY_SUFFIX[suffix], first_line):
+        raise UsageError(f"{path} exists and is not a {suffix} file: choose another name")
+
+
+def is_same_file(path: Path, other: Path) -> bool:
+    """Return whether two paths lead to one ordinary file, or will once it has been written."""
+    if os.path.exists(path) and os.path.exists(other):
+        return path.is_file() and path.samefile(other) and not names_open_stream(path)
+    return Path(os.path.realpath(path)) == Path(os.path.realpath(other))
