@@ -70,6 +70,14 @@ test("stored results are progress, and Continue leads to the task of the last vi
   await student.page.locator("#task-title", { hasText: /^1b\./ }).waitFor();
 });
 
+test("a task is not done while only some of its cases pass", async (t) => {
+  const { name } = course.lectures[1]!.tasks[0]!.cases[0]!;
+  const cases = { [name]: { state: "passed", blocker: "", program: "" } };
+  const progress = JSON.stringify({ task: "1b", done: [], cases });
+  const student = await visit(t, "", { [`${KEY_PREFIX}progress:1`]: progress });
+  assert.match(await readStatus(student, 1), /^0 of \d tasks done/);
+});
+
 test("after a lecture that is done, Continue leads to the next", async (t) => {
   const student = await visit(t, "", storageWithPassedTasks(Infinity));
   assert.equal(await readStatus(student, 1), "✓ Done · 11 of 11 points");

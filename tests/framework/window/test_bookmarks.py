@@ -65,6 +65,12 @@ def test_the_clicker_goes_from_bookmark_to_bookmark_and_back_the_same_way(shown)
 
 
 @pytest.mark.slow
+def test_the_clicker_goes_back_to_the_nearest_bookmark(shown):
+    go_to(shown, 12)
+    assert told(shown, Key.Key_PageUp)[0] == 8
+
+
+@pytest.mark.slow
 def test_space_takes_single_steps_between_bookmarks(shown):
     assert told(shown, Key.Key_Space)[0] == 1
 
