@@ -14,7 +14,7 @@ import pytest
 HEAVY = Path(__file__).with_name("heavy.txt")
 SHARES = 10
 RECENT_COMMITS = 30
-SECONDS_FOR_CHANGES = 800
+SECONDS_FOR_CHANGES = 600
 """Without this limit, a change to every package would make the usual check as long as `all`."""
 ALWAYS = re.compile(r"tests/contract/|test_house\.py|release|original")
 
@@ -48,8 +48,11 @@ def pytest_terminal_summary(terminalreporter, config):
 
 
 def read_heavy_tests():
-    rows = (line.split(" ", 1) for line in HEAVY.read_text("utf-8").splitlines())
-    return {test: int(seconds) for seconds, test in rows}
+    totals = Counter()  # A costly fixture has a line of its own.
+    for line in HEAVY.read_text("utf-8").splitlines():
+        seconds, test = line.split(" ", 1)
+        totals[test] += float(seconds)
+    return totals
 
 
 def read_history():

@@ -15,6 +15,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO
 
+from emulators.bootstrap.file_locations import IN_BROWSER
+
 if TYPE_CHECKING:
     import subprocess
 
@@ -117,9 +119,10 @@ def temporary_folder(prefix: str = "run-") -> Iterator[Path]:
         tempfile.TemporaryDirectory(prefix=prefix, ignore_cleanup_errors=True) as name,
     ):
         folder = Path(name).resolve()
-        with contextlib.suppress(OSError):  # a browser has no processes
-            cleaner = cleaner_stack.enter_context(_start_cleaner(folder))
-            cleaner_stack.callback(cleaner.kill)
+        if not IN_BROWSER:  # which has no processes
+            with contextlib.suppress(OSError):
+                cleaner = cleaner_stack.enter_context(_start_cleaner(folder))
+                cleaner_stack.callback(cleaner.kill)
         yield folder
 
 

@@ -50,9 +50,12 @@ def detect_template(lecture: int, file: Path) -> str:
         source = file.read_bytes()
         original_editions = traits_file.read_bytes()
         # The closest edition is chosen by shared lines, which says little about a heavily edited
-        # file. So the released editions, which follow the current one in the list, are tried too.
+        # file. So the earlier editions are tried too. The current one is not, even once it has been
+        # released: it is so short that a file of the original course lacks little of it.
         closest = provided_template_path(lecture, file).read_bytes()
-        for template in (closest, *template_editions(current_course(), lecture)[1:]):
+        current, *released = template_editions(current_course(), lecture)
+        earlier = [edition for edition in released if edition != current]
+        for template in (closest, *earlier):
             if _classify_source(source, template, original_editions) == CURRENT_TEMPLATE:
                 return CURRENT_TEMPLATE
     except (OSError, SyntaxError, ValueError, RecursionError):

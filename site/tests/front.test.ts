@@ -75,7 +75,7 @@ test("a task is not done while only some of its cases pass", async (t) => {
   const cases = { [name]: { state: "passed", blocker: "", program: "" } };
   const progress = JSON.stringify({ task: "1b", done: [], cases });
   const student = await visit(t, "", { [`${KEY_PREFIX}progress:1`]: progress });
-  assert.match(await readStatus(student, 1), /^0 of \d tasks done/);
+  assert.match(await readStatus(student, 1), /^Started · /);
 });
 
 test("after a lecture that is done, Continue leads to the next", async (t) => {

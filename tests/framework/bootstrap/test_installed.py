@@ -34,7 +34,7 @@ class Student:
         self.bin = home / "environment" / ("Scripts" if os.name == "nt" else "bin")
         venv.create(home / "environment")
         self.site = Path(
-            self.run("python", "-c", "import site; print(*site.getsitepackages()[-1:])")
+            self.run("python", "-c", "import sysconfig; print(sysconfig.get_path('purelib'))")
         )
         (self.site / "suite.pth").write_text(sysconfig.get_paths()["purelib"])
 

@@ -75,3 +75,8 @@ def test_the_option_counts_for_a_class_and_its_stored_results(tmp_path):
     for overruling, is_original in (((), True), (("--template", "ours"), False)):
         grade(*options, *overruling)
         assert ("original course" in (tmp_path / "grades.csv").read_text("utf-8")) is is_original
+
+
+def test_a_short_file_of_the_original_course_is_not_taken_for_a_released_template():
+    file = Path(__file__).parent / "strangers" / "leaving" / "exercise11.py"
+    assert detect_template(11, file) == "original"
