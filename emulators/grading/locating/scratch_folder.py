@@ -8,6 +8,7 @@ but they apply for good: a finalizer may run long after the search.
 
 from __future__ import annotations
 
+import atexit
 import gc
 import os
 import shutil
@@ -126,11 +127,16 @@ def confining_edits() -> Iterator[ScratchFolder]:
         scratch = ScratchFolder(root)
         replace(sys.modules[__name__], "_scratch", scratch)
         replace(tempfile, "tempdir", str(root))
-        for qualified_name in _UNAUDITED_FUNCTIONS + _DEFERRING_FUNCTIONS + _INSPECTING_FUNCTIONS:
-            owner_name, _, name = qualified_name.rpartition(".")
-            with suppress(ImportError, AttributeError):  # Each system lacks some of them.
-                owner = resolve_name(owner_name)
-                replace(owner, name, _guard(getattr(owner, name), qualified_name))
+        for qualified_names, wrap in (
+            (_UNAUDITED_FUNCTIONS, _refuse_for_edits),
+            (_DEFERRING_FUNCTIONS, _ignore_for_edits),
+            (_INSPECTING_FUNCTIONS, _provide_path_first),
+        ):
+            for qualified_name in qualified_names:
+                owner_name, _, name = qualified_name.rpartition(".")
+                with suppress(ImportError, AttributeError):  # Each system lacks some of them.
+                    owner = resolve_name(owner_name)
+                    replace(owner, name, wrap(getattr(owner, name)))
         # An aborted run may leave a redirection open, which puts a stale stream back when it is
         # collected. The report would then go there.
         for stream in ("stdin", "stdout", "stderr"):
@@ -139,22 +145,34 @@ def confining_edits() -> Iterator[ScratchFolder]:
         yield scratch
 
 
-def _guard(function: Callable[..., Any], name: str) -> Callable[..., Any]:
-    """Return a version of a function that behaves differently only for an edited program."""
-
-    def guarded(*arguments: Any, **keywords: Any) -> Any:
-        if name in _INSPECTING_FUNCTIONS:
-            if _scratch and arguments and _scratch.may_provide(str(arguments[0])):
-                _audit("os.listdir", arguments)
-            return function(*arguments, **keywords)
-        calls = _list_calls_by_edited_code(sys._getframe(1))
-        if name in _UNAUDITED_FUNCTIONS and calls is not None:
-            _refuse(f"it calls {name}")
-        if name in _DEFERRING_FUNCTIONS and calls == []:  # A library may still clean up.
-            return arguments[0] if name == "atexit.register" else None
+def _refuse_for_edits(function: Callable[..., Any]) -> Callable[..., Any]:
+    def wrapper(*arguments: Any, **keywords: Any) -> Any:
+        if _list_calls_by_edited_code(sys._getframe(1)) is not None:
+            _refuse(f"it calls {function!r}")
         return function(*arguments, **keywords)
 
-    return guarded
+    return wrapper
+
+
+def _ignore_for_edits(function: Callable[..., Any]) -> Callable[..., Any]:
+    is_decorator = function is atexit.register
+
+    def wrapper(*arguments: Any, **keywords: Any) -> Any:
+        is_direct_call = _list_calls_by_edited_code(sys._getframe(1)) == []
+        if is_direct_call:  # A library may still clean up.
+            return arguments[0] if is_decorator else None
+        return function(*arguments, **keywords)
+
+    return wrapper
+
+
+def _provide_path_first(function: Callable[..., Any]) -> Callable[..., Any]:
+    def wrapper(*arguments: Any, **keywords: Any) -> Any:
+        if _scratch and arguments and _scratch.may_provide(str(arguments[0])):
+            _audit("os.listdir", arguments)
+        return function(*arguments, **keywords)
+
+    return wrapper
 
 
 @cache
@@ -171,11 +189,10 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
     if calls and is_engine_file(calls[0].co_filename) and event.startswith(_ENGINE_EVENTS):
         return
 
-    # Changing the folder changes no file, and paths are resolved only when they are used.
-    if event != "os.chdir":
-        writable_folders = [str(_scratch.root)] if _scratch else []
-        if offence := access_rules.find_outside_effect(event, arguments, writable_folders):
-            _refuse(offence)
+    # This refuses `os.chdir` too: a suite that removes a run's files would follow the program.
+    writable_folders = [str(_scratch.root)] if _scratch else []
+    if offence := access_rules.find_outside_effect(event, arguments, writable_folders):
+        _refuse(offence)
 
     if _scratch:
         is_update = event == "open" and "r+" in arguments

@@ -183,6 +183,18 @@ def test_an_edited_program_changes_no_file_of_the_user(program, notes, statement
     assert [file.read_text("utf-8") for file in notes.parent.iterdir()] == ["mine"]
 
 
+def test_an_edit_cannot_lead_a_suite_to_tidy_up_the_wrong_folder(
+    program, notes, tmp_path, monkeypatch
+):
+    tidying = 'pathlib.Path("notes.txt").unlink(missing_ok=True)\n    if any('
+    suite = "import pathlib\n" + SUITE.replace("if any(", tidying)
+    written(tmp_path / "tests/lectures/test_lecture42.py", suite)
+    monkeypatch.setattr(builtins, "is_reached", False, raising=False)
+    graded(program, with_dormant("os.chdir(FOLDER)", notes.parent))
+    assert builtins.is_reached
+    assert notes.exists()
+
+
 def test_a_script_that_only_an_edit_imports_changes_no_file(program, notes, monkeypatch):
     written(notes.with_name("tidy_up.py"), f"import os; os.remove({str(notes)!r})")
     monkeypatch.syspath_prepend(notes.parent)
@@ -213,6 +225,7 @@ def test_an_edited_program_leaves_no_exit_handler(program, notes):
         "assert list(pathlib.Path('own').glob('*.txt'))",
         "open('own/notes.txt', 'r+').close()",
         "tempfile.TemporaryDirectory().cleanup()",
+        "os.chdir('own'); open('notes.txt').close(); os.chdir('..')",
     ],
 )
 def test_the_line_is_found_in_a_program_that_uses_files(program, notes, statement):
