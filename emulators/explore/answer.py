@@ -78,6 +78,8 @@ class Counterexample:
     """How many of the `lines` lead to the situation from which the search has started."""
     precedes_search: bool = False
     """Whether the violation has already happened in that situation, or on the way there."""
+    is_ordinary_run: bool = False
+    """Whether the seed in `config` determines the run, which then has no schedule."""
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""

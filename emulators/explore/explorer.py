@@ -31,7 +31,6 @@ from emulators.explore.counterexample.schedule_notation import StepSchedule, sch
 from emulators.explore.counterexample.schedule_replay import (
     ScheduledRun,
     replay_schedule,
-    save_recording,
 )
 from emulators.explore.counterexample.shrink import shortest_counterexample, shrink_path
 from emulators.explore.counterexample.single_schedule import answer_for_schedule
@@ -131,7 +130,6 @@ class Explorer:
             answer = self._search_and_shorten()
             answer.seconds = time.monotonic() - start_time
             self._qualify_verdict(answer)
-            self._save_counterexample(answer)
             return answer
 
     def check_schedule(self, schedule: StepSchedule) -> ExploreAnswer:
@@ -145,7 +143,6 @@ class Explorer:
         answer = answer_for_schedule(self._run_config(), checks, schedule)
         answer.asked = list(checks.checks)
         answer.strategy = "one schedule"
-        self._save_counterexample(answer)
         return answer
 
     def random_runs(self, count: int, record: bool = True) -> Iterator[ScheduledRun]:
@@ -194,11 +191,6 @@ class Explorer:
         if situation is not None:
             return situation.build_run_config(plan, self.options.in_rounds)
         return replace(config, plan=plan, network=self.fault_model.recorded_network(config))
-
-    def _save_counterexample(self, answer: ExploreAnswer) -> None:
-        """Write the counterexample as a recording, if there is one and the options name a file."""
-        if answer.counterexample is not None and self.options.save is not None:
-            save_recording(answer.counterexample, self.options.run_properties, self.options.save)
 
     # -- searching
 

@@ -55,7 +55,7 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
 
     The checks of `options` are ignored. A counterexample is saved to `options.save`.
     """
-    question = replace(options, checks=(), invariants=(), goals=(goal,), strategy="bfs", save=None)
+    question = replace(options, checks=(), invariants=(), goals=(goal,), strategy="bfs")
     [condition] = question.conditions()
     runs = _GoalRuns(condition.name)
     if runs.any_reaches_goal(Explorer(question).random_runs(_RANDOM_RUNS, record=False)):

@@ -14,7 +14,6 @@ from typing import Any
 from emulators.base.blame import raise_if_framework_fault
 from emulators.base.outcomes import NOT_CHECKED
 from emulators.base.phrases import listed
-from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
 from emulators.explore import budget
 from emulators.explore.answer import (
@@ -27,6 +26,7 @@ from emulators.explore.answer import (
 )
 from emulators.explore.byzantine_values import with_byzantine_devices
 from emulators.explore.counterexample.schedule_notation import StepSchedule
+from emulators.explore.counterexample.schedule_replay import save_recording
 from emulators.explore.explorer import Explorer, ignore_progress
 from emulators.explore.promised_checks import search_checkable_promises
 from emulators.explore.search.strategies import ProgressCallback
@@ -90,6 +90,9 @@ def run_search(
             if question_in_rounds is not None:
                 question, answer = search(question_in_rounds)
                 answer.note_fallback_to_rounds(delay_warning)
+        # Only now, since a counterexample that was discarded must not replace a saved one.
+        if answer.counterexample is not None and question.save is not None:
+            save_recording(answer.counterexample, question.run_properties, question.save)
     answer.unchecked_note = _describe_unchecked_promises(question)
     if question.situation is not None:
         answer.start = question.situation.description
@@ -155,17 +158,8 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
     if not violations:
         return answer
 
-    no_schedule = StepSchedule(())  # The seed in `config` determines an ordinary run.
-    example = Counterexample(violations[0], no_schedule, config)
+    example = Counterexample(violations[0], StepSchedule(()), config, is_ordinary_run=True)
     example.broken_assumptions = describe_untolerated_faults(config, result.statistics, ())
-    if options.save is not None:
-        # The run is repeated for this, because a correct one must not replace the file.
-        try:
-            with suppress_output(), prepared(config, quiet=True, record=options.save) as run:
-                run.run_and_record()
-            example.recording = options.save
-        except UsageError as error:
-            example.save_error = f"{options.save}: {error}"
     return replace(
         answer,
         verdict=VIOLATED,

@@ -79,7 +79,7 @@ class SearchOptions:
     jobs: int = 1
     """The number of processes for a breadth-first search."""
     save: Path | None = None
-    """Where to write the recording of a counterexample."""
+    """Where `run_search` writes the recording of the counterexample that it reports."""
     invariants: tuple[Predicate, ...] = ()
     """Further conditions that must hold in every state, written as functions."""
     goals: tuple[str | Predicate, ...] = ()

@@ -372,9 +372,10 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
     """
     from emulators.runs.recorded_violation import serialize_violation
 
-    config = _config_for_policy(example.config, example.parsed_schedule.length)
-    config = replace(config, checks=tuple(checks))
-    example.config = with_decisions(config, example.decisions)
+    if not example.is_ordinary_run:
+        config = _config_for_policy(example.config, example.parsed_schedule.length)
+        example.config = with_decisions(replace(config, checks=tuple(checks)), example.decisions)
+    config = example.config
     example.recording = path
 
     # If a replay would not find the violation by itself, the recording has to store it.
@@ -386,7 +387,7 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
     if example.violation.property not in checked_in_replay and not example.is_goal:
         stored_violation = serialize_violation(example.violation, program_digest(config))
 
-    recorded_config = replace(example.config, finding=stored_violation, records_checks=True)
+    recorded_config = replace(config, finding=stored_violation, records_checks=True)
     try:
         with suppress_output(), prepared(recorded_config, quiet=True, record=path) as run:
             run.run_and_record()

@@ -13,6 +13,7 @@ from emulators.explore.explorer import Explorer
 from emulators.explore.fault_model import Faults
 from emulators.explore.goals import search_for_goal
 from emulators.explore.report import format_report
+from emulators.explore.run_search import run_search
 from emulators.explore.search_options import SearchOptions
 from emulators.explore.situation import Situation
 from emulators.grading.mutants import SOLUTIONS
@@ -183,7 +184,7 @@ class Program(Device):
 )
 def test_a_counterexample_replays_from_its_recording(asked, tmp_path):
     situation = Situation.at_step(written(tmp_path, RACE, type="sync"), 1)
-    search_from(situation, checks=(IN_ORDER,), save=tmp_path / "found.jsonl", **asked)
+    run_search(options_from(situation, checks=(IN_ORDER,), save=tmp_path / "found.jsonl", **asked))
     _, stepper = open_recording(tmp_path / "found.jsonl", tmp_path)
     assert stepper.emulator.devices[1].got[0] == (0, 1)
     stepper.close()
