@@ -8,7 +8,7 @@ Start reading at `errors`.
 - `usage_error` and `input_limits`: invalid or oversized input from the user.
 - `cannot_tell`: the exception for a check that reaches no verdict.
 - `files` and `file_cache`: atomic writes, temporary folders, and cached facts about files.
-- `output_checks`: which files an output may replace.
+- `output_checks` and `file_copies`: which files an output may replace, and the copies kept of them.
 - `phrases` and `spreadsheet_cells`: formatting text for people and for spreadsheets.
 - `outcomes`: the name, color and sign of each outcome.
 - `device_names`: putting the names of devices into text.

@@ -9,14 +9,14 @@ from pathlib import Path
 from emulators.base.files import names_open_stream
 from emulators.base.usage_error import UsageError
 
-_FIRST_LINE_BY_SUFFIX = {
-    ".json": rb"\{\}?\s*$",  # It is indented, unlike the header of a recording.
-    ".xml": rb"<\?xml ",
+_START_BY_SUFFIX = {
+    ".json": rb'\{(\}|\r?\n  ")',  # A recording is not indented, and a notebook by one space.
+    ".xml": rb"<\?xml .*\s*<testsuite",
     ".html": rb"<!DOCTYPE html>",
     ".csv": rb".*\bruns,failed\b",
 }
 """How our reports begin. These formats can be written under a name with any suffix."""
-_MAX_FIRST_LINE_BYTES = 4096
+_MAX_START_BYTES = 4096
 
 
 def check_output_file(path: Path, suffix: str) -> None:
@@ -39,10 +39,10 @@ def check_output_file(path: Path, suffix: str) -> None:
         return
     try:
         with path.open("rb") as file:
-            first_line = file.readline(_MAX_FIRST_LINE_BYTES)
+            start = file.read(_MAX_START_BYTES)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
-    if first_line and not re.match(_FIRST_LINE_BY_SUFFIX[suffix], first_line):
+    if start and not re.match(_START_BY_SUFFIX[suffix], start):
         raise UsageError(f"{path} exists and is not a {suffix} file: choose another name")
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from emulators.base.errors import UsageError
+from emulators.base.file_copies import list_copies
 from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import format_command_line
@@ -29,7 +30,7 @@ from emulators.grading.gradebook.decisions import (
 )
 from emulators.grading.gradebook.paths import choose_paths
 from emulators.grading.gradebook.table import check_gradebook, is_workbook
-from emulators.grading.gradebook.written_files import WrittenFiles, list_copies
+from emulators.grading.gradebook.written_files import WrittenFiles
 from emulators.grading.sheets import GradeSheet, check_feedback, read_sheet
 from emulators.grading.sheets.filling import list_default_targets
 

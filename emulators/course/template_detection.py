@@ -50,8 +50,8 @@ def detect_template(lecture: int, file: Path) -> str:
         source = file.read_bytes()
         original_editions = traits_file.read_bytes()
         # The closest edition is chosen by shared lines, which says little about a heavily edited
-        # file. So the earlier editions are tried too. The current one is not, even once it has been
-        # released: it is so short that a file of the original course lacks little of it.
+        # file. So the earlier editions are tried too. The current one counts only if it is the
+        # closest: it is so short that a file of the original course lacks little of it.
         closest = provided_template_path(lecture, file).read_bytes()
         current, *released = template_editions(current_course(), lecture)
         earlier = [edition for edition in released if edition != current]

@@ -92,7 +92,12 @@ def _copy_with_bookmarks(
     source_path: Path, target_path: Path, stepper: Stepper, compressed_story: bytes
 ) -> None:
     """Copy a recording, and add a stepper's bookmarks and a story to its header."""
-    with source_path.open("rb") as source, open_recording_for_writing(target_path) as target:
+    # The user has edited or removed on purpose what was saved before and is gone now.
+    known_bookmarks = stepper.bookmarks.saved.union(stepper.bookmarks)
+    with (
+        source_path.open("rb") as source,
+        open_recording_for_writing(target_path, known_bookmarks) as target,
+    ):
         plain_header = source.readline()
         header = add_bookmarks_to_header(
             plain_header, stepper.branch, stepper.bookmarks, compressed_story

@@ -22,7 +22,7 @@ from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.execution.unfinished_parts import build_missing_class_error
-from emulators.grading.failures.recording_names import choose_recording_path
+from emulators.grading.failures.recording_names import build_recording_name
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.series.coverage import Coverage
 from emulators.grading.series.run_limits import Budget, build_limited_models, has_duration_limit
@@ -435,7 +435,7 @@ class Submission(StudentProgram):
         """The file for the failing run of the current case, or None if nothing is recorded."""
         if self.out is None or self.case is None:
             return None
-        return choose_recording_path(self.out, self.lecture, self.case.name)
+        return self.out / build_recording_name(self.lecture, self.case.name)
 
     # -- copies that run differently
 

@@ -46,6 +46,7 @@ if TYPE_CHECKING:  # imported where they are used, so that an ordinary run start
     from emulators.events.recorder import Recorder
     from emulators.events.recording_reader import Recorded
     from emulators.runs.replay import Replay
+    from emulators.runs.stepping.bookmarks import Bookmark
     from emulators.simulation.faults.adversary import Adversary
 
 
@@ -389,9 +390,17 @@ def check_recording_file(path: Path) -> None:
     _refuse_other_file(path)
 
 
-def open_recording_for_writing(path: Path) -> AtomicWriter:
-    """Open a file for a recording. Raises `UsageError` rather than overwrite any other file."""
+def open_recording_for_writing(
+    path: Path, known_bookmarks: Iterable[Bookmark] = ()
+) -> AtomicWriter:
+    """Open a file for a recording. Raises `UsageError` rather than overwrite any other file.
+
+    An earlier recording is kept as a copy if it has other bookmarks than the `known_bookmarks`.
+    """
+    from emulators.runs.stepping.bookmark_file import back_up_bookmarks
+
     _refuse_other_file(path)
+    back_up_bookmarks(path, known_bookmarks)
     try:
         return AtomicWriter(path, useful_in_part=True)
     except OSError as error:

@@ -25,6 +25,8 @@ def main(arguments: list[str]) -> int:
         history = GlobalHistory(device_histories, header.devices, kills=[])
     except CORRUPTION_ERRORS:
         raise UsageError("join: a part is damaged: record the run again") from None
+    if problem := history.find_inconsistency():
+        raise UsageError(f"join: the parts do not fit together: {problem}")
     header.options |= {
         "lives": [incarnation.as_list() for incarnation in history.incarnations],
         "end": history.end_time,
@@ -32,8 +34,6 @@ def main(arguments: list[str]) -> int:
     with open_recording_for_writing(options.file) as target:
         write_recording(target.file, header, history.recording_lines(run_end))
         target.commit()
-    if problem := history.find_inconsistency():
-        raise UsageError(f"join: the parts do not fit together: {problem}")
     print_unless_quiet(
         options,
         f"{options.file}: {len(history.entries)} decisions and events of {header.devices} devices",

@@ -4,24 +4,10 @@ from __future__ import annotations
 
 import re
 import zlib
-from pathlib import Path
-
-from emulators.runs.stepping.bookmark_file import has_bookmarks
 
 _MAX_NAME_LENGTH = 22
 """The characters for the case's name. With this many, the line with the command is 100 long."""
 _CHECKSUM_DIGITS = 4
-
-
-def choose_recording_path(folder: Path, lecture: int, case_name: str) -> Path:
-    """Return the file for a case's recording. It gets a number rather than replace bookmarks."""
-    usual_path = folder / build_recording_name(lecture, case_name)
-    path = usual_path
-    number = 1
-    while has_bookmarks(path):
-        number += 1
-        path = usual_path.with_suffix(f".{number}.jsonl")  # No other case's name has a dot.
-    return path
 
 
 def build_recording_name(lecture: int, case_name: str) -> str:

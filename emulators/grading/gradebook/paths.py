@@ -10,10 +10,10 @@ from functools import partial
 from pathlib import Path
 
 from emulators.base.errors import UsageError
+from emulators.base.file_copies import append_to_stem
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.grading.cases.case import Case
 from emulators.grading.gradebook.table import LEADING_COLUMNS, read_gradebook
-from emulators.grading.gradebook.written_files import append_to_stem
 
 
 @dataclass(frozen=True)

@@ -8,14 +8,12 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-import itertools
 import os
-import shutil
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.base.errors import UsageError
+from emulators.base.file_copies import keep_copy
 
 _HASH_LIST_NAME = ".written"
 _LEGACY_HASH_LIST_NAME = ".gradebooks"
@@ -59,7 +57,7 @@ class WrittenFiles:
             self._needs_migration = False
         old_hashes = _hash_files(paths)
         copies = {
-            file: _make_copy(file)
+            file: keep_copy(file)
             for file, digest in old_hashes.items()
             if always_copy or digest not in self._known_hashes
         }
@@ -115,34 +113,6 @@ class WrittenFiles:
             self._results.mkdir(parents=True, exist_ok=True)
             with self._hash_list.open("a", encoding="ascii") as file:
                 file.writelines(f"{digest}\n" for digest in sorted(new_hashes))
-
-
-def append_to_stem(path: Path, addition: str) -> Path:
-    """Add a word to a file's name, so that ``grades.csv`` becomes ``grades-ADDITION.csv``."""
-    return path.with_name(f"{path.stem}-{addition}{path.suffix}")
-
-
-def list_copies(path: Path) -> list[Path]:
-    """Return the copies that have been kept of a file, the oldest first."""
-    if not path.name:
-        return []
-    return list(itertools.takewhile(os.path.lexists, _generate_copy_paths(path)))
-
-
-def _generate_copy_paths(path: Path) -> Iterator[Path]:
-    """Yield the paths for the copies of a file, such as ``grades-before1.csv``, without end."""
-    for number in itertools.count(1):
-        yield append_to_stem(path, f"before{number}")
-
-
-def _make_copy(file: Path) -> Path:
-    """Copy a file to the first path for a copy that is free, and return that path."""
-    copy = next(path for path in _generate_copy_paths(file) if not os.path.lexists(path))
-    try:
-        shutil.copyfile(file, copy)
-    except OSError as error:
-        raise UsageError(f"cannot keep {file} as {copy}: {error.strerror}") from None
-    return copy
 
 
 def _read_hash_list(path: Path) -> set[str]:

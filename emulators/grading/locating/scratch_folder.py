@@ -155,7 +155,7 @@ def _refuse_for_edits(function: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def _ignore_for_edits(function: Callable[..., Any]) -> Callable[..., Any]:
-    is_decorator = function is atexit.register
+    is_decorator = function is atexit.register  # which has not been replaced yet
 
     def wrapper(*arguments: Any, **keywords: Any) -> Any:
         is_direct_call = _list_calls_by_edited_code(sys._getframe(1)) == []
@@ -189,7 +189,7 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
     if calls and is_engine_file(calls[0].co_filename) and event.startswith(_ENGINE_EVENTS):
         return
 
-    # This refuses `os.chdir` too: a suite that removes a run's files would follow the program.
+    # Even `os.chdir` must stay inside: a suite that removes a run's files would follow the program.
     writable_folders = [str(_scratch.root)] if _scratch else []
     if offence := access_rules.find_outside_effect(event, arguments, writable_folders):
         _refuse(offence)

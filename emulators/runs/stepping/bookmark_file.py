@@ -8,6 +8,7 @@
 from __future__ import annotations
 
 import contextlib
+import sys
 from codecs import BOM_UTF8
 from collections.abc import Iterable
 from pathlib import Path
@@ -15,6 +16,7 @@ from typing import Annotated, Any, NamedTuple
 
 import msgspec
 
+from emulators.base.file_copies import keep_copy
 from emulators.base.usage_error import UsageError
 from emulators.events.header_schema import StoredAction
 from emulators.events.recording_reader import Recorded, read_header_line
@@ -77,6 +79,18 @@ def has_bookmarks(path: Path) -> bool:
         return bool(msgspec.json.decode(header_line).get("bookmarks"))
     except (OSError, msgspec.MsgspecError, UnicodeDecodeError):
         return False
+
+
+def back_up_bookmarks(path: Path, known_bookmarks: Iterable[Bookmark]) -> None:
+    """Keep a copy of a recording that is about to be replaced, if it has any other bookmarks."""
+    if not path.is_file() or not has_bookmarks(path):
+        return
+    with contextlib.suppress(UsageError):  # Damaged captions are worth a copy too.
+        if set(read_bookmarks(path).bookmarks).issubset(known_bookmarks):
+            return
+    copy = keep_copy(path)
+    # Most runs are recorded while `sys.stderr` is captured, to silence the program.
+    print(f"{path} has bookmarks, so a copy is kept as {copy}", file=sys.__stderr__)
 
 
 def read_bookmarks(path: Path) -> BookmarkedRecording:

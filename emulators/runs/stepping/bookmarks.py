@@ -94,11 +94,11 @@ class Bookmarks:
     @property
     def are_saved(self) -> bool:
         """Whether every bookmark has been saved to a file with its current caption."""
-        return self._saved.issuperset(self._by_location.values())
+        return self.saved.issuperset(self._by_location.values())
 
     def mark_saved(self) -> None:
         """Take note that all bookmarks were written to a file."""
-        self._saved = frozenset(self._by_location.values())
+        self.saved = frozenset(self._by_location.values())
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,10 +1,16 @@
 """An output replaces an earlier output of its kind, and no other file."""
 
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
+from emulators.export.saved_run import save_run
 from emulators.grading.mutants import load_mutants
+from emulators.runs.config import RunConfig
+from emulators.runs.stepping.bookmark_file import read_bookmarks
+from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.runs.stepping.run_in_steps import in_steps
 from tests.framework.command_line import PING, command, in_one_process, refusal
 
 GRADE = ("grade", "--lecture", 1, "--seeds", 1)
@@ -35,6 +41,13 @@ def test_a_search_that_finds_nothing_keeps_the_saved_recording(recording):
     assert recording.read_bytes() == before
 
 
+def test_a_counterexample_that_a_search_discards_is_not_recorded(recording):
+    before = recording.read_bytes()
+    template = ("--lecture", 1, "--algorithm", "Gossip")
+    assert "not implemented yet" in command("explore", *template, "--record", recording).out
+    assert recording.read_bytes() == before
+
+
 def test_a_search_records_a_violation_that_only_its_ordinary_run_finds(recording):
     check = ("--check", "termination,all_received,message_budget=13")
     assert "--schedule" not in command(*SHORT_SEARCH, *check, "--record", recording).out
@@ -57,6 +70,18 @@ def test_an_output_does_not_replace_a_file_of_another_kind(arguments):
 def test_a_report_replaces_an_earlier_one_whatever_its_suffix(arguments):
     Path("report.txt").touch()
     assert [in_one_process(*arguments, "report.txt").status for _ in range(2)] == [0, 0]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "name", "text"),
+    [
+        ((*PING, "--json"), "work.ipynb", '{\n "cells": []\n}'),
+        ((*GRADE, "--junit"), "figure.svg", '<?xml version="1.0"?>\n<svg/>'),
+    ],
+)
+def test_a_report_does_not_replace_a_document_in_the_same_syntax(arguments, name, text):
+    Path(name).write_text(text)
+    assert f"{name} exists and is not a" in refusal(*arguments, name)
 
 
 def test_json_does_not_replace_a_recording(recording):
@@ -92,6 +117,40 @@ def test_grading_again_keeps_a_recording_with_bookmarks(source):
     contents = [path.read_bytes() for path in file.parent.glob(f"{file.stem}*")]
     assert len(contents) == 2
     assert bookmarked in contents
+
+
+def save_with_captions(*captions):
+    """Save a new run once for each caption, which replaces the one before."""
+    config, stepper = in_steps(RunConfig(lecture=0, algorithm="PingPong", seed=1))
+    with closing(stepper):
+        for caption in captions:
+            stepper.bookmarks.put(Bookmark.at(stepper.branch, 0).with_caption(caption))
+            save_run(config, stepper, "run.jsonl")
+
+
+def read_captions():
+    return {
+        path.name: [bookmark.text for bookmark in read_bookmarks(path).bookmarks]
+        for path in Path().glob("*.jsonl")
+    }
+
+
+def test_recording_over_bookmarks_keeps_a_copy_and_says_so(capfd):
+    save_with_captions("mine")
+    command(*PING, "--record", "run.jsonl")
+    assert read_captions() == {"run.jsonl": [], "run-before1.jsonl": ["mine"]}
+    assert "a copy is kept as run-before1.jsonl" in capfd.readouterr().err
+
+
+def test_saving_over_the_bookmarks_of_another_run_keeps_a_copy():
+    save_with_captions("Monday")
+    save_with_captions("Tuesday")
+    assert read_captions() == {"run.jsonl": ["Tuesday"], "run-before1.jsonl": ["Monday"]}
+
+
+def test_saving_an_edited_caption_makes_no_copy():
+    save_with_captions("draft", "final")
+    assert read_captions() == {"run.jsonl": ["final"]}
 
 
 def test_two_outputs_cannot_share_a_file():

@@ -13,6 +13,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from docs.examples.monitor.starting import free_addresses
+from emulators.processes.history import GlobalHistory
 from tests.framework.command_line import command, refusal
 from tests.framework.processes.real import TALKERS, started
 
@@ -82,6 +83,17 @@ def test_devices_with_keys_find_each_other_and_their_parts_are_joined_to_one_rec
         ((), "the following arguments are required"),
     ):
         assert says in refusal("join", *arguments)
+
+
+@pytest.mark.slow
+def test_parts_that_do_not_fit_together_give_no_recording(tmp_path, keys, monkeypatch):
+    parts = [tmp_path / f"part-{index}" for index in range(2)]
+    with everybody(keys[0], [1, 0], *PING, parts=parts) as runs:
+        for run in runs:
+            run.rest()
+    monkeypatch.setattr(GlobalHistory, "find_inconsistency", lambda _: "a clock is ahead")
+    assert "do not fit together" in refusal("join", tmp_path / "run.jsonl", *parts)
+    assert not (tmp_path / "run.jsonl").exists()
 
 
 @pytest.mark.slow
