@@ -111,8 +111,7 @@ class ExploreResult(CommandResult):
         one ordinary run. That run either becomes the counterexample, or is reported as correct.
         """
         example = self.counterexample
-        # A counterexample from the ordinary run has no steps of a search and no recording.
-        if example is not None and not example.lines and example.recording is None:
+        if example is not None and example.is_ordinary_run and example.recording is None:
             yield f"See it:\n  {self._format_run_command(example.config)}"
         elif self.answer.unchecked_end_properties:
             yield f"  a single run was correct: {self._format_run_command(self._options.config)}"

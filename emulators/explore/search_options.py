@@ -79,7 +79,7 @@ class SearchOptions:
     jobs: int = 1
     """The number of processes for a breadth-first search."""
     save: Path | None = None
-    """Where `run_search` writes the recording of the counterexample that it reports."""
+    """Where to record the counterexample that is reported in the end."""
     invariants: tuple[Predicate, ...] = ()
     """Further conditions that must hold in every state, written as functions."""
     goals: tuple[str | Predicate, ...] = ()

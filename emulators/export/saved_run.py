@@ -92,7 +92,7 @@ def _copy_with_bookmarks(
     source_path: Path, target_path: Path, stepper: Stepper, compressed_story: bytes
 ) -> None:
     """Copy a recording, and add a stepper's bookmarks and a story to its header."""
-    # The user has edited or removed on purpose what was saved before and is gone now.
+    # A bookmark that was saved earlier and is gone now was edited or removed on purpose.
     known_bookmarks = stepper.bookmarks.saved.union(stepper.bookmarks)
     with (
         source_path.open("rb") as source,

@@ -8,6 +8,7 @@
 from __future__ import annotations
 
 import contextlib
+import filecmp
 import sys
 from codecs import BOM_UTF8
 from collections.abc import Iterable
@@ -16,7 +17,7 @@ from typing import Annotated, Any, NamedTuple
 
 import msgspec
 
-from emulators.base.file_copies import keep_copy
+from emulators.base.file_copies import keep_copy, list_copies
 from emulators.base.usage_error import UsageError
 from emulators.events.header_schema import StoredAction
 from emulators.events.recording_reader import Recorded, read_header_line
@@ -82,15 +83,19 @@ def has_bookmarks(path: Path) -> bool:
 
 
 def back_up_bookmarks(path: Path, known_bookmarks: Iterable[Bookmark]) -> None:
-    """Keep a copy of a recording that is about to be replaced, if it has any other bookmarks."""
+    """Keep a copy of a recording that is about to be replaced, if it has an unknown bookmark."""
     if not path.is_file() or not has_bookmarks(path):
         return
     with contextlib.suppress(UsageError):  # Damaged captions are worth a copy too.
         if set(read_bookmarks(path).bookmarks).issubset(known_bookmarks):
             return
+    with contextlib.suppress(OSError):
+        if any(filecmp.cmp(path, copy, shallow=False) for copy in list_copies(path)):
+            return  # as after a failed attempt to replace it
     copy = keep_copy(path)
     # Most runs are recorded while `sys.stderr` is captured, to silence the program.
-    print(f"{path} has bookmarks, so a copy is kept as {copy}", file=sys.__stderr__)
+    if sys.__stderr__ is not None:
+        print(f"{path} has bookmarks, so a copy is kept as {copy}", file=sys.__stderr__)
 
 
 def read_bookmarks(path: Path) -> BookmarkedRecording:

@@ -67,7 +67,8 @@ class Bookmarks:
 
     def __init__(self, saved: Iterable[Bookmark] = ()) -> None:
         self._by_location = {bookmark.without_caption: bookmark for bookmark in saved}
-        self.mark_saved()
+        self.saved = frozenset(self._by_location.values())
+        """The bookmarks as they were last read from a file or written to one."""
 
     def __iter__(self) -> Iterator[Bookmark]:
         return iter(sorted(self._by_location.values(), key=lambda bookmark: bookmark.step))

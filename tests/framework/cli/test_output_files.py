@@ -51,7 +51,7 @@ def test_a_counterexample_that_a_search_discards_is_not_recorded(recording):
 def test_a_search_records_a_violation_that_only_its_ordinary_run_finds(recording):
     check = ("--check", "termination,all_received,message_budget=13")
     assert "--schedule" not in command(*SHORT_SEARCH, *check, "--record", recording).out
-    replay = command("--replay", recording, *check)
+    replay = command("--replay", recording)
     assert replay.status == 1
     assert "8 devices" in replay.out
 
@@ -146,6 +146,13 @@ def test_saving_over_the_bookmarks_of_another_run_keeps_a_copy():
     save_with_captions("Monday")
     save_with_captions("Tuesday")
     assert read_captions() == {"run.jsonl": ["Tuesday"], "run-before1.jsonl": ["Monday"]}
+
+
+def test_the_same_bookmarks_are_copied_only_once():
+    for _ in range(2):
+        save_with_captions("mine")
+        command(*PING, "--record", "run.jsonl")
+    assert read_captions() == {"run.jsonl": [], "run-before1.jsonl": ["mine"]}
 
 
 def test_saving_an_edited_caption_makes_no_copy():
