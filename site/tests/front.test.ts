@@ -24,6 +24,7 @@ async function visit(
 ): Promise<Student> {
   const context = await browser.newContext({ viewport: PROJECTOR, reducedMotion: "reduce" });
   await context.addInitScript((values) => {
+    if (document.URL === "about:blank") return; // A new, blank page has no storage.
     if (window === top && !localStorage.length) Object.assign(localStorage, values);
   }, storage);
   const student = await Student.visit(context, `${server.address}course/${hash}`, {
@@ -95,10 +96,11 @@ test("keys open a lecture, and the Back button returns to its link with the new 
   const { page } = student;
   for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
   await page.check("#checklist input");
-  await page.goBack();
+  // In Firefox, `page.goBack` waits in vain for a load if only the fragment changes.
+  await page.evaluate(() => history.back());
   await page.waitForSelector('#lectures a[href="#lecture=0"]:focus');
   assert.match(await readStatus(student, 0), /^1 of 5 tasks done/);
-  await page.goForward();
+  await page.evaluate(() => history.forward());
   await page.waitForSelector("#workplace");
 });
 
