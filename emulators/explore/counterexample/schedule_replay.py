@@ -372,7 +372,8 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
     """
     from emulators.runs.recorded_violation import serialize_violation
 
-    if not example.is_ordinary_run:  # whose configuration is complete, with its checks
+    # An ordinary run's configuration is already complete, with its checks.
+    if not example.is_ordinary_run:
         scheduled = _config_for_policy(example.config, example.parsed_schedule.length)
         example.config = with_decisions(replace(scheduled, checks=tuple(checks)), example.decisions)
     config = example.config

@@ -145,10 +145,15 @@ def test_recording_over_bookmarks_keeps_a_copy_and_says_so(capfd):
 def test_saving_over_the_bookmarks_of_another_run_keeps_a_copy():
     save_with_captions("Monday")
     save_with_captions("Tuesday")
-    assert read_captions() == {"run.jsonl": ["Tuesday"], "run-before1.jsonl": ["Monday"]}
+    save_with_captions("Wednesday")
+    assert read_captions() == {
+        "run.jsonl": ["Wednesday"],
+        "run-before1.jsonl": ["Monday"],
+        "run-before2.jsonl": ["Tuesday"],
+    }
 
 
-def test_the_same_bookmarks_are_copied_only_once():
+def test_the_same_recording_is_copied_only_once():
     for _ in range(2):
         save_with_captions("mine")
         command(*PING, "--record", "run.jsonl")
