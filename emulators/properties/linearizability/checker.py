@@ -14,7 +14,7 @@ from typing import TypeVar
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
-from emulators.properties.linearizability.history import Operation
+from emulators.properties.linearizability.history import Operation, renumber
 from emulators.properties.linearizability.search import (
     make_search,
     relevant_operations,
@@ -63,10 +63,22 @@ def linearize(
     whether the history is `linearizable`, and has either the `orders` by key, or a `conflict`: as
     few operations as possible for which no valid order exists.
 
-    Raises `ValueError` for an operation that the specification does not know, and `CannotTell` if
-    `patience` seconds are not enough. Shrinking a conflict may take half as long again.
+    Raises `ValueError` for an operation that the specification does not know or that ends before it
+    starts, and `CannotTell` if `patience` seconds are not enough. Shrinking a conflict may take
+    half as long again.
     """
     specification = specification or Register()
+    operations, original_positions = renumber(operations)
+
+    def restore_positions(renumbered: Iterable[Operation]) -> tuple[Operation, ...]:
+        restored = []
+        for operation in renumbered:
+            start = original_positions[operation.start]
+            end = None if operation.end is None else original_positions[operation.end]
+            is_unchanged = start == operation.start and end == operation.end
+            restored.append(operation if is_unchanged else operation._replace(start=start, end=end))
+        return tuple(restored)
+
     histories = _group_by_key(operations)
     searches = {key: make_search(history, specification) for key, history in histories.items()}
     orders: dict[Hashable, tuple[Operation, ...]] = {}
@@ -83,8 +95,8 @@ def linearize(
                 conflict = _find_conflict(
                     histories[key], undecided, specification, timeout=patience / 2
                 )
-                return Linearization(conflict=conflict)
-            orders[key] = search.order()
+                return Linearization(conflict=restore_positions(conflict))
+            orders[key] = restore_positions(search.order())
         if searches and time.monotonic() > deadline:
             count = len(histories[keys[-1]])
             raise CannotTell(

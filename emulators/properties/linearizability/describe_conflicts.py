@@ -9,7 +9,12 @@ from collections.abc import Hashable, Iterable, Sequence
 from emulators.base.time_units import ROUND, seconds
 from emulators.events.value_text import format_unquoted
 from emulators.operations import Invocation
-from emulators.properties.linearizability.history import Operation, initial_write, value_key
+from emulators.properties.linearizability.history import (
+    Operation,
+    initial_write,
+    renumber,
+    value_key,
+)
 from emulators.properties.linearizability.search import is_read_write_register
 from emulators.properties.linearizability.sequential_objects import (
     Register,
@@ -32,9 +37,16 @@ def explain(
     timeline.
 
     `in_rounds` shows times as rounds rather than seconds. `refused` is a refused operation that
-    would explain the conflict if it had taken effect.
+    would explain the conflict if it had taken effect. Raises `ValueError` if no operation has a
+    response, as in the empty conflict of a linearizable history.
     """
     specification = specification or Register()
+    if all(operation.end is None for operation in conflict):
+        raise ValueError("there is no conflict to explain: no operation has a response")
+    if refused is None:
+        conflict, _ = renumber(conflict)
+    else:
+        (*conflict, refused), _ = renumber([*conflict, refused])
     # Pending operations sort first, so the last one has the response that does not fit.
     in_order_of_response = sorted(conflict, key=lambda operation: operation.end or 0)
     timeline_operations = in_order_of_response[-_MAX_SHOWN:]
@@ -146,7 +158,7 @@ def _draw_timeline(operations: Sequence[Operation], in_rounds: bool) -> str:
         position
         for operation in operations
         for position in (operation.start, operation.end)
-        if position  # The end of a pending operation is None.
+        if position is not None
     }
     columns = {position: _COLUMN_WIDTH * rank for rank, position in enumerate(sorted(positions))}
 

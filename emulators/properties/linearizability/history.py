@@ -6,7 +6,7 @@ Arguments, results and keys are stored in a hashable form, because the search ke
 from __future__ import annotations
 
 import copy
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterable
 from typing import Any, NamedTuple
 
 from emulators.events.model import AnyEvent, Observer
@@ -26,8 +26,9 @@ class Operation(NamedTuple):
     result: Any
     """Its result."""
     start: int
-    """The position of its invocation among all invocations and responses of the history. No two
-    positions are equal.
+    """The position of its invocation among all invocations and responses of the history. Only the
+    order of positions matters. An operation that ends at the position where another one starts
+    precedes it.
     """
     end: int | None
     """The position of its response. It is None for a *pending* operation, which never received a
@@ -52,6 +53,37 @@ class Operation(NamedTuple):
         if self.result is None and self.argument is not None:
             return call
         return f"{call} -> {format_unquoted(self.result)}"
+
+
+def renumber(operations: Iterable[Operation]) -> tuple[list[Operation], dict[int, int]]:
+    """Give operations the positions 1, 2, 3, …, as `History` does, without changing their order.
+
+    The search and the reports rely on distinct positive positions, which a history that a user has
+    written need not have. The second result maps each new position to the original one.
+    """
+    renumbered = list(operations)
+    # At the same position, what has begun earlier ends first, and what takes no time ends last.
+    earlier_response, invocation, instant_response = range(3)
+    events = []
+    for index, operation in enumerate(renumbered):
+        events.append((operation.start, invocation, operation.start, index))
+        if operation.end is None:
+            continue
+        if operation.end < operation.start:
+            raise ValueError(f"{operation} of client {operation.client} ends before it starts")
+        kind = instant_response if operation.end == operation.start else earlier_response
+        events.append((operation.end, kind, operation.start, index))
+
+    original_positions = {}
+    for position, (original, kind, _, index) in enumerate(sorted(events), start=1):
+        original_positions[position] = original
+        if position == original:
+            continue
+        if kind == invocation:
+            renumbered[index] = renumbered[index]._replace(start=position)
+        else:
+            renumbered[index] = renumbered[index]._replace(end=position)
+    return renumbered, original_positions
 
 
 def initial_write(value: Hashable) -> Operation:

@@ -64,8 +64,8 @@ def _is_decidable_without_search(operations: Sequence[Operation], initial: Hasha
     started to write, because then there is certainly no valid order.
     """
     writes = [operation for operation in operations if operation.name == "write"]
-    # The writes are reversed so that the earliest write of each value wins.
-    first_write_starts = {value_key(write.argument): write.start for write in reversed(writes)}
+    writes.sort(key=attrgetter("start"), reverse=True)  # The earliest write of each value wins.
+    first_write_starts = {value_key(write.argument): write.start for write in writes}
     first_write_starts[value_key(initial)] = -1  # before every operation
     are_values_unique = len(first_write_starts) == len(writes) + 1  # 1 for the initial value
     if are_values_unique:

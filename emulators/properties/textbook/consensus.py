@@ -78,6 +78,11 @@ class Consensus(Property):
         self._may_propose_again: set[int] = set()
         self._earlier_proposals: set[Hashable] = set()
 
+    def begin(self, number_of_devices: int) -> None:
+        """Prepare for a run. A faulty device that this run does not have excuses nothing."""
+        super().begin(number_of_devices)
+        self.faulty = {device for device in self.faulty if device in range(number_of_devices)}
+
     def hears(self, kind: str) -> bool:
         """Return whether events of this kind can change the verdict.
 
@@ -518,10 +523,10 @@ class ByzantineIntegrity(Consensus):
             value = values[0]
             if value != proposal:
                 decision_text, proposal_text = format_decisions(value, proposal)
+                others = "proposer read its proposal" if self._proposers else "proposal was read"
                 self.violated(
                     f"device {device} decides {decision_text}, "
-                    f"although {devices(readers)} proposed {proposal_text} "
-                    "and no other proposal was read",
+                    f"although {devices(readers)} proposed {proposal_text} and no other {others}",
                     *self.told((device, value)),
                     about=self.deciding(device),
                 )
@@ -540,8 +545,14 @@ class ByzantineIntegrity(Consensus):
         """Return why there is nothing to check, such as differing proposals, or an empty string."""
         if reason := super().not_judged():
             return reason
-        _, proposed_values = self._collect_proposals()
-        return "" if len(proposed_values) == 1 else "no value was proposed by all correct devices"
+        proposers, proposed_values = self._collect_proposals()
+        if len(proposed_values) == 1:
+            return ""
+        if not self._proposers:
+            return "no value was proposed by all correct devices"
+        if faulty_proposers := self.faulty & proposers:
+            return f"{devices(faulty_proposers)} may lie, or say nothing"
+        return f"no single value was proposed by {devices(proposers)}"
 
 
 class Decision(Consensus):

@@ -56,7 +56,7 @@ class Election(Property):
         self._informed_count = 0
         self._participant_count = 0
         self.active: set[int] = set()
-        """The devices that have sent or received a message."""
+        """The devices that have sent or received a message, except those listed as failed."""
         self.winners: set[int] = set()
         """The devices that have announced themselves as the leader. A subclass that can read the
         messages adds them here.
@@ -75,7 +75,8 @@ class Election(Property):
     def on_send(self, event: AnyEvent) -> None:
         """Note that a device takes part in the election, because it sends or receives."""
         _, _, device, _ = event
-        self.active.add(device)
+        if device not in (self._failed or ()):
+            self.active.add(device)
 
     on_receive = on_send
 
@@ -127,7 +128,7 @@ class Election(Property):
     def _claims_leadership(self, device: Any) -> bool:
         """Return whether a device announced its victory, or took part and names itself leader."""
         index = device._id
-        if index in self.winners:
+        if index in self.winners and index not in (self._failed or ()):
             return True
         has_taken_part = index in self.active
         return has_taken_part and self._read_leader(device) == index

@@ -28,7 +28,7 @@ class OneChosen(Property):
 
     def __init__(self, acceptors: Collection[int] | None = None) -> None:
         super().__init__()
-        self._acceptors = acceptors
+        self._acceptors = frozenset(acceptors or ())
         self.accepted: dict[tuple[Hashable, Hashable], set[int]] = {}
         """The devices that have accepted each proposal, which is a pair of number and value."""
         self.chosen: list[tuple[Hashable, Hashable]] = []
@@ -38,6 +38,8 @@ class OneChosen(Property):
     def on_send(self, event: AnyEvent) -> None:
         """Record that an acceptor accepts a proposal, and check it once it has a majority."""
         _, _, acceptor, envelope = event
+        if self._acceptors and acceptor not in self._acceptors:
+            return
         if "AcceptMessage" not in class_names(envelope[CLASS]):
             return
         accept = as_envelope(envelope)
@@ -53,7 +55,7 @@ class OneChosen(Property):
 
     def _majority(self) -> int:
         """Return the smallest number of acceptors that is more than half of them."""
-        acceptor_count = len(self._acceptors) if self._acceptors else self.number_of_devices
+        acceptor_count = len(self._acceptors) or self.number_of_devices
         return acceptor_count // 2 + 1
 
     def looked_at(self) -> str:

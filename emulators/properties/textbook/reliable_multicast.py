@@ -56,8 +56,8 @@ class Multicast(Property):
     payload.
 
     - `view` says what counts as a send and as a delivery.
-    - `members` says which devices have to deliver the payload. It is either a function of the
-      payload that returns indices, or `multicast.ADDRESSED`. The default is all devices.
+    - `members` says which devices have to deliver the payload: their indices, a function of the
+      payload that returns them, or `multicast.ADDRESSED`. The default is all devices.
     - `patience` is the number of rounds that a delivery may take. It grows while the network is
       slow.
     """
@@ -65,18 +65,16 @@ class Multicast(Property):
     def __init__(
         self,
         view: DeliveryView = CONTENTS,
-        members: Members | str | None = None,
+        members: Members | Collection[int] | str | None = None,
         patience: int = DELIVERY_TIMEOUT_ROUNDS,
     ) -> None:
-        """Start with empty records.
-
-        `view` says what counts as a send and as a delivery. `members` is a function from a payload
-        to the devices that must deliver it, `ADDRESSED` for those that it is sent to, or None for
-        all devices. `patience` is the number of rounds that a delivery may take.
-        """
         super().__init__()
         self._view = view
-        self._members = members
+        self._members: Members | str | None
+        if members is None or callable(members) or isinstance(members, str):
+            self._members = members
+        else:
+            self._members = lambda content: members
         self._timeout_rounds = patience
         self.calls = view.calls
         self.senders: dict[Hashable, int] = {}
@@ -361,11 +359,18 @@ class Validity(Multicast):
     name = "validity"
     sentence = "A correct device eventually delivers every payload that it sends."
     vacuous = ("given", "nothing was delivered")
+    _sent_from_outside: Collection[Hashable] = ()
+    """The payloads whose sender is not in their group, and so need not deliver them."""
 
     def end(self, run: RunView) -> None:
         """Report a payload that its own sender has not delivered."""
         if self.is_busy(run):
             return
+        self._sent_from_outside = {
+            content
+            for content, sender in self.senders.items()
+            if sender not in self.members(run, content)
+        }
         for content, sender in self.senders.items():
             send_event = self._events[content, _SEND]
             is_overdue = self.is_old(run, send_event) and sender in self.missing(run, content)
@@ -382,7 +387,7 @@ class Validity(Multicast):
         expected = [
             (content, sender)
             for content, sender in self.senders.items()
-            if sender not in self.crashed
+            if sender not in self.crashed and content not in self._sent_from_outside
         ]
         # `_events` has a (payload, device) key for each delivery.
         delivered = [delivery for delivery in expected if delivery in self._events]

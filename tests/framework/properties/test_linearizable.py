@@ -14,7 +14,7 @@ from emulators.Device import Device
 from emulators.events.model import Event
 from emulators.operations import invoke, respond
 from emulators.properties.linearizability.checker import linearize
-from emulators.properties.linearizability.history import History
+from emulators.properties.linearizability.history import History, Operation
 from emulators.properties.linearizability.linearizable import Linearizable, explain
 from emulators.properties.linearizability.sequential_objects import (
     Counter,
@@ -332,3 +332,51 @@ def test_a_store_that_appends_twice_is_not_linearizable():
         return linearize(made.operations, Store()).linearizable
 
     assert (answered("a"), answered("aa")) == (True, False)
+
+
+# -- histories that a user has written
+
+
+@pytest.mark.parametrize("move", [lambda p: p - 1, lambda p: p - 10, lambda p: p / 100])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "0 write 1; 0 ->; 1 read; 1 -> 2",
+        "0 write 1; 0 ->; 1 read; 1 -> None",
+        "0 read; 0 -> None; 1 write 1; 2 read; 2 -> 1",
+        "0 write 1; 0 ->; 0 write 2; 0 ->; 1 read; 1 -> 2",
+    ],
+)
+def test_only_the_order_of_positions_matters(text, move):
+    def moved(operations):
+        return tuple(
+            operation._replace(
+                start=move(operation.start), end=operation.end and move(operation.end)
+            )
+            for operation in operations
+        )
+
+    expected = linearize(history(text))
+    actual = linearize(moved(history(text)))
+    assert actual.conflict == moved(expected.conflict)
+    assert actual.orders == {key: moved(order) for key, order in expected.orders.items()}
+    if expected.conflict:
+        assert explain(actual.conflict) == explain(expected.conflict)
+
+
+def test_operations_may_start_at_the_same_position():
+    write = Operation(0, "write", 1, None, 0, None)
+    reads = [Operation(1, "read", None, None, 0, 0), Operation(1, "read", None, 1, 2, 3)]
+    assert linearize([write, write._replace(argument=2), write, *reads]).linearizable
+
+
+def test_an_operation_precedes_the_one_that_starts_where_it_ends():
+    read = Operation(0, "read", None, 1, 0, 1)
+    assert not linearize([read, Operation(1, "write", 1, None, 1, 2)]).linearizable
+
+
+def test_a_history_that_makes_no_sense_is_refused():
+    with pytest.raises(ValueError, match="write 1 of client 0 ends before it starts"):
+        linearize([Operation(0, "write", 1, None, 2, 1)])
+    with pytest.raises(ValueError, match="no conflict to explain"):
+        explain(())

@@ -79,6 +79,7 @@ broadcast.Agreement(): say 0 a |
 broadcast.Agreement(): say 0 a; deliver 1 a | 0
 broadcast.Agreement(): say 0 a; deliver 0 1 a; crash 2 |
 broadcast.Agreement(**BOTH): say 0 a; deliver 0 1 a |
+broadcast.Agreement(members=(0, 1)): say 0 a; deliver 0 1 a |
 broadcast.Validity(): say 0 a | 0
 broadcast.Validity(): say 2 a; crash 2 |
 broadcast.Validity(): say 0 a; say 0 b; LONG deliver 0 a | 50
@@ -103,6 +104,7 @@ Validity(): propose 0 4; decide 1 2 4 |
 Validity(or_default=True): decide 0 1 2 1 |
 Decision(): decide 0 1 3; crash 2 |
 OneChosen(): accept 0 1 a; accept 0 1 a; accept 1 2 b; accept 2 2 b; accept 0 3 b
+OneChosen(acceptors=(0, 1)): accept 0 1 a; accept 2 1 a; accept 0 2 b; accept 1 2 b
 OwnNumbers(): prepare 0 3; prepare 0 3; prepare 1 4
 Deadlock(): ask 0; ask 1; send 0 1 1 |
 """
@@ -182,6 +184,10 @@ Decision(): decide 1 3 |
 OneChosen(): accept 0 1 a*; accept 1 1 a*; accept 1 2 b*; accept 2 2 b*
     'b' is chosen under number 2 by devices 1 and 2,
     after 'a' was chosen under number 1 by devices 0 and 1
+OneChosen(acceptors=(0, 0)): accept 0 1 a*; accept 0 2 b*
+    'b' is chosen under number 2 by device 0
+Validity(of_correct=True, faulty=(3,)): propose 0 3; decide 1 0
+    device 1 decides 0, which nobody proposed
 OwnNumbers(): prepare 0 3; prepare 0 3; prepare 1 4*; prepare 2 4*
     device 2 proposes under number 4, which device 1 already used
 Deadlock(): ask 0*; send 0 1 1; receive 0 1 1; ask 1* |
@@ -226,6 +232,11 @@ def test_what_is_right_violates_nothing_and_what_is_wrong_is_told(row):
             asked("byzantine_integrity", 6),
             "propose 0 1 4; propose 2 3; decide 1 3 |",
             "no value was proposed by all correct devices",
+        ),
+        (
+            NAMES["ByzantineIntegrity"](proposers=(0,), faulty=(0,)),
+            "propose 0 1 2 4; decide 1 4 |",
+            "device 0 may lie, or say nothing",
         ),
         (asked("largest_leads", 4), "send 0 0 1 |", "there is no leader"),
     ],
@@ -291,6 +302,8 @@ KIND = SimpleNamespace(**NAMES)
             (kind(), f"{GONE} end 2", (1, 1, None), "")
             for kind in (KIND.EveryoneKnows, KIND.RightLeader)
         ),
+        (KIND.RightLeader(failed=[2]), ALL, (2, 2, 2), "device 0 thinks that the leader is 2, but"),
+        (KIND.OneLeader(failed=[2]), ALL, (1, 2, 2), "device 0 thinks that the leader is 1, but"),
         (KIND.EveryoneKnows(), f"{ALL} end 2", (1, 1, None), "device 2 knows no leader when"),
         (
             KIND.OneLeader(leader=lambda made: made.chief),
@@ -349,6 +362,7 @@ def test_a_lost_message_gives_a_request_time_anew():
         (asked("mutual_exclusion"), "enter 0; leave 0; enter 0 |", "2 entries by 1 of 3 devices"),
         (asked("everyone_enters"), "ask 0; enter 0; ask 1 | 9", "1 of 2 requests were granted, "),
         (asked("agreement", 5), "say 0 a; deliver 0 1 2 a |", "1 of 1 payloads reached the whole"),
+        (broadcast.Validity(members=(0, 1)), "say 0 a; say 2 b; deliver 0 a |", "1 of 1 pay"),
     ],
 )
 def test_a_property_that_holds_says_of_what(one, history, words):
