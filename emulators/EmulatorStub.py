@@ -54,6 +54,9 @@ class EmulatorStub:
     - Servers linger equally long on every network.
     - In a stepped run, a timeout on a fast clock lasts until the next round.
     """
+    fifth_release = False
+    """Whether a recording is being replayed that needs the rules of the first five releases. A swap
+    converted nothing there: a latency, a limit or a clock could then be read in the wrong unit."""
     scheduler: Scheduler | None = None
     """The scheduler that runs the tasks of the devices."""
 

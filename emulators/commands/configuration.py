@@ -118,10 +118,14 @@ def _add_network(
 ) -> dict[str, Any]:
     """Return the fields with the network that the request's options describe, if there is one."""
     fields = dict(fields)
-    default_type = "sync" if recorded is None else recorded.header.type
-    network_type = fields.get("type") or default_type
+    if recorded is None:
+        network_type = fields["type"]
+        is_stepped_in_rounds = fields.get("synchronous", False)
+    else:
+        network_type = recorded.header.type
+        is_stepped_in_rounds = recorded.header.options.get("synchronous", True)
     latency_in_rounds = None
-    if network_type == "sync":
+    if network_type == "sync" or (network_type == "stepping" and is_stepped_in_rounds):
         # A synchronous run counts latency in rounds, which is a setting of its network.
         latency_in_rounds = fields.pop("latency", None)
     if request.network is not None and not to_network(request.network):

@@ -89,6 +89,7 @@ class _Options(msgspec.Struct):
     first_release: bool = False
     second_release: bool = False
     third_release: bool = False
+    fifth_release: bool = False
     must_end: bool = False
     operation_steps: bool = False
     file: str = ""

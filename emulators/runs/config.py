@@ -60,7 +60,7 @@ DEFAULT_CHECKS = "(promises)"
 """As the only item of `RunConfig.checks`: the user chose nothing, so check the promises."""
 OWN_CLOCKS_LABEL = "each with its own clock"
 """Replaces the type of network in the heading of a run in which clocks are independent."""
-RELEASE_OPTIONS = ("first_release", "second_release", "third_release")
+RELEASE_OPTIONS = ("first_release", "second_release", "third_release", "fifth_release")
 """The options that select the rules of an earlier release, so that its recordings still replay."""
 _DIGEST_LENGTH = 16
 
@@ -97,7 +97,7 @@ class RunConfig(ConfigOptions):
     steps: int | None = None
     """The number of steps after which a run of the type `"stepping"` stops."""
     first_release: bool = False
-    """See `RELEASE_OPTIONS`, also for `second_release` and `third_release`."""
+    """See `RELEASE_OPTIONS`, also for the fields of the other releases."""
     checks: tuple[str, ...] = ()
     """The names of the properties to check. They do not affect the run."""
     network: Network | None = None
@@ -118,6 +118,7 @@ class RunConfig(ConfigOptions):
     attack: Attack | None = None
     """What an adversary did to the run."""
     third_release: bool = False
+    fifth_release: bool = False
     finding: StoredViolation | None = None
     """The violation that a test case or a search found in exactly this run."""
     operation_steps: bool | None = None
@@ -268,7 +269,7 @@ class RunConfig(ConfigOptions):
         time: float | None
         if self.max_time is not None:
             time = self.max_time
-        elif self.max_rounds is not None and self.type in ("async", *REAL_PROCESS_TYPES):
+        elif self.max_rounds is not None and not in_rounds and self.plan is None:
             # These networks have no rounds, so a round is only a unit of time.
             time = self.max_rounds * seconds(ROUND)
         elif in_rounds:

@@ -237,10 +237,11 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         actions=tuple(Action.parse(action) for action in header.actions),
         synchronous=options.get("synchronous", True),
         steps=options.get("steps"),
-        # These three restore the rules of the earlier release that has made the recording.
+        # These restore the rules of the earlier release that has made the recording.
         first_release=options.get("first_release", False),
         second_release=options.get("second_release", False),
         third_release=options.get("third_release", False),
+        fifth_release=options.get("fifth_release", False),
         operation_steps=options.get("operation_steps"),
         must_end=options.get("must_end", False),
         network=Network.parse(network, "the recording") if network is not None else None,

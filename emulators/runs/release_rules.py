@@ -65,9 +65,15 @@ def _candidate_options(recorded: Recorded) -> list[str]:
     Each option restores a behavior of an earlier release. It is a candidate if the recording shows
     a sign of that behavior. The newest release comes first, because older rules change more.
     """
+    from emulators.scenarios.actions import Action
+
     header = recorded.header
     has_steps = header.type == "stepping"
     candidates = []
+
+    # Up to the fifth release, a swap left times in the unit of the other timing model.
+    if any(Action.parse(action).kind == "swap" for action in header.actions):
+        candidates.append("fifth_release")
 
     # Up to the third release, a device that the user crashed lost no messages, and servers did not
     # wait longer on a slow network, so that a run could end with messages in transit.

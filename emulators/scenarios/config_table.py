@@ -332,6 +332,12 @@ def to_ticks(value: TimeSpec, in_rounds: bool) -> int:
     return ticks(number)
 
 
+def with_unit(value: TimeSpec, unit: str) -> TimeSpec:
+    """Return a time with the `unit` ``r`` or ``s`` attached, unless it has a unit already."""
+    number, own_unit = _split_time(value)
+    return f"{number}{unit}" if unit and not own_unit else value
+
+
 def is_in_rounds(value: TimeSpec, in_rounds: bool) -> bool:
     """Return whether a time is counted in rounds, like ``3r``, rather than in seconds, like ``3s``.
 

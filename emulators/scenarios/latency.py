@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import math
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from emulators.base.time_units import ROUND
@@ -20,6 +20,7 @@ from emulators.scenarios.config_table import (
     read_probability,
     read_time,
     to_ticks,
+    with_unit,
 )
 
 LatencySampler = Callable[[], int]
@@ -85,6 +86,12 @@ class Latency(ConfigTable):
         """
         return to_ticks(getattr(self, name), in_rounds)
 
+    def with_unit(self, unit: str) -> Latency:
+        """Return a copy in which the times that name no unit have this one, ``r`` or ``s``."""
+        names = [name for name in _KEYS_BY_MODEL[self.model] if name != "probability"]
+        times: dict[str, Any] = {name: with_unit(getattr(self, name), unit) for name in names}
+        return replace(self, **times)
+
     def make_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         """Return a function that draws a latency in ticks, as whole rounds if `in_rounds`."""
         make_model_sampler = _SAMPLER_FACTORIES[self.model]
@@ -137,6 +144,11 @@ class Latency(ConfigTable):
         usual_latency = self._field_in_ticks("otherwise", in_rounds)
         probability = 0.0 if self.probability is None else self.probability
         return lambda: delay if choices.random() < probability else usual_latency
+
+
+def latency_in_seconds(low: float, high: float) -> Latency:
+    """Return a uniform latency whose bounds are seconds in every type of network."""
+    return Latency("uniform", low=f"{low}s", high=f"{high}s")
 
 
 _SAMPLER_FACTORIES: dict[str, Callable[[Latency, DecisionSource, bool], LatencySampler]] = {

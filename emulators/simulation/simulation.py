@@ -100,7 +100,7 @@ class Simulation(EmulatorStub):
     - `is_given` recognizes provided code. Reports name the student's line that called it instead.
     - `adversary` causes faults as it sees fit, and `attack` repeats those of an earlier run.
     - `run_options` are the options of the command, which every part may read.
-    - `first_release`, `second_release` and `third_release` are described in `EmulatorStub`.
+    - `first_release` and the flags of the other releases are described in `EmulatorStub`.
     """
 
     scheduler: Scheduler
@@ -155,6 +155,7 @@ class Simulation(EmulatorStub):
         first_release: bool = False,
         second_release: bool = False,
         third_release: bool = False,
+        fifth_release: bool = False,
         is_given: ProvidedCodeTest = never_provided,
         adversary: _Attacker | None = None,
         attack: Attack | None = None,
@@ -171,6 +172,7 @@ class Simulation(EmulatorStub):
         self.second_release = second_release
         # Replaying an older release also needs the rules that were dropped after the third.
         self.third_release = third_release or first_release or second_release
+        self.fifth_release = fifth_release or self.third_release
         self.before_close: list[Callable[[], None]] = []
         self._ids = list(range(number_of_devices))
         self.number_of_rounds = 0

@@ -136,6 +136,9 @@ class SteppingEmulator(Simulation):
         self.ended = False
         self.has_operations = False  # whether a client has invoked an operation
         self._planned = sorted(actions, key=lambda action: action.step)
+        # A latency that an asynchronous run was given also holds after a swap to rounds.
+        self._chosen_latency = None if synchronous or latency == DEFAULT_LATENCY else latency
+        self._uncounted_rounds = 0.0  # how far the clock was ahead of the rounds at the last swap
         self._has_started = False
         self._has_met_condition = False
         self._user_actions: UserActions | None = None
@@ -448,6 +451,8 @@ class SteppingEmulator(Simulation):
         self.observers.emit(
             "swap", device=None, subject="async" if becomes_asynchronous else "sync"
         )
+        if not self.fifth_release:
+            self._convert_times()
         previous = self.timing
         self.timing = self._event_timing if becomes_asynchronous else self._round_timing
         self.connect_ports()
@@ -456,6 +461,17 @@ class SteppingEmulator(Simulation):
         if becomes_asynchronous:
             # Inboxes are now ordered by arrival, but a message that the user picked stays the next.
             self._picker.put_first_in_inbox()
+
+    def _convert_times(self) -> None:
+        """Let the latency, the scenario and the devices' clocks keep their meaning in a swap."""
+        from emulators.scenarios.latency import latency_in_seconds
+
+        if self._chosen_latency is not None:
+            self.ensure_fault_injector().prepare_for_swap(latency_in_seconds(*self._chosen_latency))
+        elif self.fault_injector is not None:
+            self.fault_injector.prepare_for_swap(default_latency=None)
+        # Round 1 starts at the time 0.
+        self._uncounted_rounds = self.scheduler.now / ROUND + 1 - self.number_of_rounds
 
     # -- a schedule takes over
 
@@ -590,10 +606,15 @@ class SteppingEmulator(Simulation):
     def now(self) -> float:
         """Return the round or the virtual time, as the running device sees it.
 
-        An early timeout can put a device some rounds ahead of the others.
+        An early timeout can put a device some rounds ahead of the others. For a device that counts
+        in seconds, the time in async counts as rounds too, so that a swap sets no clock back.
         """
         port = self.scheduler.current_owner() if self.in_rounds else None
-        rounds_ahead: int = 0 if port is None else port.ticks_ahead // ROUND
+        if port is None:
+            return super().now()
+        rounds_ahead: float = port.ticks_ahead // ROUND
+        if port.medium._in_seconds:
+            rounds_ahead += self._uncounted_rounds
         return super().now() + rounds_ahead
 
     def note(self, index: int, kind: str, subject: Any) -> None:

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from copy import copy
+from dataclasses import replace
 from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any, Protocol
@@ -26,10 +27,16 @@ from emulators.events.envelopes import (
     RawEnvelope,
     as_envelope,
 )
-from emulators.kernel.scheduler import Scheduler
+from emulators.kernel.scheduler import Scheduler, Task
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.byzantine_table import Byzantine
-from emulators.scenarios.config_table import DeviceChoice, TimeSpec, is_in_rounds, to_ticks
+from emulators.scenarios.config_table import (
+    DeviceChoice,
+    TimeSpec,
+    is_in_rounds,
+    to_ticks,
+    with_unit,
+)
 from emulators.scenarios.faults import Corruption, Crash, Partition, Pause
 from emulators.scenarios.latency import Latency, LatencySampler
 from emulators.scenarios.network import Network, without_timing
@@ -95,7 +102,9 @@ class ChannelBehavior:
         self.sample_round_latency: LatencySampler | None = None
         latency: Latency | None = usual["latency"]
         if latency:
-            # Both are needed, because the user can switch a run to rounds and back.
+            if fault_injector.initial_unit:
+                latency = latency.with_unit(fault_injector.initial_unit)
+            # In a recording of an earlier release, a channel outlasts a swap, and so needs both.
             choices = fault_injector.choices
             self.sample_latency = latency.make_sampler(choices, in_rounds=False)
             self.sample_round_latency = latency.make_sampler(choices, in_rounds=True)
@@ -264,6 +273,7 @@ class FaultInjector:
         """The scenario's entry for each Byzantine device, by the index that this run has drawn."""
         self.class_overrides = simulation.lifecycle.class_overrides
         self._active_pauses: list[tuple[int, Pause]] = []
+        self._sleeping_tasks: set[Task] = set()  # those that sleep until their pause is over
         self._down_until: dict[int, int] = {}  # the crashed devices that lose their messages
         simulation.lifecycle.before_restart = self.reconnect
 
@@ -272,6 +282,9 @@ class FaultInjector:
         """A heap of (round, serial number, action). The serial number breaks ties."""
         self._last_planned_time = -1  # before the start of the run, as long as nothing is planned
         self._have_timed_faults_ended = False
+        self.initial_unit = ""
+        """After a swap, the unit that the run began with, ``r`` or ``s``, and otherwise empty."""
+        self._time_of_round_zero = 0  # after a swap, the scenario's rounds are counted from here
 
         # All of the following can draw random numbers, so recordings depend on their order.
         self.graph: TopologyGraph | None = None
@@ -427,14 +440,20 @@ class FaultInjector:
 
         If `when` is a time that has already come, call the action at once.
         """
-        simulation = self.simulation
-        time = to_ticks(when, simulation.in_rounds)
-        if self._is_counted_in_rounds(when):
+        time = self._time_of(when)
+        if self._is_counted_in_rounds(when) and not self.initial_unit:
             self._schedule_in_round(round(time / ROUND), action)
-        elif time <= simulation.scheduler.now:
+        elif time <= self.simulation.scheduler.now:
             action()
         else:
             self.schedule_at(time, action)
+
+    def _time_of(self, when: TimeSpec) -> int:
+        """Convert a round or a time of the scenario to ticks since the start of the run."""
+        in_rounds = self.simulation.in_rounds
+        when = with_unit(when, self.initial_unit)
+        origin = self._time_of_round_zero if is_in_rounds(when, in_rounds) else 0
+        return origin + to_ticks(when, in_rounds)
 
     def _schedule_after(self, delay: TimeSpec, action: FaultCallback) -> int:
         """Schedule an action after a delay, and return the time in ticks at which it is expected.
@@ -442,6 +461,7 @@ class FaultInjector:
         The time is only an estimate if the delay counts rounds.
         """
         simulation = self.simulation
+        delay = with_unit(delay, self.initial_unit)
         delay_in_ticks = to_ticks(delay, simulation.in_rounds)
         time = simulation.scheduler.now + delay_in_ticks
         if self._is_counted_in_rounds(delay):
@@ -520,6 +540,41 @@ class FaultInjector:
             delay = (due_round - simulation.number_of_rounds) * ROUND
             self.schedule_at(simulation.scheduler.now + delay, action)
         self._round_actions.clear()
+
+    def prepare_for_swap(self, default_latency: Latency | None) -> None:
+        """Keep the scenario's meaning when the run is about to switch between sync and async.
+
+        A time without a unit keeps the unit that the run began with. From the first swap on, faults
+        follow the clock, because the count of rounds stands still in async. `default_latency` is
+        for the channels that the scenario gives no latency.
+        """
+        simulation = self.simulation
+        scheduler = simulation.scheduler
+        if not self.initial_unit:
+            self.initial_unit = "r" if simulation.in_rounds else "s"
+            if simulation.in_rounds:
+                self._time_of_round_zero = scheduler.now - simulation.number_of_rounds * ROUND
+            self.network = replace(self.network, latency=self.network.latency or default_latency)
+
+        # The next timing model delivers all messages in transit at once, so no channel has to wait
+        # for its latest one, and a message that a partition holds must not be overtaken.
+        self._behaviors.clear()
+        self._channels.clear()
+        for port in simulation.ports.values():
+            port.last_arrival_from.clear()
+        self._held_by_partitions = [
+            (with_arrival_time(envelope, scheduler.now), port)
+            for envelope, port in self._held_by_partitions
+        ]
+
+        for index in list(self.paused_until):
+            self._update_pause_and_slowdown(index)
+        # A task that went on sleeping through its pause would hold up the round for all others.
+        timers = scheduler.timers
+        scheduler.ready.extend(item for _, _, item in timers if item in self._sleeping_tasks)
+        timers[:] = [timer for timer in timers if timer[-1] not in self._sleeping_tasks]
+        heapify(timers)
+        self._sleeping_tasks.clear()
 
     # -- partitions
 
@@ -676,7 +731,12 @@ class FaultInjector:
         if not simulation.in_rounds:
             # A loop, because another pause may begin during this one.
             while self.paused_until.get(port.index, 0) > scheduler.now:
+                self._sleeping_tasks.add(task)
                 scheduler.pause(self.paused_until[port.index] - scheduler.now)
+                if task not in self._sleeping_tasks:  # a swap has woken it
+                    self.wait_out_pause(port)
+                    return
+                self._sleeping_tasks.remove(task)
 
     def _is_paused_round_by_round(self, index: int) -> bool:
         """Return whether a device is paused, and has to check in each round whether it still is.
@@ -747,7 +807,7 @@ class FaultInjector:
             if device != index:
                 continue
             if pause.factor is None:  # the device stands still altogether
-                end_times.append(to_ticks(pause.end or 0, self.simulation.in_rounds))
+                end_times.append(self._time_of(pause.end or 0))
             else:
                 factors.append(pause.factor)
         self.paused_until.pop(index, None)

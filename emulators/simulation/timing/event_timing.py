@@ -127,6 +127,9 @@ class EventTiming(Timing):
         if limits.time is None and limits.rounds is not None:
             # A limit on rounds would never be reached now, so it becomes a limit on time.
             time_limit = limits.rounds * ROUND
+            if not simulation.fifth_release:  # long rounds may have used up that time already
+                rounds_left = limits.rounds - simulation.number_of_rounds
+                time_limit = max(time_limit, now + rounds_left * ROUND)
             simulation.limits = limits._replace(time=seconds(time_limit))
             self.scheduler.deadline = max(time_limit, now)
 
