@@ -44,7 +44,7 @@ from emulators.options.values import output_path
 _HELP_BY_REPORT_FORMAT = {
     "junit": "write the results as JUnit XML, for a build server",
     "gradescope": "write the results as the results.json that Gradescope expects",
-    "classroom": "write the results for a GitHub Classroom autograder",
+    "classroom": "write the results for the autograding reporter of GitHub Actions",
     "classroom50": "write the results as the result.json of a Classroom 50 autograder",
     "html": "write an HTML report that can replay each failing run",
 }

@@ -4,9 +4,11 @@
   Jenkins, GitLab and Azure document.
 - Gradescope describes its format under "Output format" in its autograder specifications. A bonus
   case has a maximum of 0 there, so that its points come on top.
-- GitHub Classroom takes version 1 of an autograder's result. Its reporter
-  (education/autograding-grading-reporter) reads it in base64 from the output ``result`` of a
-  grading step. Bonus points come on top of ``max_score``.
+- GitHub Classroom is discontinued, but its reporter, the GitHub Action
+  classroom-resources/autograding-grading-reporter, needs no such service. It reads version 1 of an
+  autograder's result in base64 from an environment variable. Bonus points come on top of
+  ``max_score``. Of a failed test, it prints only ``name`` and ``test_code``. Its annotation adds up
+  the scores, but the totals in its log are ``max_score`` times the share of tests that pass.
 - Classroom 50 reads ``result.json`` in the schema ``classroom50/result/v1``, and its runner passes
   the names of student and assignment in environment variables. Scores must be whole numbers that do
   not exceed their maximum. So all are multiplied if a case has a fraction of a point, and the
@@ -196,6 +198,11 @@ def format_classroom(report: Report) -> str:
 def build_classroom_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of GitHub Classroom."""
     tests = [_build_classroom_test(verdict) for verdict in _mask_hidden_cases(report)]
+    if tests:  # The reporter prints its own totals right after this text.
+        tests[-1]["test_code"] += (
+            f"\n\nYour result: {format_total(report)}. "
+            "The totals below may differ, because they count every case the same."
+        )
     test_statuses = {test["status"] for test in tests}
     if "error" in test_statuses:
         status = "error"
@@ -213,12 +220,16 @@ def _build_classroom_test(verdict: Verdict) -> dict[str, Any]:
         status = "error"
     else:
         status = "fail"
+    message = format_verdict(verdict)
+    shown_text = verdict.case.name
+    if status == "fail":
+        shown_text += f"\n{verdict.outcome.label} ({format_case_points(verdict)})\n{message}"
     return {
         "name": _format_test_name(verdict),
         "status": status,
         "score": verdict.points,
-        "message": format_verdict(verdict),
-        "test_code": verdict.case.name,
+        "message": message,
+        "test_code": shown_text.rstrip(),
         "filename": "",
         "line_no": 0,
         "execution_time": f"{verdict.seconds:.3f}s",

@@ -132,6 +132,13 @@ def test_classroom_has_the_fields_of_version_1(passed, failed):
     assert [told["status"], *(test["status"] for test in told["tests"])] == ["fail"] * 3
 
 
+def test_classroom_has_the_reason_and_the_total_in_the_field_that_its_reporter_prints(failed):
+    first, last = values(failed, "classroom")["tests"]
+    assert first["message"]
+    assert first["test_code"].endswith(first["message"])
+    assert "Your result: 0 of 2 points" in last["test_code"]
+
+
 def test_classroom50_has_all_fields_and_no_other(passed, monkeypatch):
     names = ("CLASSROOM", "ASSIGNMENT", "OWNER", "SUBMISSION_TAG", "COMMIT_URL", "RELEASE_URL")
     for name in names:
