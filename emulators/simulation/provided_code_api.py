@@ -8,6 +8,8 @@ def draw(device: Device, count: int) -> int:
     """Make a random choice for a device: return an integer from 0 to `count` - 1. A search tries
     every value.
     """
+    if count < 1:  # No schedule or recording could say what was chosen.
+        raise ValueError(f"cannot draw one of {count} values")
     return device._medium._emulator.draw(count)
 
 

@@ -313,7 +313,7 @@ class Node(Device):
         A test may ask for edge cases, for which `mix` replaces the random choices.
         """
         self._transfers_left -= 1
-        if self.balance > 0:
+        if self.balance > 0 and self.others:  # A lost command may have left it without neighbors.
             receiver = self.others[draw(self, len(self.others))]
             receiver = mix.node(receiver, self.others)
             amount = 1 + draw(self, min(self.balance, _MAX_AMOUNT))

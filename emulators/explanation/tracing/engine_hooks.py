@@ -49,7 +49,7 @@ def _make_reporting_subclass(base: type[Port], listener: DeliveryListener) -> ty
 def intercept_starts(run: Simulation, listener: Callable[[object], None]) -> None:
     """Make a run call `listener` with each timer that is set, and each task that is started."""
     original_set_timer = run.set_timer
-    original_spawn = run.scheduler.spawn
+    scheduler = run.scheduler
 
     def set_timer(index: int, delay: float, callback: Any) -> None:
         timer = getattr(callback, "__self__", None)
@@ -57,12 +57,13 @@ def intercept_starts(run: Simulation, listener: Callable[[object], None]) -> Non
         original_set_timer(index, delay, callback)
 
     def spawn(*arguments: Any, **keywords: Any) -> Task:
-        task = original_spawn(*arguments, **keywords)
+        # The method is looked up each time, because a takeover changes the scheduler's class.
+        task = type(scheduler).spawn(scheduler, *arguments, **keywords)
         listener(task)
         return task
 
     run.set_timer = set_timer  # type: ignore[method-assign]
-    run.scheduler.spawn = spawn  # type: ignore[method-assign]
+    scheduler.spawn = spawn  # type: ignore[method-assign]
 
 
 def find_firing_timer() -> Timer | None:
