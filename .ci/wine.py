@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 """Runs Python for Windows under Wine on x86-64 Linux. It needs `wine` and `micromamba`.
 
-    python3 .ci/wine.py install [--tests]   gets Python and wheels; with --tests those of the tests
-    python3 .ci/wine.py python ARGUMENTS    runs it in the current folder
+    python3 .ci/wine.py install
+    python3 .ci/wine.py python ARGUMENTS
+
+The first command gets Python and wheels, with --tests also those of the tests. The second runs that
+Python in the current folder.
 
 Everything is stored in the user's cache folder. Work in a copy of the project, because its `.venv`
 will be set up for Windows.

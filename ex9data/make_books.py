@@ -9,8 +9,8 @@ What keeps the bytes the same everywhere:
 - the archive has fixed dates and rights, and is packed with bzip2: its output does not depend
   on the version, while the output of zip's usual method does (zlib and zlib-ng differ).
 
-    python3 make_books.py                   writes books.zip beside this file
-    python3 make_books.py --folder FOLDER   writes the books there, as plain text files
+`python3 make_books.py` writes books.zip beside this file. With `--folder FOLDER`, it writes the
+books there, as plain text files.
 """
 
 import argparse

@@ -2,8 +2,8 @@
 
 Used by the exercise file and by the runner; not here: how the books are made (make_books.py).
 
-    python3 unpack.py            unpacks into the folder `books` beside this file
-    python3 unpack.py FOLDER     unpacks into another folder
+`python3 unpack.py` unpacks into the folder `books` beside this file, and `python3 unpack.py FOLDER`
+into another folder.
 """
 
 import contextlib

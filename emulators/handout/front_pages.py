@@ -19,9 +19,9 @@ This course uses Exercise Runner. You write what one device does, and the framew
 of it on a simulated network. You need only Python 3.10 or newer. On Windows, type `python` instead
 of `python3`.
 
-```
+| To | Type |
+| --- | --- |
 {commands}
-```
 
 1. Learn the basics in [a short tutorial](docs/tutorials/first-program.md).
 2. Work through [the lectures]({index}). Your files are in the folder `exercises`.
@@ -75,13 +75,12 @@ def list_algorithms_and_parts(course: Course, number: int) -> tuple[list[str], l
 
 
 def _format_readme(course: Course, numbers: Sequence[int]) -> str:
-    examples = dict(_list_example_commands(course, numbers))
-    width = max(len(command) for command in examples)
-    lines = [f"{command:{width}}  # {purpose}" for command, purpose in examples.items()]
+    examples = _list_example_commands(course, numbers)
+    rows = [f"| {purpose} | `{command}` |" for command, purpose in examples]
     return _README.format(
         title=course.title or DEFAULT_TITLE,
         index=LECTURE_INDEX,
-        commands="\n".join(lines),
+        commands="\n".join(rows),
         manual=manual.CONTENTS_PAGE,
     )
 
@@ -103,7 +102,7 @@ def _list_example_commands(course: Course, numbers: Sequence[int]) -> Iterator[t
     for number in numbers:
         if course.suite_path(number).is_file():
             yield f"{program} grade --lecture {number}", "check your work"
-            yield f"pytest --lecture {number}", "the same with pytest: see the manual"
+            yield f"pytest --lecture {number}", "do the same with pytest (see the manual)"
             break
     yield "python3 exercise_runner_overlay.py", "open the tasks in a window"
 

@@ -64,9 +64,9 @@ def test_each_command_has_its_figure_and_each_figure_its_command():
 
 
 @pytest.mark.parametrize("number", sorted(TEXTS))
-def test_a_sweep_names_its_button_and_stands_in_a_plain_block(number):
+def test_a_sweep_stands_in_a_plain_block(number):
     lines = [line for line in TEXTS[number].splitlines() if "exercise_runner.py sweep" in line]
-    assert all(re.fullmatch(r"python3 .*  # [A-Z].*", line) for line in lines)
+    assert all(line.startswith("python3 ") for line in lines)
 
 
 @pytest.mark.parametrize("sweep", SWEEPS, ids=lambda sweep: f"{sweep.lecture}-{sweep.plot}")

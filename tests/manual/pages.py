@@ -6,6 +6,7 @@ The first word after a block's fence says what it is, and further words say how 
 | --- | --- |
 | `console` | each line after `$` is a command, which must end with status 0, or that of `exit=1` |
 | `console needs=…` | needs something that a test has to provide, such as a download |
+| `sh`, `bash` | each line is a command; `bash` may use syntax that other shells lack |
 | `text` | output of the block above: these lines in this order, where `…` stands for anything |
 | `text input` | what is typed into the command above |
 | `python` | a script; with `signature`, a declaration in the generated reference |
@@ -53,7 +54,7 @@ class Block(NamedTuple):
         lines = self.text.splitlines()
         if self.language == "console":
             lines = [line[2:] for line in lines if line.startswith("$ ")]
-        return [words for line in lines if (words := shlex.split(line, comments=True))]
+        return [words for line in lines if (words := shlex.split(line))]
 
 
 def text_of(page):

@@ -32,7 +32,7 @@ class Reader:
                 self._save(block)
             elif block.options.get("needs", provided) != provided:
                 continue
-            elif block.language in ("console", "sh"):
+            elif block.language in ("console", "sh", "bash"):
                 typed = following.text if following and "input" in following.options else ""
                 outputs = [self.type(words, block.status, typed) for words in block.commands()]
                 self.printed = "".join(outputs)

@@ -7,6 +7,7 @@ solution; the sweeps among them are run by tests/exercises/test_experiments.py.
 
 import io
 import re
+import shlex
 import shutil
 from functools import cache
 
@@ -110,7 +111,7 @@ def test_a_text_names_classes_that_are_graded(page, scratch):
 
 def other_commands(page):
     lines = [line for block in blocks_of(page, "") for line in block.text.splitlines()]
-    typed = [line.partition("#")[0].split() for line in lines if line.startswith("python3 ")]
+    typed = [shlex.split(line) for line in lines if line.startswith("python3 ")]
     return [tuple(words[2:]) for words in typed if "sweep" not in words]
 
 

@@ -73,7 +73,7 @@ def find_sweeps() -> list[Sweep]:
 
 def _split_off_plot(command: str) -> tuple[tuple[str, ...], str]:
     """Return a command's arguments without ``--plot FILE``, and that file or an empty string."""
-    arguments = shlex.split(command, comments=True)
+    arguments = shlex.split(command)
     plot = ""
     if "--plot" in arguments:
         position = arguments.index("--plot")

@@ -1,6 +1,6 @@
 """Draws the clock exercise of lecture 5 and its solution from a real run, as two SVG files.
 
-    python3 docs/lectures/pictures/make_clock_exercise.py [--seed S] [--folder FOLDER]
+    python3 docs/lectures/pictures/make_clock_exercise.py
 
 Three devices send messages, receive them, and have internal events at random. Each event of the run
 becomes a point, and the clocks are computed from the points alone.

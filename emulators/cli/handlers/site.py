@@ -12,7 +12,7 @@ from typing import Any
 
 from emulators.base.files import temporary_folder
 from emulators.base.usage_error import UsageError, warn
-from emulators.bootstrap.file_locations import PROGRAM_NAME
+from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.status_line import hide_status_line
 from emulators.cli.options.chosen_lectures import (
@@ -40,7 +40,7 @@ def main(arguments: list[str]) -> int:
     """Build the site, and with ``--open`` serve it until Ctrl-C. Return the exit status."""
     options = _build_parser().read(arguments)
     if options.folder is None and not options.open:
-        raise UsageError(f"site needs a folder, as in: {PROGRAM_NAME} site my-course; or --open")
+        raise UsageError(f"site needs a folder or --open, as in: {command('site', 'my-course')}")
     numbers = select_lectures(options.lectures)
     with temporary_folder() as scratch_folder:
         folder: Path = options.folder or scratch_folder / "site"

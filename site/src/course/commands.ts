@@ -141,8 +141,10 @@ function getDefaultButton(
       return { kind: "run", label: COMMANDS.explore };
     case "stress":
       return { kind: "run", label: COMMANDS.stress };
-    case "sweep":
-      return { kind: "run", label: `Sweep ${getOptionValue(options, "--algorithm")}`.trim() };
+    case "sweep": {
+      const algorithms = getOptionValue(options, "--algorithm").split(",");
+      return { kind: "run", label: `Sweep ${formatList(algorithms)}`.trim() };
+    }
     case "watch":
       return { kind: "watch", label: COMMANDS.watch };
     case "grade":

@@ -1,6 +1,7 @@
 """The command `handout`: what goes out, that it works there, and what becomes of the folder."""
 
 import json
+import re
 import shutil
 
 import pytest
@@ -49,9 +50,10 @@ def test_nothing_goes_out_that_nobody_has_named(course, out):
 @slow
 def test_an_outside_course_runs_and_grades_in_its_handout(out):
     hand_out(out, "--course", OWN_COURSE)
-    for line in (out / "README.md").read_text("utf-8").splitlines():
-        if line.startswith(f"python3 {RUNNER}"):
-            typed_in(out, *line.partition("#")[0].split()[1:])
+    commands = re.findall(rf"`python3 ({RUNNER} .*)`", (out / "README.md").read_text("utf-8"))
+    assert commands
+    for line in commands:
+        typed_in(out, *line.split())
     assert "Rings and numbers" in typed_in(out, RUNNER)
     shutil.copy(OWN_COURSE / "tests/solutions/exercise43.py", out / "exercises")
     assert "1 of 1 points" in typed_in(out, RUNNER, "grade", "--lecture", 43)
