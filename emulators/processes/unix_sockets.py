@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import hmac
+import math
 import os
 import selectors
 import socket
@@ -31,6 +32,9 @@ _MAX_WAKEUP_BYTES = 4096
 """How many pending wakeups, of one byte each, are discarded at once."""
 
 _BACKLOG = 1024
+_SENDERS_PER_LISTENER = 64
+"""A busy device accepts no connections, and macOS refuses more than 128 that wait on one socket.
+That refusal looks like a crash, so a device in a large run listens on several sockets."""
 _CONNECT_TIMEOUT = 1.0
 """The seconds that it may take to connect to a device on the same machine."""
 _POLL_INTERVAL = 0.5
@@ -40,6 +44,8 @@ _POLL_INTERVAL = 0.5
 _TCP = "tcp "  # a port on the loopback interface
 _ABSTRACT = "abstract "  # a Unix socket without a file, which only Linux has
 _FILE = "file "  # a Unix socket that is a file
+_SEPARATOR = "\n"
+"""Stands between the addresses of the sockets on which one device listens."""
 
 
 class _Hello(msgspec.Struct, array_like=True):
@@ -103,7 +109,9 @@ class SocketTransport:
     files.
     """
 
-    def __init__(self, index: int, secret: bytes, folder: Path | None) -> None:
+    def __init__(
+        self, index: int, secret: bytes, folder: Path | None, number_of_devices: int = 1
+    ) -> None:
         self.dropped: Counter[str] = Counter()
         self._index = index
         self._secret = secret
@@ -112,9 +120,14 @@ class SocketTransport:
         self._addresses: dict[int, str] = {}
         self._outgoing: dict[int, _OutgoingChannel] = {}
         self._arrived: list[tuple[int, bytes]] = []
-        self._listener, self.address = _open_listener(index, folder)
-        self._listener.setblocking(False)
-        self._selector.register(self._listener, selectors.EVENT_READ, self._accept_connection)
+        own_addresses = []
+        for number in range(math.ceil(number_of_devices / _SENDERS_PER_LISTENER)):
+            listener, address = _open_listener(f"{index}-{number}", folder)
+            listener.setblocking(False)
+            on_connection = partial(self._accept_connection, listener)
+            self._selector.register(listener, selectors.EVENT_READ, on_connection)
+            own_addresses.append(address)
+        self.address = _SEPARATOR.join(own_addresses)
         self._wakeup_sender, self._wakeup_receiver = socket.socketpair()
         self._wakeup_sender.setblocking(False)
         self._wakeup_receiver.setblocking(False)
@@ -208,9 +221,10 @@ class SocketTransport:
 
     def _open_outgoing(self, destination: int) -> _OutgoingChannel | None:
         """Connect to a device and identify ourselves. Return None if it cannot be reached."""
-        address = self._addresses.get(destination)
-        if address is None:
+        if destination not in self._addresses:
             return None
+        listeners = self._addresses[destination].split(_SEPARATOR)
+        address = listeners[self._index % len(listeners)]
         connection = None
         try:
             connection = _open_connection(address)
@@ -267,10 +281,10 @@ class SocketTransport:
         with contextlib.suppress(BlockingIOError):
             self._wakeup_receiver.recv(_MAX_WAKEUP_BYTES)
 
-    def _accept_connection(self) -> None:
+    def _accept_connection(self, listener: socket.socket) -> None:
         """Accept a new connection, and start to read from it."""
         try:
-            connection, _ = self._listener.accept()
+            connection, _ = listener.accept()
         except OSError:
             return  # the peer has gone away already
         connection.setblocking(False)
@@ -338,25 +352,26 @@ class SocketTransport:
             self.wait(seconds_left)
 
     def close(self) -> None:
-        """Close all connections, and remove the file of the Unix socket."""
+        """Close all connections, and remove the files of the Unix sockets."""
         for destination in list(self._outgoing):
             self._close_outgoing(destination)
         for key in list(self._selector.get_map().values()):
             key.fileobj.close()  # type: ignore[union-attr]
         self._wakeup_sender.close()
         self._selector.close()
-        if self.address.startswith(_FILE):
-            with contextlib.suppress(OSError):
-                os.unlink(self.address.removeprefix(_FILE))
+        for address in self.address.split(_SEPARATOR):
+            if address.startswith(_FILE):
+                with contextlib.suppress(OSError):
+                    os.unlink(address.removeprefix(_FILE))
 
 
 def _open_listener(
-    index: int, folder: Path | None, platform: str = sys.platform
+    name: str, folder: Path | None, platform: str = sys.platform
 ) -> tuple[socket.socket, str]:
-    """Open the socket on which a device accepts connections, and return it with its address.
+    """Open a socket on which a device accepts connections, and return it with its address.
 
-    With a folder, it is a Unix socket in that folder. Without one, it is an abstract Unix socket on
-    Linux, and a loopback TCP socket elsewhere.
+    With a folder, it is the Unix socket `name` in that folder. Without one, it is an abstract Unix
+    socket on Linux, and a loopback TCP socket elsewhere.
     """
     if folder is None and platform != "linux":
         listener = socket.create_server(("127.0.0.1", 0), backlog=_BACKLOG)
@@ -367,7 +382,7 @@ def _open_listener(
         listener.bind("")  # the system chooses the name
         address = _ABSTRACT + bytes(listener.getsockname()).hex()
     else:
-        path = str(folder / str(index))
+        path = str(folder / name)
         with contextlib.suppress(OSError):
             os.unlink(path)  # left behind if the device has crashed before
         listener.bind(path)

@@ -129,7 +129,7 @@ class DeviceProcess:
             from emulators.processes.unix_sockets import SocketTransport
 
             folder = None if job.socket_folder is None else Path(job.socket_folder)
-            return SocketTransport(job.index, job.secret, folder)
+            return SocketTransport(job.index, job.secret, folder, job.devices)
 
         # Imported here, because pyzmq is optional.
         from emulators.processes.zeromq import CurveKeys, ZeroMQTransport

@@ -4,7 +4,7 @@ import shutil
 import socket
 import sys
 import threading
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 
 import msgspec
 import pytest
@@ -13,7 +13,7 @@ import zmq
 from emulators.base.errors import UsageError
 from emulators.processes import unix_sockets as sockets
 from emulators.processes import zeromq
-from emulators.processes.child_process import make_socket_folder
+from emulators.processes.child_process import make_socket_folder, raise_open_file_limit
 from emulators.processes.unix_sockets import SocketTransport
 from emulators.processes.zeromq import CurveKeys, ZeroMQTransport, is_loopback
 
@@ -240,3 +240,19 @@ def test_what_is_no_frame_is_dropped_and_counted(made, parts):
         push.send(b"\0\0\0\1honest")
         assert taken(end, 1) == [(1, b"honest")]
     assert sum(end.dropped.values()) == 1
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no sockets that are files")
+def test_a_busy_device_loses_no_first_message_where_few_connections_can_wait(
+    folder, made, monkeypatch
+):
+    listen = socket.socket.listen
+    monkeypatch.setattr(socket.socket, "listen", lambda self, _: listen(self, 128))  # as on macOS
+    raise_open_file_limit()
+    devices = 150
+    busy = made(SocketTransport(0, SECRET, folder, devices))
+    for index in range(1, devices):
+        with closing(SocketTransport(index, SECRET, folder)) as sender:
+            sender.connect({0: busy.address})
+            assert sender.send(0, b"first")
+    assert len(taken(busy, devices - 1)) == devices - 1
