@@ -16,7 +16,7 @@ SHARES = 10
 RECENT_COMMITS = 30
 SECONDS_FOR_CHANGES = 600
 """Without this limit, a change to every package would make the usual check as long as `all`."""
-ALWAYS = re.compile(r"tests/contract/|test_house\.py|release|original")
+ALWAYS = re.compile(r"tests/contract/|test_house\.py|test_combinations\.py|release|original")
 
 
 def pytest_addoption(parser):

@@ -1,0 +1,28 @@
+"""Random combinations of features keep the laws of laws.py."""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from tests.framework.combinations.cases import KINDS
+from tests.framework.command_line import ROOT
+
+BATCH_SIZE = len(KINDS)
+BATCH_COUNT = 13 if os.environ.get("ALL_COMBINATIONS") else 1
+"""`bash .ci/run all` sets the variable."""
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(1800)  # Each command has a limit of its own.
+@pytest.mark.skipif(sys.platform != "linux", reason="forks for each command, which needs Linux")
+@pytest.mark.parametrize("first_seed", range(0, BATCH_COUNT * BATCH_SIZE, BATCH_SIZE))
+def test_the_laws_hold(first_seed):
+    arguments = ["-m", "tests.framework.combinations", str(first_seed), str(BATCH_SIZE)]
+    batch = subprocess.run([sys.executable, *arguments], cwd=ROOT, capture_output=True, text=True)
+    assert batch.returncode == 0, batch.stdout + batch.stderr
+
+    if first_seed == 0:  # It would not be "most cases" if all of one kind were refused.
+        (steps,) = (line for line in batch.stdout.splitlines() if line.startswith("Steps:"))
+        assert {*KINDS, "export"} <= set(steps.split()), batch.stdout
