@@ -13,6 +13,11 @@ KEEP_HASHES_VARIABLE = "TEACHING_FRAMEWORK_HASHES"
 """If this environment variable is set, the hashes stay as they are."""
 
 
+def has_unwanted_random_hashes() -> bool:
+    """Return whether this process has random hashes, and the user has not asked to keep them."""
+    return bool(sys.flags.hash_randomization) and not os.environ.get(KEEP_HASHES_VARIABLE)
+
+
 def fix_hashes() -> None:
     """Restart the script with fixed string hashes, unless they are already fixed.
 
@@ -20,7 +25,7 @@ def fix_hashes() -> None:
     always gives the same run. Call it right after `ensure`. It does nothing in a notebook, at the
     interactive prompt, or under a debugger.
     """
-    if not sys.flags.hash_randomization or os.environ.get(KEEP_HASHES_VARIABLE):
+    if not has_unwanted_random_hashes():
         return
     is_interactive = hasattr(sys, "ps1") or "ipykernel" in sys.modules
     is_debugged = sys.gettrace() is not None or "pdb" in sys.modules

@@ -86,6 +86,7 @@ class _Options(msgspec.Struct):
     lives: list[_Incarnation] | msgspec.UnsetType = msgspec.UNSET
     end: _Count | msgspec.UnsetType = msgspec.UNSET
     follow: bool = False
+    random_hashes: bool = False
     first_release: bool = False
     second_release: bool = False
     third_release: bool = False

@@ -12,6 +12,7 @@ import os
 import shutil
 import zlib
 from collections.abc import Iterable, Sequence
+from contextlib import closing
 from pathlib import Path
 
 import msgspec
@@ -20,12 +21,14 @@ from msgspec.structs import replace
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import MAX_LINE_BYTES
 from emulators.base.usage_error import UsageError, warn
+from emulators.events.recording_reader import Recorded
 from emulators.export.repeated_run import create_recorder, replay_with_recorder, run_with_recorder
 from emulators.export.run_data import MAX_DETAILED_STEPS, describe_run_setup
 from emulators.export.stored_story import DAMAGE_ERRORS, pack_story, unpack_story
 from emulators.runs.config import RunConfig
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.prepared_run import Result, open_recording_for_writing, prepared
+from emulators.runs.replay import describe_other_hashes
 from emulators.runs.stepping.bookmark_file import (
     BookmarkedRecording,
     add_bookmarks_to_header,
@@ -194,10 +197,11 @@ def _replay_story(
     with replay as (recorder, result):
         story = recorder.build_story(result, about=_describe_setup(result))
     if result.departure:
-        raise UsageError(
-            f"the program does not reproduce the run in {path}: name the recorded one with "
-            "--exercises DIR or --file FILE"
-        )
+        problem = f"the program does not reproduce the run in {path}"
+        with closing(Recorded(path)) as recorded:
+            if other_hashes := describe_other_hashes(recorded):
+                problem += f" (if it is the same program, {other_hashes})"
+        raise UsageError(f"{problem}: name the recorded one with --exercises DIR or --file FILE")
 
     is_cut_short = result.config.steps is not None
     if is_cut_short:

@@ -9,6 +9,7 @@ decisions that came before the event.
 from __future__ import annotations
 
 import re
+import sys
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
@@ -38,6 +39,20 @@ class ReplayDivergence(ReplayDiverged):
     """Raised if a replayed program behaves differently from its recording. The text says where."""
 
 
+def describe_other_hashes(recorded: Recorded) -> str | None:
+    """Return why the same program may diverge, if strings had other hashes in the recorded run."""
+    if recorded.header.options.get("random_hashes"):
+        process = "the process that recorded the run"
+    elif sys.flags.hash_randomization:
+        process = "this process"
+    else:
+        return None
+    return (
+        f"sets of strings have a different order in {process}, which lacks PYTHONHASHSEED=0: "
+        "loop over sorted(…) of such a set, or call fix_hashes() at the top of a script"
+    )
+
+
 class Replay(Observer):
     """Feeds the recorded decisions to a run, and compares each of its events with the recording.
 
@@ -59,6 +74,7 @@ class Replay(Observer):
         self._finish_line: RecordingLine | None = None
         self._divergence: ReplayDivergence | None = None
         self._is_over = False
+        self._other_hashes = describe_other_hashes(recorded)
 
     def decision_source(self) -> DecisionSource:
         """Return a source of the recorded decisions, which stops the replay if one does not fit."""
@@ -144,11 +160,14 @@ class Replay(Observer):
         raise self._divergence
 
     def _format_divergence(self, recorded: str, now: str) -> str:
-        return (
+        text = (
             f"your program does something else from event {self.matched_events + 1} on\n"
             f"  recorded: {recorded}\n"
             f"  now:      {now}"
         )
+        if self._other_hashes:
+            text += f"\n  if you have not changed it: {self._other_hashes}"
+        return text
 
     def finish_comparison(self) -> str:
         """Return where the finished run differs from its recording, or an empty string."""

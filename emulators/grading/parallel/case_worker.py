@@ -20,6 +20,7 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from emulators.base.source_locations import is_engine_file, is_library_file
+from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, is_installed
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
@@ -75,15 +76,17 @@ class CaseWorkerInitializer:
         """Pickle this for a new interpreter, which has to load the suite before the grader."""
         grader = copy.copy(self._grader)
         grader.known_verdicts = {}  # Another thread is adding to the original.
-        arguments = (sys.path, grader.submission.lecture, pickle_without_cases(grader))
+        lecture = grader.submission.lecture
+        arguments = (sys.path, SCRIPT_BY_TEMP_FILE, lecture, pickle_without_cases(grader))
         return _rebuild_initializer, arguments
 
 
 def _rebuild_initializer(
-    import_path: list[str], lecture: int, pickled_grader: bytes
+    import_path: list[str], scripts: dict[str, str], lecture: int, pickled_grader: bytes
 ) -> CaseWorkerInitializer:
     """Unpickle a `CaseWorkerInitializer` in a new interpreter."""
     sys.path[:] = import_path
+    SCRIPT_BY_TEMP_FILE.update(scripts)
     with capture_output():  # The main process has already shown what loading the suite prints.
         cases = load_cases(lecture)
     return CaseWorkerInitializer(unpickle_with_cases(pickled_grader, cases))

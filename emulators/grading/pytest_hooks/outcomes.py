@@ -17,6 +17,12 @@ from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
+from emulators.grading.parallel.case_worker import CaseWorkerInitializer
+from emulators.grading.parallel.parallel_grader import (
+    FixedHashPool,
+    ParallelGrader,
+    needs_workers_for_hashes,
+)
 from emulators.grading.pytest_hooks.collection import get_case, get_lecture_number, using_course_of
 from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
 from emulators.grading.reports.causes import compute_mistake_key
@@ -45,6 +51,7 @@ class CaseGrade(TypedDict):
 GRADE_ATTRIBUTE = "grade"
 """The attribute of a test's report that holds its `CaseGrade`."""
 _GRADERS_KEY = pytest.StashKey[dict[Path, Grader]]()
+_POOL_KEY = pytest.StashKey[FixedHashPool]()
 _GRADE_KEY = pytest.StashKey[CaseGrade]()
 _SUMMARY_KEY = pytest.StashKey[str]()
 
@@ -100,7 +107,19 @@ def _grade_or_skip(item: pytest.Item, collected_case: Case, grader: Grader) -> V
         if grader.submission.names:
             pytest.skip("--algorithm asks for another one")
         pytest.skip("given, and unchanged")
+    if case.name in grader.cases and needs_workers_for_hashes():  # as in an editor
+        suite = item.getparent(pytest.Module) or item
+        if _POOL_KEY not in suite.stash:
+            suite.stash[_POOL_KEY] = FixedHashPool(1, CaseWorkerInitializer(grader))
+            suite.addfinalizer(partial(_close_pool, suite.stash))
+        for _ in ParallelGrader(grader, [case]).grade_in(suite.stash[_POOL_KEY]):
+            pass  # The grader stores the verdict.
     return grader.grade(case)
+
+
+def _close_pool(stash: pytest.Stash) -> None:
+    stash[_POOL_KEY].shutdown(cancel_futures=True)
+    del stash[_POOL_KEY]  # Another order of the tests may return to this suite.
 
 
 def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> Verdict:

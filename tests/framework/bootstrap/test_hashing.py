@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.framework.command_line import process, write_exercise
+from tests.framework.command_line import command, process, write_exercise
 
 EXERCISE = """
 import os, sys
@@ -51,3 +51,13 @@ def test_whoever_keeps_the_hashes_has_other_sets_but_the_same_hash_of_a_text(tmp
     assert first["hashes"] == ["hashes: 1"]
     assert first["hash of text"] == second["hash of text"]
     assert first["\tDevice 0: word"] != second["\tDevice 0: word"]
+
+
+@pytest.mark.slow
+def test_a_replay_says_that_a_script_has_recorded_the_run_with_random_hashes(tmp_path):
+    recording = tmp_path / "run.jsonl"
+    given = [*write_exercise(tmp_path, EXERCISE), "--algorithm", "Words", "--record", recording]
+    script = "import sys; from emulators.__main__ import main; main(sys.argv[1:])"
+    process("-c", script, *map(str, given), environment={"PYTHONHASHSEED": "1"})
+    for replay in (["--replay"], ["--type", "stepping", "--no-gui", "--replay"]):
+        assert "sets of strings" in command(*replay, recording, "--exercises", tmp_path).err

@@ -167,6 +167,21 @@ def test_hashes_are_fixed_and_a_warning_is_no_failure_as_for_grade(
 
 
 @slow
+@pytest.mark.parametrize(
+    "script",
+    [
+        "import pytest; assert not pytest.main(['-k', 'ring_is_respected', '--grading-seeds=2'])",
+        "import emulators.api.scripts as s; assert s.grade(1, algorithm='Gossip', seeds=1).passed",
+    ],
+    ids=["editor", "script"],
+)
+def test_a_process_that_cannot_restart_grades_with_fixed_hashes_too(handout, script):
+    solve(handout, 1, "\nimport sys\nassert not sys.flags.hash_randomization\n")
+    environment = {**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTHONHASHSEED": "1"}
+    subprocess.run([sys.executable, "-c", script], cwd=handout, env=environment, check=True)
+
+
+@slow
 def test_tests_of_ones_own_run_too_but_no_other_course_in_the_folder(handout, untouched):
     append(handout / "test_mine.py", "def test_mine():\n    assert True\n")
     shutil.copytree(untouched, handout / "last year")
