@@ -27,7 +27,7 @@ def main():
     """Show the start window. Return the exit status, which is 2 if it cannot be opened."""
     problem = find_display_problem() or find_qt_problem()
     if problem:
-        print(f"No window: {problem}; {command()} runs in a terminal", file=sys.stderr)
+        print(f"No window: {problem}\n{command()} runs in a terminal.", file=sys.stderr)
         return 2
     from emulators.window.app import run_start_window
 

@@ -5,6 +5,7 @@ Start reading at `dependencies`, which is the first step of every command.
 - `dependencies`: checks the Python version, and has missing packages installed.
 - `required_packages`: the table of these packages.
 - `virtualenv` and `install_problems`: creating `.venv`, running pip, and explaining failures.
+- `qt_plugins`: repairing an installation of Qt that iCloud has hidden.
 - `hashing` and `restart`: restarting Python with fixed hashes, or inside `.venv`.
 - `file_locations` and `course_folders`: where the framework and the course are.
 - `status_line` and `progress`: showing on the terminal what a slow command is doing.

@@ -10,7 +10,7 @@ instead of a traceback.
 import os
 import sys
 
-from emulators.bootstrap.file_locations import PROJECT_DIR
+from emulators.bootstrap.file_locations import PROJECT_DIR, format_command_line
 from emulators.bootstrap.required_packages import (
     AUTO_INSTALLED_PACKAGES,
     GROUP_PURPOSES,
@@ -85,7 +85,10 @@ def _check_version(version: "tuple[int, int]") -> None:
     else:
         advice = "install a newer one, then type in a new terminal"
         python = "python" if os.name == "nt" else "python3"
-    command = " ".join([python, *sys.argv])
+    if sys.argv[0] in ("-m", "-c", "-", ""):  # an old Python does not tell us the module or code
+        command = f"the same command, starting with {python}"
+    else:
+        command = format_command_line([python, *sys.argv])
     raise SetupError(
         f"This needs Python {required} or newer, but this is {actual}; {advice}: {command}"
     )

@@ -26,6 +26,7 @@ _BAD_CERTIFICATE = re.compile(r"CERTIFICATE_VERIFY_FAILED|invalid peer certifica
 _NO_CONNECTION = re.compile(r"connection broken|dns error|error sending request")
 _NO_VERSION = re.compile(r"Could not find a version that|no wheels with a matching")
 _BUILD_FAILED = re.compile(r"Failed (building wheel|to build)|to build wheel|build dependencies")
+_RUST_BUILD = re.compile(r"maturin|\brustc\b|Rust (compiler|package manager|toolchain)")
 
 
 def is_index_unreachable(output: str) -> bool:
@@ -47,6 +48,12 @@ def explain_pip_failure(output: str) -> str:
         )
     if is_index_unreachable(output):
         return "no connection to the package index."
+    if _RUST_BUILD.search(output):
+        return (
+            f"there is no wheel for {system}, and it cannot be compiled here. Use a different "
+            "version of Python, or install Rust, a C compiler and, for cryptography, OpenSSL with "
+            "its header files."
+        )
     if _BUILD_FAILED.search(output):
         return (
             f"there is no wheel for {system}, and it cannot be compiled here. Use a different "

@@ -8,14 +8,34 @@ import sys
 
 FRAMEWORK_ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 MIN_PYTHON_VERSION = (3, 10)
+_DARWIN_NEEDED_BY_QT = {"6.8": (21, 0), "6.10": (22, 0), "6.12": (23, 4)}
+"""The kernels of macOS 12, 13 and 14.4. The tags of Qt's wheels admit older systems than the
+libraries inside them do, so pip would install a Qt that refuses to start."""
+
+
+def _qt_requirement() -> str:
+    if sys.platform == "darwin":
+        darwin = tuple(int(number) for number in os.uname().release.split(".")[:2])
+        for qt_version, needed_darwin in _DARWIN_NEEDED_BY_QT.items():
+            if darwin < needed_darwin:
+                return f"PyQt6>=6.7,<{qt_version}"
+    return "PyQt6>=6.7"
+
+
+def _cryptography_requirement() -> str:
+    if sys.platform == "darwin" and os.uname().machine == "x86_64":
+        return "cryptography>=43,<49"  # later versions have no wheel, and need Rust to build
+    return "cryptography>=43"
+
+
 AUTO_INSTALLED_PACKAGES = {
     "greenlet": ("greenlet>=3.2.4", 1, "a run"),
     "msgspec": ("msgspec>=0.20", 0, "a run"),
     "tomli": ("tomli>=2.0", 0, "a run"),
-    "PyQt6": ("PyQt6>=6.7", 90, "the window"),
+    "PyQt6": (_qt_requirement(), 90, "the window"),
     "zmq": ("pyzmq>=26.2", 1, "real networks"),
     "pytest": ("pytest>=8.3", 2, "tests"),
-    "cryptography": ("cryptography>=43", 5, "this program"),
+    "cryptography": (_cryptography_requirement(), 5, "this program"),
     "tqdm": ("tqdm>=4.66", 0, "this program"),
     "openpyxl": ("openpyxl>=3.1", 1, "workbooks"),
     "yaml": ("PyYAML>=6.0.3", 1, "Gradescope exports"),
@@ -28,6 +48,7 @@ AUTO_INSTALLED_PACKAGES = {
 """The packages that are installed when they are first imported.
 
 Each module name maps to the pip requirement, its size in MB, and what it is needed for.
+requirements.txt and pyproject.toml express the bounds for Macs with markers.
 """
 ON_REQUEST_PACKAGES = {
     "numpy": ("numpy>=2.1", 17, "growth rates"),

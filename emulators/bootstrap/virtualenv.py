@@ -45,7 +45,13 @@ from emulators.bootstrap.restart import restart
 
 VENV = Path(FRAMEWORK_ROOT, ".venv")
 VENV_PYTHON = VENV / install_problems.PYTHON_IN_VENV
-_PIP_OPTIONS = ("--no-input", "--disable-pip-version-check", "--progress-bar=off", "--retries=2")
+_PIP_OPTIONS = (
+    "--no-input",
+    "--disable-pip-version-check",
+    "--progress-bar=off",
+    "--retries=2",
+    "--prefer-binary",  # an older wheel is better than a newer version that has to be compiled
+)
 _PIP_REDIRECT_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
 """Environment variables that would make pip install somewhere outside the environment."""
 _NO_INSTALLER = re.compile(r"No module named (pip|ensurepip)|no such option: --python")
@@ -466,7 +472,8 @@ def format_pip_command(*packages: str, python: str = "") -> str:
     words = [relative_to_cwd(Path(python)), "-m", "pip", "install"]
     if python == sys.executable and _is_managed():
         words.append("--break-system-packages")  # or pip refuses to change the system's Python
-    words.extend(_package_name(package) for package in packages)
+    # A lower bound makes no difference to a fresh installation, but an upper bound does.
+    words.extend(package if "<" in package else _package_name(package) for package in packages)
     return format_command_line(words)
 
 

@@ -5,15 +5,19 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+from emulators.base.errors import UsageError
 from emulators.bootstrap.dependencies import ensure
+from emulators.cli.terminal.display_check import find_qt_problem
 from emulators.visualization.story import Story
 
 
 def prepare_painting() -> None:
-    """Install Qt if it is missing, and let it paint without a display."""
+    """Install Qt if it is missing, and let it paint without a display. Raises `UsageError`."""
     ensure("window")
     if os.name != "nt":  # on Windows, the offscreen platform has no fonts
         os.environ["QT_QPA_PLATFORM"] = "offscreen"
+    if problem := find_qt_problem():
+        raise UsageError(f"this format needs Qt, unlike .html, but Qt cannot start: {problem}")
 
 
 def export_slides(story: Story, path: Path) -> str:

@@ -16,13 +16,14 @@ from pathlib import Path
 from types import TracebackType
 
 from PyQt6.QtCore import QBuffer, QEvent, QSize, Qt, QTimer
-from PyQt6.QtGui import QImage, QPainter
+from PyQt6.QtGui import QImage, QImageReader, QPainter
 from PyQt6.QtSvg import QSvgRenderer
 from PyQt6.QtWidgets import QApplication, QLabel, QToolBar
 
 from emulators.base.errors import UsageError, describe
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import MAX_PICTURE_PIXELS
+from emulators.bootstrap.qt_plugins import unhide_qt_plugins
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS
 from emulators.events.recording_reader import Recorded
 from emulators.runs.run import RunConfig, validate_config
@@ -53,7 +54,9 @@ def get_application() -> QApplication:
     """Return the Qt application of this process, and create it if there is none yet."""
     application = QApplication.instance()
     if not isinstance(application, QApplication):
+        unhide_qt_plugins()
         application = QApplication(sys.argv[:1])  # our options are not meant for Qt
+        QImageReader.supportedImageFormats()  # finds their plugins before they are hidden again
         application.setApplicationName("Distributed systems")
         application.setApplicationDisplayName(PRODUCT_NAME)
     return application

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 from collections.abc import Mapping
 from importlib.util import find_spec
+
+from emulators.bootstrap.required_packages import requirement_for
 
 _QT_PROBE = (
     "import sys; del sys.path[0]; from PyQt6.QtWidgets import QApplication; QApplication([])"
@@ -13,6 +16,7 @@ _QT_PROBE = (
 """A script that starts Qt. It first drops the current folder, whose files could shadow modules."""
 _PROBE_TIMEOUT_SECONDS = 20
 _MAX_PROBLEM_LENGTH = 200
+_REASON = re.compile(r"Error|is needed|Qt requires|Could not (find|load) the Qt platform plugin")
 
 
 def can_open_window(is_wanted: bool, doing: str) -> bool:
@@ -52,11 +56,16 @@ def find_qt_problem() -> str:
     """
     import subprocess
 
+    from emulators.bootstrap.qt_plugins import unhide_qt_plugins
+
     if find_spec("PyQt6") is None:
         return "PyQt6 is not installed"
+    unhide_qt_plugins()
     try:
         probe = subprocess.run(
             [sys.executable, "-c", _QT_PROBE],
+            # Without a terminal, Qt would write its reason to the system's log.
+            env={**os.environ, "QT_FORCE_STDERR_LOGGING": "1"},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE,
@@ -69,14 +78,22 @@ def find_qt_problem() -> str:
         return "the display does not respond"
     if probe.returncode == 0:
         return ""
-    return _summarize_qt_errors(probe.stderr)
+    reason = _summarize_qt_errors(probe.stderr)
+    if "Qt requires macOS" in reason:
+        from emulators.bootstrap.virtualenv import format_pip_command
+
+        requirement = requirement_for("PyQt6")
+        if "<" in requirement:  # we know which versions work here
+            install = format_pip_command(requirement, python=sys.executable)
+            return f"{reason} To get a Qt for this system, type: {install}"
+    return reason or f"Qt ended with status {probe.returncode}, and gave no reason"
 
 
 def _summarize_qt_errors(error_output: str) -> str:
-    """Pick the reason for a failed start out of what Qt has printed."""
+    """Pick the reason for a failed start out of what Qt has printed, or else return all of it."""
     for line in error_output.splitlines():
         if "could not connect to display" in line:
             return "cannot connect to the display"
-        if "Error" in line or "is needed" in line:
+        if _REASON.search(line):
             return line.strip()[:_MAX_PROBLEM_LENGTH]
-    return "PyQt6 cannot open a window"
+    return " ".join(error_output.split())[-_MAX_PROBLEM_LENGTH:]

@@ -8,6 +8,7 @@ import os
 import re
 import shutil
 import signal
+import stat
 import subprocess
 import sys
 import venv
@@ -15,8 +16,10 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from packaging.requirements import Requirement
 
-from emulators.bootstrap import virtualenv
+from emulators.bootstrap import install_problems, qt_plugins, virtualenv
+from emulators.bootstrap.file_locations import format_command_line
 from emulators.bootstrap.required_packages import OPTIONAL_REQUIREMENTS
 
 if sys.version_info >= (3, 11):
@@ -26,7 +29,6 @@ else:
 
 from emulators.bootstrap import dependencies
 from emulators.bootstrap.required_packages import (
-    ALL_PACKAGES,
     AUTO_INSTALLED_PACKAGES,
     PACKAGE_GROUPS,
 )
@@ -264,15 +266,23 @@ def test_starts_at_the_same_time_install_once(project):
     assert len(project.installed()) == 1
 
 
-def test_an_old_python_is_told_so_in_one_line(monkeypatch, capsys):
+@pytest.mark.parametrize(
+    ("arguments", "advice"),
+    [
+        (["go.py", "--lecture", "0"], r"python\S* go.py --lecture 0"),
+        (["go.py", "my file"], r"python\S* go.py .my file."),
+        (["-m", "--lecture", "0"], r"the same command, starting with python\S*"),
+    ],
+)
+def test_an_old_python_is_told_so_in_one_line(monkeypatch, capsys, arguments, advice):
     monkeypatch.setattr(dependencies, "MIN_PYTHON_VERSION", (9, 8))
-    monkeypatch.setattr(sys, "argv", ["exercise_runner.py", "--lecture", "0"])
+    monkeypatch.setattr(sys, "argv", arguments)
     with pytest.raises(SystemExit) as exit_:
         dependencies.ensure()
     line = capsys.readouterr().err
     assert exit_.value.code == 2
     assert line.startswith("This needs Python 9.8 or newer, but this is 3.")
-    assert line.endswith("exercise_runner.py --lecture 0\n")
+    assert re.search(f": {advice}\n$", line)
 
 
 @pytest.mark.parametrize(
@@ -305,27 +315,89 @@ def test_where_the_packages_are_there_nothing_heavy_is_loaded():
     assert not loaded & heavy
 
 
-def test_all_lists_of_packages_say_the_same():
-    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
-    lines = (ROOT / "requirements.txt").read_text(encoding="utf-8").splitlines()
-    extras = project["optional-dependencies"]
+def load_packages_on(monkeypatch, platform, release, machine):
+    """Return the globals of `required_packages` on another computer."""
+    with monkeypatch.context() as patch:
+        patch.setattr(sys, "platform", platform)
+        system = SimpleNamespace(release=release, machine=machine)
+        patch.setattr(os, "uname", lambda: system, raising=False)
+        source = (ROOT / "emulators/bootstrap/required_packages.py").read_text(encoding="utf-8")
+        names = {"__file__": "required_packages.py"}
+        exec(source, names)
+    return names
+
+
+@pytest.mark.parametrize(
+    ("platform", "release", "machine", "bounds"),
+    [
+        ("linux", "6.1.0-21-amd64", "x86_64", set()),
+        ("win32", "11", "AMD64", set()),
+        ("darwin", "20.6.0", "x86_64", {"PyQt6<6.8", "cryptography<49"}),
+        ("darwin", "21.6.0", "arm64", {"PyQt6<6.10"}),
+        ("darwin", "22.6.0", "arm64", {"PyQt6<6.12"}),
+        ("darwin", "23.3.0", "arm64", {"PyQt6<6.12"}),
+        ("darwin", "23.4.0", "arm64", set()),
+        ("darwin", "25.0.0", "x86_64", {"cryptography<49"}),
+    ],
+)
+def test_all_lists_of_packages_say_the_same(monkeypatch, platform, release, machine, bounds):
+    computer = {"sys_platform": platform, "platform_release": release, "platform_machine": machine}
+    # With this version and system, the lists leave out neither tomli nor pynput.
+    computer |= {"python_version": "3.10", "platform_system": "any"}
+
+    def bounds_in(lines):
+        requirements = [Requirement(line) for line in lines if line and not line.startswith("-")]
+        return {
+            f"{requirement.name}{bound}"
+            for requirement in requirements
+            if requirement.marker is None or requirement.marker.evaluate(computer)
+            for bound in requirement.specifier
+        }
+
+    requirement_for = load_packages_on(monkeypatch, platform, release, machine)["requirement_for"]
     groups = {
-        name: {ALL_PACKAGES[module][0] for module in modules}
-        for name, modules in PACKAGE_GROUPS.items()
+        name: bounds_in(map(requirement_for, modules)) for name, modules in PACKAGE_GROUPS.items()
     }
-    assert bare(lines) == groups["all"]
-    assert bare(project["dependencies"]) == groups["run"]
+    assert {bound for bound in groups["all"] if "<" in bound} == bounds
+
+    lines = (ROOT / "requirements.txt").read_text(encoding="utf-8").splitlines()
+    assert bounds_in(line.partition("#")[0] for line in lines) == groups["all"]
+
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    extras = project["optional-dependencies"]
+    assert bounds_in(project["dependencies"]) == groups["run"]
     rest = groups["all"] - groups["run"]
     for name in ("window", "real", "grading", "laws", "figures", "animations"):
-        assert bare(extras.pop(name)) == groups[name]
+        assert bounds_in(extras.pop(name)) == groups[name]
         rest -= groups[name]
-    assert bare(extras.pop("all")[1:]) == rest
+    assert bounds_in(extras.pop("all")[1:]) == rest
     assert extras == {}
 
 
-def bare(lines):
-    """Return requirements without comments and without the systems that they are for."""
-    return {re.split("[;#]", line)[0].strip() for line in lines} - {""}
+def test_an_advised_installation_keeps_an_upper_bound():
+    advice = virtualenv.format_pip_command("PyQt6>=6.7,<6.10", "pyzmq>=26.2")
+    assert advice.endswith(format_command_line(["PyQt6>=6.7,<6.10", "pyzmq"]))
+
+
+def test_a_failed_build_of_rust_code_asks_for_rust():
+    output = "Error: command ['maturin', 'pep517'] failed\nFailed building wheel for cryptography"
+    assert "install Rust" in install_problems.explain_pip_failure(output)
+
+
+def test_on_a_mac_the_plugins_of_qt_lose_the_hidden_flag_and_keep_others(monkeypatch, tmp_path):
+    plugin = tmp_path / "PyQt6/Qt6/plugins/platforms/libqcocoa.dylib"
+    plugin.parent.mkdir(parents=True)
+    plugin.touch()
+    (tmp_path / "PyQt6/__init__.py").touch()
+    monkeypatch.syspath_prepend(tmp_path)
+    flags = dict.fromkeys([plugin.parent, plugin], stat.UF_HIDDEN | stat.UF_COMPRESSED)
+    mac_os = SimpleNamespace(
+        stat=lambda path: SimpleNamespace(st_flags=flags[path]), chflags=flags.__setitem__
+    )
+    monkeypatch.setattr(qt_plugins, "os", mac_os)
+    monkeypatch.setattr(qt_plugins, "sys", SimpleNamespace(platform="darwin"))
+    qt_plugins.unhide_qt_plugins()
+    assert set(flags.values()) == {stat.UF_COMPRESSED}
 
 
 def test_one_package_that_cannot_be_built_costs_no_other(monkeypatch, tmp_path, capsys):

@@ -189,3 +189,36 @@ def test_the_reason_is_an_import_that_fails_or_a_display_that_hangs(monkeypatch)
     )
     monkeypatch.setattr(subprocess, "run", hang)
     assert display_check.find_qt_problem() == "the display does not respond"
+
+
+@pytest.mark.parametrize(
+    ("printed", "reason"),
+    [
+        (
+            'A warning\nCould not find the Qt platform plugin "cocoa"\nThis application failed',
+            'Could not find the Qt platform plugin "cocoa"',
+        ),
+        ("Incompatible processor:\n    sse4.2", "Incompatible processor: sse4.2"),
+        ("", "Qt ended with status 1, and gave no reason"),
+    ],
+)
+def test_the_reason_is_in_the_words_of_qt(monkeypatch, printed, reason):
+    monkeypatch.setattr(display_check, "_QT_PROBE", f"raise SystemExit({printed!r})")
+    assert display_check.find_qt_problem() == reason
+
+
+def test_a_qt_that_is_too_new_for_a_mac_comes_with_the_command_that_replaces_it(monkeypatch):
+    refusal = "Qt requires macOS 13.0.0 or later, you have macOS 12.7.6."
+    monkeypatch.setattr(display_check, "_QT_PROBE", f"raise SystemExit({refusal!r})")
+    monkeypatch.setattr(display_check, "requirement_for", lambda _: "PyQt6>=6.7,<6.10")
+    assert re.fullmatch(rf"{refusal} .* pip install .*<6\.10.", display_check.find_qt_problem())
+
+
+@pytest.mark.parametrize("suffix", ["png", "pdf", "gif"])
+def test_an_export_ends_with_one_line_if_qt_cannot_start(monkeypatch, tmp_path, suffix):
+    recording = tmp_path / "run.jsonl"
+    command(*PING, "--record", recording)
+    monkeypatch.setattr(display_check, "_QT_PROBE", "raise SystemExit('no plugin')")
+    status, _, problems = command("export", recording, "--to", tmp_path / f"run.{suffix}")
+    assert status == 2
+    assert problems.endswith("Qt cannot start: no plugin\n")
