@@ -14,6 +14,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from emulators.base.clutter import find_paths
+
 EXERCISES = Path(__file__).resolve().parents[1] / "exercises"
 DIGESTS = Path(__file__).with_name("untouched.sha256")
 
@@ -22,7 +24,7 @@ DIGESTS = Path(__file__).with_name("untouched.sha256")
 def compute_digests() -> dict[str, str]:
     """Return the digest of each exercise file by name, ignoring the style of its line endings."""
     # Sorting by length first puts exercise2.py before exercise10.py.
-    files = sorted(EXERCISES.glob("*.py"), key=lambda file: (len(file.name), file.name))
+    files = sorted(find_paths(EXERCISES, "*.py"), key=lambda file: (len(file.name), file.name))
     digests = {}
     for file in files:
         content = file.read_bytes().replace(b"\r\n", b"\n")
@@ -82,7 +84,7 @@ def update_template_manifest(course: Path) -> bool:
     )
     from emulators.course.provided_templates import TEMPLATE_MANIFEST
 
-    files = course.glob("exercises/*.py")
+    files = find_paths(course, "exercises/*.py")
     templates = {f"exercises/{file.name}": file.read_bytes() for file in files}
     current_digests = {name: content_digest(content) for name, content in templates.items()}
 

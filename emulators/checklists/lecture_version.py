@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from pathlib import Path
 
+from emulators.base.clutter import find_paths, is_clutter
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import (
     COURSE_SETTINGS_FILE,
@@ -60,7 +61,7 @@ def _list_supporting_files(lecture: Lecture, course: Course) -> Iterator[Path]:
             if is_shared_by_lectures:
                 yield from _list_files(Path(root, LECTURES_FOLDER, name))
         for pattern in lecture.data:
-            yield from filter(_is_content_file, Path(root).glob(pattern))
+            yield from filter(_is_content_file, find_paths(Path(root), pattern))
 
 
 def _list_declaration_files(lecture: Lecture, course: Course) -> Iterator[Path]:
@@ -81,13 +82,13 @@ def _list_imported_lecture_files(program: Path, course: Course) -> list[Path]:
 
 def _list_files(path: Path) -> list[Path]:
     """Return all content files below a folder. If `path` is a file, return just that."""
-    candidates = [path, *path.rglob("*")]
+    candidates = [path, *find_paths(path, "**/*")]
     return [candidate for candidate in candidates if _is_content_file(candidate)]
 
 
 def _is_content_file(path: Path) -> bool:
-    """Return whether a path is a file, and not one that Python or an editor leaves behind."""
-    is_temporary = path.name.startswith(".") or path.name.endswith("~")
+    """Return whether a path is a file, and not one that a program has left behind."""
+    is_temporary = path.name.startswith(".") or path.name.endswith("~") or is_clutter(path.name)
     return not is_temporary and "__pycache__" not in path.parts and os.path.isfile(path)
 
 

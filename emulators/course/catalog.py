@@ -13,6 +13,7 @@ from contextlib import contextmanager, suppress
 from functools import cache, cached_property
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.clutter import find_paths
 from emulators.base.time_units import Limits
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap import course_folders as folders
@@ -185,7 +186,7 @@ class Course(Mapping[int, Lecture]):
         files = {}
         for root in reversed(self.roots_of(number)):  # The course's own files win.
             for pattern in self[number].data:
-                for file in sorted(_path(root).glob(pattern)):
+                for file in find_paths(_path(root), pattern):
                     if file.is_file() and "__pycache__" not in file.parts:
                         files[file.relative_to(root).as_posix()] = file
         return files
@@ -200,7 +201,7 @@ class Course(Mapping[int, Lecture]):
         """Return the first root folder that has some of a lecture's data, or else the course's."""
         for root in map(_path, self.roots_of(number)):
             for pattern in self[number].data:
-                if any(root.glob(pattern)):
+                if find_paths(root, pattern):
                     return root
         return _path(self.folder)
 

@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
+from emulators.base.clutter import find_paths
+
 CONTENTS_PAGE = "docs/README.md"
 BROWSER_HELP_PAGE = "docs/how-to/browser.md"
 
@@ -87,7 +89,7 @@ def files_for_students(root: Path) -> Iterator[tuple[str, Path]]:
     """Yield the pages, examples and pictures that students get, each with its path in `root`."""
     files = []
     for pattern in _FOR_STUDENTS:
-        files += sorted((root / "docs").glob(pattern))
+        files += find_paths(root / "docs", pattern)
     files += [root / page for page in PERMANENT_FORWARDING_PAGES]
     for file in files:
         if file.is_file():

@@ -22,6 +22,7 @@ from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
+from emulators.base.clutter import is_clutter
 from emulators.base.source_locations import is_library_file
 from emulators.bootstrap.file_locations import PACKAGE_DIR
 
@@ -43,7 +44,9 @@ def path_fingerprint(path: str | os.PathLike[str]) -> str:
     digest = hashlib.sha256()
     try:
         if os.path.isdir(path):
-            names = sorted(name for name in os.listdir(path) if name != "__pycache__")
+            names = sorted(
+                name for name in os.listdir(path) if name != "__pycache__" and not is_clutter(name)
+            )
             digest.update(ascii(names).encode())
         elif os.path.isfile(path):
             with open(path, "rb") as file:

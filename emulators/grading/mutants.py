@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from emulators.base.clutter import find_paths
 from emulators.base.errors import UsageError
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import read_text, read_toml
@@ -99,7 +100,7 @@ def load_mutants(lecture: int | None = None, folder: Path | None = None) -> Iter
     """
     lectures = list(current_course()) if lecture is None else [lecture]
     for number in lectures:
-        for path in sorted(_find_lecture_folder(number, folder).glob("*.toml")):
+        for path in find_paths(_find_lecture_folder(number, folder), "*.toml"):
             yield _read_mutant(number, path)
 
 

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePosixPath
 
 from emulators.base import input_limits
+from emulators.base.clutter import find_paths, is_clutter
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, declaration_lecture_number
@@ -176,7 +177,7 @@ class FileSelection:
     def _list_package_files(self, number: int, package: Path) -> list[Path]:
         """Return the files in a lecture's package that we load by name, and not by an import."""
         files = [package / "__init__.py", package / "site.toml"]
-        files += package.glob("networks/*.toml")
+        files += find_paths(package, "networks/*.toml")
         files += [package / "original.py", package / TRAITS_FILE]
         for command in self._course[number].commands.values():
             module, _, _ = command.home.partition(":")
@@ -317,7 +318,7 @@ def _list_framework_files() -> Iterator[tuple[str, Path]]:
     for parent, subfolders, names in os.walk(PACKAGE_DIR, followlinks=True):
         subfolders[:] = [name for name in subfolders if Path(parent, name) not in skipped_folders]
         for name in names:
-            if name.endswith(_FRAMEWORK_SUFFIXES):
+            if name.endswith(_FRAMEWORK_SUFFIXES) and not is_clutter(name):
                 file = Path(parent, name)
                 yield f"emulators/{file.relative_to(PACKAGE_DIR).as_posix()}", file
 

@@ -14,6 +14,7 @@ from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from emulators.base import input_limits
+from emulators.base.clutter import is_clutter
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import PACKAGE_DIR
@@ -118,7 +119,7 @@ def _check_no_foreign_files(folder: Path, names: Iterable[str]) -> None:
         return
     top_level_names = {name.partition("/")[0] for name in names}
     for entry in os.listdir(folder):
-        if not entry.startswith(".") and entry not in top_level_names:
+        if not entry.startswith(".") and not is_clutter(entry) and entry not in top_level_names:
             raise UsageError(
                 f"{folder} contains other files and is not a handout; name a new folder"
             )

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from emulators.base.clutter import find_paths, is_clutter
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE, LECTURES_FOLDER
@@ -82,8 +83,8 @@ def _is_left_behind(path: Path, known_paths: set[Path]) -> bool:
     They would lack any existing file, and any non-empty folder with no known path inside it.
     """
     if not path.is_dir():
-        return path.is_file()
-    has_files = any(path.iterdir())
+        return path.is_file() and not is_clutter(path.name)
+    has_files = bool(find_paths(path, "*"))
     return has_files and not any(known_path.is_relative_to(path) for known_path in known_paths)
 
 

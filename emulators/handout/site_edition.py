@@ -17,6 +17,7 @@ from pathlib import Path, PurePosixPath
 
 import msgspec
 
+from emulators.base.clutter import find_paths
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 
@@ -109,7 +110,7 @@ def check_folder(folder: Path) -> None:
         return
     if not folder.is_dir():
         raise UsageError(f"{folder} is a file; the site needs a folder")
-    has_visible_files = any(not path.name.startswith(".") for path in folder.iterdir())
+    has_visible_files = any(not path.name.startswith(".") for path in find_paths(folder, "*"))
     # Anybody may have a course.json. Ours stays empty until the manifest has been written.
     course_file = folder / _COURSE_FILE
     holds_site = course_file.is_file() and (

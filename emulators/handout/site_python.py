@@ -17,6 +17,7 @@ import zipfile
 from collections.abc import Mapping
 from pathlib import Path
 
+from emulators.base.clutter import find_paths
 from emulators.base.files import temporary_folder
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress
@@ -85,7 +86,7 @@ def _pack_python(handout: Mapping[str, bytes], pyodide_folder: Path) -> dict[str
 def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> bytes:
     """Return an uncompressed zip archive of the installed packages and the handout's code."""
     members = {name: content for name, content in handout.items() if _is_needed_to_run(name)}
-    for path in sorted(packages_folder.rglob("*")):
+    for path in find_paths(packages_folder, "**/*"):
         if path.is_file() and "__pycache__" not in path.parts:
             members[path.relative_to(packages_folder).as_posix()] = path.read_bytes()
     buffer = io.BytesIO()

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base import input_limits
+from emulators.base.clutter import find_paths
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.bootstrap.course_folders import declaration_folders
 from emulators.kernel.decisions import DecisionSource
@@ -214,9 +215,9 @@ def scenario_files() -> dict[str, Path]:
     """Return the files of the built-in scenarios and of the lectures' scenarios, sorted by name."""
     # Of two files with the same name, the later one in this list wins. So the first of the
     # courses' `lectures` folders has the highest priority, and the built-in folder the lowest.
-    files = list(SCENARIO_FOLDER.glob("*.toml"))
+    files = find_paths(SCENARIO_FOLDER, "*.toml")
     for folder in reversed(declaration_folders()):
-        files += sorted(Path(folder).glob("*/networks/*.toml"))
+        files += find_paths(Path(folder), "*/networks/*.toml")
     file_by_name = {file.stem: file for file in files}
     return dict(sorted(file_by_name.items()))
 

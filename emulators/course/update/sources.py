@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
+from emulators.base.clutter import find_paths
 from emulators.base.input_limits import MAX_HANDOUT_BYTES, too_large_error
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, declaration_folders
@@ -86,7 +87,7 @@ def _package_files(root: Path) -> Iterator[tuple[str, Path]]:
     Suites are left out, because they run from the package.
     """
     yield from manual.files_for_students(root)
-    files = [file for pattern in _FOR_ALL_LECTURES for file in sorted(root.glob(pattern))]
+    files = [file for pattern in _FOR_ALL_LECTURES for file in find_paths(root, pattern)]
     for number in BUILTIN_COURSE:
         files += _lecture_files(root, number)
     for file in files:

@@ -6,6 +6,7 @@ import os
 from collections.abc import Container
 from pathlib import Path
 
+from emulators.base.clutter import find_paths
 from emulators.base.input_limits import MAX_HANDOUT_BYTES, read_bytes
 from emulators.bootstrap.course_folders import LECTURES_FOLDER
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
@@ -144,7 +145,7 @@ def release_manifests(handed_out: Container[str]) -> dict[str, bytes]:
 
 def _load_releases() -> dict[str, Manifest]:
     """Read the manifests of past releases, oldest first, keyed by their paths in the course."""
-    files = sorted(Path(PROVIDED_COURSE_DIR, _RELEASES_FOLDER).glob("*.json"))
+    files = find_paths(Path(PROVIDED_COURSE_DIR, _RELEASES_FOLDER), "*.json")
     return {f"{_RELEASES_FOLDER}/{file.name}": _read_manifest_file(file) for file in files}
 
 

@@ -19,6 +19,7 @@ from dataclasses import asdict, dataclass, field, replace
 from functools import lru_cache
 from pathlib import Path
 
+from emulators.base.clutter import find_paths
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.dependencies import child_main_code
@@ -149,7 +150,7 @@ def _find_sound_cases(job: GradingJob, crashed_cases: list[str]) -> tuple[str, .
     solution = course.solution_path(job.lecture)
     if not solution.is_file():
         return tuple(crashed_cases) if course.has_provided_suite(job.lecture) else ()
-    paths = sorted(solution.parent.glob("*.py"))
+    paths = find_paths(solution.parent, "*.py")
     files = tuple((path.name, path.read_bytes()) for path in paths)
     entry = Entry(solution.name, files, file=solution.name)
     solution_job = replace(job, entry=entry, names=(), rests_on="", full=True, watch=None)

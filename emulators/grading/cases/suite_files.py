@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+from emulators.base.clutter import find_paths
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import display_path
 from emulators.bootstrap.course_folders import SUITES_FOLDER
@@ -51,7 +52,7 @@ def list_helper_files() -> list[Path]:
     helpers = []
     for root in current_course().roots:
         folder = Path(root, SUITES_FOLDER)
-        for file in sorted(folder.rglob("*")):
+        for file in find_paths(folder, "**/*"):
             parts = file.relative_to(folder).parts
             is_ignored = any(part.startswith((".", "__pycache__")) for part in parts)
             if not is_ignored and file.is_file() and parse_lecture_number(file) is None:

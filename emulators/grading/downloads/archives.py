@@ -22,6 +22,7 @@ from functools import partial
 from pathlib import Path
 from typing import IO, NamedTuple
 
+from emulators.base.clutter import is_clutter
 from emulators.base.input_limits import MB
 from emulators.grading.batch.submitted_files import Unreadable
 
@@ -29,9 +30,6 @@ MAX_PACKED_BYTES = 2000 * MB
 """The limit for an archive inside another one, and for the contents of a tar archive."""
 _SUPPORTED_SUFFIXES = (".zip", ".tar", ".tar.gz", ".tgz", ".tar.bz2", ".tar.xz")
 _UNSUPPORTED_SUFFIXES = (".7z", ".rar", ".gz", ".bz2", ".xz", ".zst")
-_JUNK_NAMES = frozenset({"__MACOSX", ".DS_Store", "Thumbs.db", "desktop.ini"})
-_JUNK_PREFIXES = ("._", "~$")
-"""How the names of macOS's metadata files and of Word's lock files begin."""
 _MAX_FOLDER_DEPTH = 40
 _DOTS_OR_DRIVE = re.compile(r"\.*|\w:")
 _ZIP_ENCRYPTED_FLAG = 0x1
@@ -117,11 +115,7 @@ def _list_disk_folder(folder: Path, follows_links: bool) -> list[DownloadItem]:
 
 def _sort_without_junk(items: Iterable[DownloadItem]) -> list[DownloadItem]:
     """Sort files and folders by name, without those that operating systems and editors add."""
-    return sorted((item for item in items if not _is_junk(item.name)), key=lambda item: item.name)
-
-
-def _is_junk(name: str) -> bool:
-    return name in _JUNK_NAMES or name.startswith(_JUNK_PREFIXES)
+    return sorted((item for item in items if not is_clutter(item.name)), key=lambda item: item.name)
 
 
 def _normalize_name(name: str) -> str:

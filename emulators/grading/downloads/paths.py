@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
+from emulators.base.clutter import find_paths
 from emulators.base.errors import UsageError
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.downloads.archives import strip_suffix, wrap_path
@@ -19,7 +20,7 @@ def list_submissions(folder: Path) -> Iterator[Path]:
     """Return the students' folders and files in a folder, sorted by name. Raises `UsageError`."""
     if not folder.is_dir():
         raise UsageError(f"there is no folder {folder}")
-    submissions = [path for path in folder.iterdir() if _is_submission(path)]
+    submissions = [path for path in find_paths(folder, "*") if _is_submission(path)]
     if not submissions:
         raise UsageError(
             f"{folder} has no submissions: expected a folder or a zip archive for each student"

@@ -16,6 +16,7 @@ from functools import cached_property
 from importlib.machinery import PathFinder
 from pathlib import Path
 
+from emulators.base.clutter import find_paths
 from emulators.base.errors import UsageError
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import write_text
@@ -239,10 +240,10 @@ class ClassGrader:
 def _collect_grader_files(lecture: int) -> set[Path]:
     """Return the paths in the framework and the course that a lecture's grades can depend on."""
     course = current_course()
-    files = set(Path(PACKAGE_DIR).rglob("*.py"))
+    files = set(find_paths(Path(PACKAGE_DIR), "**/*.py"))
     for root in course.roots:
-        files.update(Path(root, LECTURES_FOLDER).rglob("*.*"))
-        files.update(Path(root, "exercises").glob("*.py"))
+        files.update(find_paths(Path(root, LECTURES_FOLDER), "**/*.*"))
+        files.update(find_paths(Path(root, "exercises"), "*.py"))
     files.update(list_helper_files())
     files.add(course.suite_path(lecture))
     files.add(course.template_path(lecture))

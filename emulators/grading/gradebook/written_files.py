@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+from emulators.base.clutter import find_paths
 from emulators.base.file_copies import keep_copy
 
 _HASH_LIST_NAME = ".written"
@@ -129,7 +130,7 @@ def _hash_files(paths: Iterable[Path]) -> dict[Path, str]:
     """
     hashes = {}
     for path in paths:
-        files = path.rglob("*") if os.path.isdir(path) else [path]
+        files = find_paths(path, "**/*") if os.path.isdir(path) else [path]
         for file in files:
             if os.path.isfile(file) and os.path.getsize(file) > 0:
                 try:

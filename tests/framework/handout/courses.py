@@ -55,6 +55,16 @@ def own_course(folder, hidden=False):
     return course
 
 
+def add_clutter(root):
+    """Do to every folder what Finder and Explorer do on a USB stick."""
+    for path in [root, *root.rglob("*")]:
+        if path.is_dir():
+            for name in (".DS_Store", "Thumbs.db", "Desktop.ini"):
+                (path / name).write_bytes(b"\0\xff")
+        else:
+            path.with_name(f"._{path.name}").write_bytes(b"\0\5\x16\7\xff")
+
+
 def append(file, text):
     file.parent.mkdir(parents=True, exist_ok=True)
     with file.open("a", encoding="utf-8") as stream:

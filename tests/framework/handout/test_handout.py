@@ -12,6 +12,7 @@ from emulators.handout.student_files import collect_student_files
 from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.handout.courses import (
     OWN_COURSE,
+    add_clutter,
     append,
     dead_links,
     files_in,
@@ -45,6 +46,16 @@ def test_nothing_goes_out_that_nobody_has_named(course, out):
     assert [name for name in files if b"for my eyes" in files[name] or "solutions" in name] == []
     assert {"data/names.txt", "docs/lectures/pictures/ring.svg", "exercises/demo.py"} <= set(files)
     assert dead_links(out) == []
+
+
+@slow
+def test_the_files_of_a_desktop_are_not_handed_out_and_not_in_the_way(course, out):
+    out.mkdir()
+    add_clutter(out)
+    add_clutter(course)
+    assert hand_out(out, "--course", course, "--with-hidden-cases") == ""
+    clutter = {name for name in files_in(out) if re.search(r"\._|DS_Store|Thumbs|Desktop", name)}
+    assert clutter == {".DS_Store", "Thumbs.db", "Desktop.ini"}
 
 
 @slow

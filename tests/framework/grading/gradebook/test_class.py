@@ -22,6 +22,7 @@ from emulators.grading.downloads.file_names import make_portable
 from emulators.grading.gradebook import class_results
 from emulators.grading.gradebook.decisions import format_table_header
 from tests.framework.command_line import ROOT, command, refusal
+from tests.framework.handout.courses import add_clutter
 
 BEGUN_NOTHING = "class Gossip(Device): ...\nPASSES = -1"
 
@@ -300,6 +301,16 @@ def test_a_changed_template_makes_kept_results_old(runs):
             template.write(addition)
         assert grade("--course", course, lecture=42).status == 0
     assert runs == ["anna", "anna"]
+
+
+@pytest.mark.slow
+def test_the_files_of_a_desktop_leave_kept_results_valid(runs):
+    course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", "course")
+    hand_in({"anna/exercise42.py": ALL, "ben.docx": "x"})
+    assert grade("--course", course, lecture=42).status == 0
+    add_clutter(Path.cwd())
+    assert grade("--course", course, lecture=42).status == 0
+    assert runs == ["anna"]
 
 
 @pytest.mark.slow
