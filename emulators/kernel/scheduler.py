@@ -655,6 +655,12 @@ class Scheduler:
         self.current = None
         return False
 
+    def add_step_hook(self, hook: Callable[[Resumable | None], None]) -> None:
+        """Add a hook to `after_step`, unless it is there. This also works during a run."""
+        if hook not in self.after_step:
+            self.after_step.append(hook)
+            self.switch_directly_ready = self.switch_directly_timed = False
+
     def _prepare_loop(self, once: bool) -> None:
         """Prepare a call of `run`: notify the hooks, set up switching, and clear any interrupt.
 

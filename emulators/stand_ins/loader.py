@@ -11,6 +11,8 @@ therefore has a `Loader`, which is a small private import system:
   module can ask for that too (`per_run_modules`). All other imports are left to Python.
 - Its modules are in ``sys.modules`` only temporarily: while they are executed, and within
   `Loader.in_sys_modules`. So several runs can exist side by side.
+- A function of the program may import more modules during the run. Whoever keeps track of the
+  program's variables learns of such a *late import* through `Loader.observe_imports`.
 
 Only compiled code is shared between runs. Start reading at `Loader.load` and `Loader._import`.
 """
@@ -24,12 +26,12 @@ import importlib
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from functools import cache, lru_cache, partial
 from importlib.util import find_spec, module_from_spec, resolve_name, spec_from_file_location
 from pathlib import Path
 from types import CodeType, ModuleType
-from typing import Any
+from typing import Any, NamedTuple, Protocol
 
 from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.source_locations import is_library_file
@@ -124,6 +126,21 @@ def program_for(observers: Iterable[object], program: ProgramCode | None) -> Pro
     return program
 
 
+class LateImport(NamedTuple):
+    """An import of the module `name`, or of `names` from it, by a function in `importer`."""
+
+    name: str
+    names: tuple[str, ...]
+    importer: str
+
+
+class ImportObserver(Protocol):
+    """An object that needs to know of the modules that a program imports during a run."""
+
+    def around_import(self, late_import: LateImport) -> AbstractContextManager[object]:
+        """Return the context in which the loader executes a late import for the first time."""
+
+
 class Loader:
     """Loads exercise files of a folder for one run, and all modules that they import.
 
@@ -161,6 +178,22 @@ class Loader:
         """The names of the modules of the standard library that were executed, by their files."""
         self._lecture_files: set[str] = set()
         """The files of the lectures' modules that were executed."""
+        self.late_modules: dict[LateImport, ModuleType] = {}
+        """What each late import has returned."""
+        self.late_file_imports: tuple[LateImport, ...] = ()
+        """The late imports that have added to the `modules`."""
+        self._import_observers: dict[type, ImportObserver] = {}
+        self._executing_file_count = 0
+        self._registered: list[list[ModuleType]] = []
+        """The modules that each active `SysModulesPatch` has put into ``sys.modules``."""
+
+    @staticmethod
+    def of(namespace: dict[str, Any]) -> Loader | None:
+        """Return the loader that has executed the module with these globals, or None."""
+        built_ins = namespace.get("__builtins__")
+        import_function = built_ins.get("__import__") if isinstance(built_ins, dict) else None
+        loader = getattr(import_function, "__self__", None)
+        return loader if isinstance(loader, Loader) else None
 
     def load(self, name: str, tree: ast.Module | None = None) -> ModuleType:
         """Execute the file ``name.py``, or a `tree` in its place, and return the new module.
@@ -177,6 +210,24 @@ class Loader:
         return [
             module for path, module in self._loaded.items() if str(path) not in self._library_names
         ]
+
+    def student_modules(self) -> list[ModuleType]:
+        """Return the `modules` without those that a lecture provides."""
+        return [module for module in self.modules() if module.__file__ not in self._lecture_files]
+
+    def observe_imports(self, observer: ImportObserver) -> None:
+        """Tell an observer of all late imports. The context of a later observer is the inner one.
+
+        It replaces any earlier observer of its class, as a search builds many runs on one loader.
+        """
+        self._import_observers[type(observer)] = observer
+
+    def can_import(self, name: str) -> bool:
+        """Return whether the program could import a top-level module. This executes nothing."""
+        for candidate in (name, f"{_EXERCISES_PACKAGE}.{name}"):
+            if self._find_student_file(candidate, "") or self._find_student_folder(candidate, ""):
+                return True
+        return name.isidentifier() and _is_installed(name)
 
     def code_of(self, module: ModuleType) -> CodeType:
         """Return the code that was executed to make one of the `modules`."""
@@ -205,6 +256,7 @@ class Loader:
         module.__dict__["__builtins__"] = self._builtins
         self._loaded[path] = module  # before it is executed, so that circular imports work
         _register_module(module)
+        self._executing_file_count += 1
         try:
             with caching_generated_code():
                 exec(code, module.__dict__)
@@ -213,7 +265,11 @@ class Loader:
             del self._program[path]
             raise
         finally:
+            self._executing_file_count -= 1
             _unregister_module(module)
+        if self._registered and str(path) not in self._library_names:
+            self._registered[-1].append(module)
+            _register_module(module)
         return module
 
     def _load_afresh(self, shared: ModuleType) -> ModuleType:
@@ -244,10 +300,33 @@ class Loader:
             package = importer_globals.get("__package__") or ""
             name = resolve_name("." * level + name, package)
         importer = importer_globals.get("__file__", "")
+        module = self.import_for(name, tuple(imported_names), importer)
+        if on_import is not None and not is_library_file(importer):
+            on_import(name, imported_names)
+        return module
 
+    def import_for(self, name: str, names: tuple[str, ...], importer: str) -> ModuleType:
+        """Import a module, or `names` from it, for the file `importer`. Announce a late import."""
+        late_import = LateImport(name, names, importer)
+        is_known = late_import in self.late_modules
+        if self._executing_file_count or is_known or is_library_file(importer):
+            return self._resolve_import(name, names, importer)
+        module_count = len(self.modules())
+        with ExitStack() as contexts:
+            for observer in self._import_observers.values():
+                contexts.enter_context(observer.around_import(late_import))
+            module = self._resolve_import(name, names, importer)
+            self.late_modules[late_import] = module
+        if len(self.modules()) > module_count:
+            self.late_file_imports += (late_import,)
+        return module
+
+    def _resolve_import(
+        self, name: str, imported_names: tuple[str, ...], importer: str
+    ) -> ModuleType:
         module = self._find_module(name, importer)
         if module is None:
-            module = builtins.__import__(name, globals, locals, fromlist, 0)
+            module = builtins.__import__(name, fromlist=imported_names)
             if name.startswith(_LECTURES_PREFIX):
                 module = lecture_module_for_run(name, imported_names, self._load_afresh)
             elif "." in name and not imported_names:  # `import os.path` binds `os`
@@ -257,9 +336,6 @@ class Loader:
                 self._import_submodule(module, name, child, importer)
         elif "." in name:  # `import a.b.c` binds `a`
             module = self._find_module(name.partition(".")[0], importer) or module
-
-        if on_import is not None and not is_library_file(importer):
-            on_import(name, imported_names)
         return module
 
     def _import_lazily(
@@ -291,10 +367,8 @@ class Loader:
         """Replacement for ``importlib.import_module``."""
         name = resolve_name(name, package)
         importer = sys._getframe(1).f_globals.get("__file__", "")
-        if name.startswith(_LECTURES_PREFIX):
-            # With a list of names, an import returns the module itself and not its package.
-            return self._import(name, fromlist=["__name__"])
-        return self._find_module(name, importer) or importlib.import_module(name)
+        # With a list of names, an import returns the module itself and not its package.
+        return self._import(name, {"__file__": importer}, fromlist=["__name__"])
 
     def _exercises_package(self) -> ModuleType:
         """Return the package ``exercises`` of this run, which contains the imported modules."""
@@ -532,17 +606,15 @@ class SysModulesPatch:
 
     def __init__(self, loader: Loader) -> None:
         self._loader = loader
-        self._registered: list[list[ModuleType]] = []
-        """The modules that each nested ``with`` has registered."""
 
     def __enter__(self) -> None:
         modules = self._loader.modules()
-        self._registered.append(modules)
+        self._loader._registered.append(modules)
         for module in modules:
             _register_module(module)
 
     def __exit__(self, *error: object) -> None:
-        for module in self._registered.pop():
+        for module in self._loader._registered.pop():
             _unregister_module(module)
 
 

@@ -13,13 +13,14 @@ from types import FunctionType
 
 from emulators.events.envelopes import CLASS, FIELDS
 from emulators.events.model import Observer, RawEvent
+from emulators.kernel.scheduler import Scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import AttachHook, on_load
 from emulators.runs.shared_memory.template_sharing import TemplateVariables, template_variables
 from emulators.runs.shared_memory.values import MutableStateSnapshot, captures_state
 from emulators.runs.shared_memory.variables import ProgramVariable, ProgramVariables
 from emulators.simulation.simulation import Simulation
-from emulators.stand_ins.loader import Loader
+from emulators.stand_ins.loader import LateImport, Loader
 
 _ALWAYS_WATCHED_RUNS = 3
 _RUN_INTERVAL = 3
@@ -51,7 +52,9 @@ def watch_shared_variables(lecture: int) -> Iterator[set[str]]:
         """Start watching a loaded run, if it is part of the sample."""
         if not sample.should_watch(config):
             return None
-        return _Watcher(ProgramVariables(loader), is_provided, changed).attach_to
+        watcher = _Watcher(ProgramVariables(loader), is_provided, changed)
+        loader.observe_imports(watcher)
+        return watcher.attach_to
 
     token = on_load.set(watch)  # `watch` is now called whenever a run has been loaded
     try:
@@ -115,10 +118,18 @@ class _Watcher(Observer):
         self._variables = variables
         self._is_provided = is_provided
         self._changed = changed
+        self._step_count = 0
+        self._next_check_step = 0
+        self._message_count = 0
+        self._scheduler: Scheduler | None = None
+        self._take_snapshots()
+
+    def _take_snapshots(self) -> None:
+        variables = self._variables
         self._watched = [
             _WatchedVariable(variable)
             for variable in variables.existing
-            if variable.name not in changed and not is_provided(variable)
+            if variable.name not in self._changed and not self._is_provided(variable)
         ]
         # Between steps, skip constants that no code assigns to. Most variables are of that kind.
         self._likely_to_change = [
@@ -129,16 +140,30 @@ class _Watcher(Observer):
         # The more there is to compare, the more steps pass between two checks.
         size = sum(watched.snapshot.size for watched in self._likely_to_change)
         self._interval = 1 + size // _ITEMS_COMPARED_PER_STEP
-        self._step_count = 0
+
+    @contextmanager
+    def around_import(self, late_import: LateImport) -> Iterator[None]:
+        """Watch the variables of a module that a device imports.
+
+        What the import itself changes does not count, since it would happen in every process.
+        """
+        self._record_changes(self._watched)
+        yield
+        self._variables.add_late_import(late_import)
+        self._take_snapshots()
         self._next_check_step = 0
-        self._message_count = 0
+        self._check_steps_if_needed()
 
     def attach_to(self, run: Simulation) -> None:
         """Watch a run whose devices have been constructed."""
         run.observe(self)
         run.before_close.append(self._at_end)
-        if self._likely_to_change:
-            run.scheduler.after_step.append(self._after_step)
+        self._scheduler = run.scheduler
+        self._check_steps_if_needed()
+
+    def _check_steps_if_needed(self) -> None:
+        if self._likely_to_change and self._scheduler is not None:
+            self._scheduler.add_step_hook(self._after_step)
 
     def on_send(self, event: RawEvent) -> None:
         """Flag a message field that holds a closure, which is shared rather than copied.

@@ -12,12 +12,13 @@ from typing import Any
 from emulators.Device import Device
 
 
-def names_used_by_factory(kind: Any, module_names: Collection[str]) -> set[str]:
+def names_used_by_factory(kind: Any, modules: Collection[ModuleType]) -> set[str]:
     """Return the global and attribute names in the code that decides which devices to build.
 
     `kind` is the class or function that builds them. The search follows its calls within the
     program's modules, but does not enter the constructors of devices.
     """
+    module_names = {module.__name__ for module in modules}
     names: set[str] = set()
     visited: set[FunctionType] = set()
     pending = _factory_entry_points(kind)
@@ -29,7 +30,7 @@ def names_used_by_factory(kind: Any, module_names: Collection[str]) -> set[str]:
         visited.add(function)
         names.update(function.__code__.co_names)
         if function.__module__ in module_names:
-            pending += _possible_callees(function, kind)
+            pending += _possible_callees(function, kind, modules)
     return names
 
 
@@ -42,15 +43,21 @@ def _factory_entry_points(factory: Any) -> list[Any]:
     return [member for base in factory.__mro__ for member in vars(base).values()]
 
 
-def _possible_callees(function: FunctionType, factory: Any) -> list[Any]:
+def _possible_callees(
+    function: FunctionType, factory: Any, modules: Collection[ModuleType]
+) -> list[Any]:
     """Return the values that a function might call, other than constructors.
 
     Code lists the names that it uses, but not whose attributes they are. So each name is tried as a
-    global, and as an attribute of the factory and of each of those globals.
+    global, and as an attribute of the factory and of each of those globals. The program's
+    `modules` that the function itself imports, and their members, count as globals too.
     """
     used_names = function.__code__.co_names
     attribute_names = [name for name in used_names if name != "__init__"]
     global_values = [function.__globals__.get(name) for name in used_names]
+    for module in modules:
+        if any(name.endswith(module.__name__.rpartition(".")[2]) for name in used_names):
+            global_values += [module, *_look_up_attributes(module, attribute_names)]
     callees = []
     for owner in [factory, *global_values]:
         callees.append(owner)

@@ -28,10 +28,9 @@ from emulators.runs.shared_memory.values import captures_state, private_copy
 from emulators.runs.shared_memory.variables import ProgramVariable, ProgramVariables
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.stand_ins.loader import Loader
+from emulators.stand_ins.loader import LateImport, Loader
 
-VariableValues = dict[str, Any]
-"""The values of the separated variables, by their names."""
+VariableValues = dict[ProgramVariable, Any]
 _USE_MESSAGES = "devices share no memory: send the data in a message"
 
 
@@ -46,26 +45,65 @@ class SeparateMemory(Observer):
     ) -> None:
         self._names = names
         self._scheduler = scheduler
-        self._module_names = {module.__name__ for module in loader.modules()}
-        program = ProgramVariables(loader)
-        variables = _find_variables(names, program)
-        self._constants = _memo_of_constants(program, variables)
-
-        # `kind` is the factory that builds the devices. Its variables are shared until `attach_to`.
-        factory_names = names_used_by_factory(kind, self._module_names)
-        self._factory_variables = [
-            variable for variable in variables if variable.short_name in factory_names
-        ]
-        self._variables = [
-            variable for variable in variables if variable.short_name not in factory_names
-        ]
-        self._initial_values = _read_values(self._variables)
+        self._loader = loader
+        self._kind = kind
+        self._program = ProgramVariables(loader)
+        self._missing_names = list(dict.fromkeys(names))
+        """The names whose variables are in modules that have not been imported yet."""
+        self._variables: list[ProgramVariable] = []
+        self._factory_variables: list[ProgramVariable] = []
+        """The variables that `kind` uses. They are shared until `attach_to`."""
+        self._initial_values: VariableValues = {}
         self._values_by_device: dict[int, VariableValues] = {}
+        self._memos: dict[int, Memo] = {}
+        """For each device, its copy of each object in the initial values."""
         self._current_device: int | None = None
         self._crashed: set[int | None] = set()
+        self._original_devices: list[Device] = []
         self._remote_devices: Memo = {}
+        self._find_variables()
+        for name in self._missing_names:
+            if not loader.can_import(name.partition(".")[0]):
+                holder = name.rpartition(".")[0]
+                raise UsageError(
+                    f"--separate {name}: the program has no class or function {holder}"
+                )
+        loader.observe_imports(self)
         scheduler.on_switch = self._on_switch
         scheduler.after_step.append(self._after_step)
+
+    @contextmanager
+    def around_import(self, late_import: LateImport) -> Iterator[None]:
+        """Execute an import as if it were at the top of the file, and separate its variables."""
+        with self._memory_of(None):
+            yield
+            self._program.add_late_import(late_import)
+            self._find_variables()
+
+    def _find_variables(self) -> None:
+        """Separate the named variables that have come into reach. No device's may be in place."""
+        variables = [
+            variable for name in self._missing_names for variable in self._program.find(name)
+        ]
+        found_names = {variable.name for variable in variables}
+        self._missing_names = [name for name in self._missing_names if name not in found_names]
+        self._constants = _memo_of_constants(
+            self._program, [*self._variables, *self._factory_variables, *variables]
+        )
+        if not self._original_devices:
+            factory_names = names_used_by_factory(self._kind, self._loader.modules())
+            self._factory_variables += [
+                variable for variable in variables if variable.short_name in factory_names
+            ]
+        values = _read_values(
+            [variable for variable in variables if variable not in self._factory_variables]
+        )
+        self._variables += values
+        self._initial_values |= values
+        for device, device_values in self._values_by_device.items():
+            # With the same memo, a second name for a separated object refers to the same copy.
+            self._memos[device] = self._new_memo() | self._memos[device]
+            device_values.update(_copy_values(values, self._memos[device]))
 
     def attach_to(self, run: Simulation) -> None:
         """Finish the separation, once the devices of the run have been constructed."""
@@ -73,12 +111,12 @@ class SeparateMemory(Observer):
         self._original_devices = list(run.devices)  # keeps their ids from being reused
         self._remote_devices = {id(device): _RemoteDevice(device) for device in run.devices}
         # If each constructor has entered its own index in a list, all devices get the whole list.
-        for name, initial in self._initial_values.items():
-            copies = {index: values[name] for index, values in self._values_by_device.items()}
+        for variable, initial in self._initial_values.items():
+            copies = {index: values[variable] for index, values in self._values_by_device.items()}
             complete_member_list(initial, copies)
         self._separate_factory_variables()
         for device_class in {type(device) for device in self._original_devices}:
-            if device_class.__module__ in self._module_names:
+            if device_class.__module__ in self._program.module_names:
                 self._switch_on_attribute_access(device_class)
 
     def _separate_factory_variables(self) -> None:
@@ -140,14 +178,15 @@ class SeparateMemory(Observer):
         if self._current_device is not None:
             self._values_by_device[self._current_device] = _read_values(self._variables)
         if device is not None and device not in self._values_by_device:
-            self._values_by_device[device] = _copy_values(self._initial_values, self._new_memo())
+            self._memos[device] = self._new_memo()
+            self._values_by_device[device] = _copy_values(self._initial_values, self._memos[device])
         values = self._initial_values if device is None else self._values_by_device[device]
         for variable in self._variables:
-            variable.set(values[variable.name])
+            variable.set(values[variable])
         self._current_device = device
 
     @contextmanager
-    def _memory_of(self, device: int) -> Iterator[None]:
+    def _memory_of(self, device: int | None) -> Iterator[None]:
         """Switch to the variables of a device for the duration of the block."""
         previous_device = self._current_device
         self._switch(device)
@@ -208,13 +247,14 @@ class SeparateMemory(Observer):
         if id(container) in seen:
             return
         seen.add(id(container))
+        program_modules = self._program.module_names
         items = container.items() if isinstance(container, dict) else enumerate(container)
         for key, value in list(items):
             if id(value) in memo:
                 container[key] = memo[id(value)]
             elif isinstance(value, (list, dict)):
                 self._replace_with_copies(value, memo, seen)
-            elif type(value).__module__ in self._module_names and hasattr(value, "__dict__"):
+            elif type(value).__module__ in program_modules and hasattr(value, "__dict__"):
                 self._replace_with_copies(vars(value), memo, seen)
 
 
@@ -241,27 +281,12 @@ class _RemoteDevice:
         raise StudentError(f"it sets {name!r} of device {int(self.index)}", _USE_MESSAGES)
 
 
-def _find_variables(names: Collection[str], program: ProgramVariables) -> list[ProgramVariable]:
-    """Return the variables with these names, even if the program has yet to create them.
-
-    Raises `UsageError` if a name refers to a class or function that the program does not have.
-    """
-    variables = []
-    for name in dict.fromkeys(names):  # without duplicates, in order
-        variable = program.find(name)
-        if variable is None:
-            holder = name.rpartition(".")[0]
-            raise UsageError(f"--separate {name}: the program has no class or function {holder}")
-        variables.append(variable)
-    return variables
-
-
 def _read_values(variables: Sequence[ProgramVariable]) -> VariableValues:
-    return {variable.name: variable.get() for variable in variables}
+    return {variable: variable.get() for variable in variables}
 
 
 def _copy_values(values: VariableValues, memo: Memo) -> VariableValues:
-    return {name: private_copy(value, memo) for name, value in values.items()}
+    return {variable: private_copy(value, memo) for variable, value in values.items()}
 
 
 def _memo_of_constants(program: ProgramVariables, separated: Sequence[ProgramVariable]) -> Memo:

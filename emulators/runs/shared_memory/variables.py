@@ -17,13 +17,13 @@ from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any
 
 from emulators.base.source_locations import is_per_run_file
-from emulators.stand_ins.loader import Loader
+from emulators.stand_ins.loader import LateImport, Loader
 
 MISSING = object()
 """The value of a variable that does not exist yet."""
 
 
-@dataclass
+@dataclass(eq=False)
 class ProgramVariable:
     """A variable that can be read and replaced. `file` is the program file that uses it."""
 
@@ -44,7 +44,7 @@ class ProgramVariable:
         raise NotImplementedError
 
 
-@dataclass
+@dataclass(eq=False)
 class AttributeVariable(ProgramVariable):
     """An attribute of a module, a class or a function."""
 
@@ -63,7 +63,7 @@ class AttributeVariable(ProgramVariable):
             delattr(self.holder, self.attribute)
 
 
-@dataclass
+@dataclass(eq=False)
 class DefaultArgument(ProgramVariable):
     """The default of a parameter. `key` is its position, or its name if it is keyword-only."""
 
@@ -86,7 +86,7 @@ class DefaultArgument(ProgramVariable):
         self.function.__defaults__ = tuple(defaults)
 
 
-@dataclass
+@dataclass(eq=False)
 class ClosureVariable(ProgramVariable):
     """A variable of an enclosing function that has already returned."""
 
@@ -127,35 +127,46 @@ class _Holder:
 class ProgramVariables:
     """All variables of a program that has been loaded, in all of its files.
 
-    `existing` are those that it had after loading. `assigned_names` are the names to which its code
-    assigns as globals or attributes.
+    `existing` are those that its files had once they were executed. `assigned_names` are the names
+    to which its code assigns as globals or attributes.
     """
 
     def __init__(self, loader: Loader) -> None:
-        modules = loader.modules()
         self.existing: list[ProgramVariable] = []
         self.assigned_names: set[str] = set()
-        self._module_names = {module.__name__ for module in modules}
-        self._files = {module.__file__ for module in modules}
-        self._per_run_files = {
-            module.__name__: module.__file__
-            for module in modules
-            if module.__file__ and is_per_run_file(module.__file__)
-        }
+        self.module_names: set[str] = set()
+        self._loader = loader
+        self._files: set[str | None] = set()
+        self._per_run_files: dict[str, str] = {}
         self._holders: list[_Holder] = []
-        self._seen: set[int] = {id(module) for module in modules}
+        self._seen: set[int] = set()
         # The prefix, file and value of each imported class or module, as `_add_holder` finds them.
         self._imported: list[tuple[str, str, Any]] = []
-        for module in modules:
-            file = module.__file__ or ""
-            self.assigned_names |= _names_assigned_in_file(loader.code_of(module))
-            # The exercise file comes first, and its variables need no prefix.
-            _, _, short_name = module.__name__.rpartition(".")
-            prefix = "" if module is modules[0] else f"{short_name}."
-            self._add_holder(prefix, file, module)
-        # Imported holders come last, because they need the `assigned_names` of all files.
-        for prefix, file, value in self._imported:
-            self._add_imported_holder(prefix, file, value)
+        # The exercise file comes first, and its variables need no prefix.
+        exercise, *others = loader.modules()
+        prefixes = {module: f"{module.__name__.rpartition('.')[2]}." for module in others}
+        self._add_modules({exercise: "", **prefixes})
+
+    def add_late_import(self, late_import: LateImport) -> list[ProgramVariable]:
+        """Add the variables that a function's import has brought into reach, and return them.
+
+        Their names begin with the module's full name, by which it can be found before it is loaded.
+        """
+
+        def name_of(module: ModuleType) -> str:
+            return module.__name__.removeprefix("exercises.")
+
+        count_before = len(self.existing)
+        new_modules = [module for module in self._loader.modules() if id(module) not in self._seen]
+        self._add_modules({module: f"{name_of(module)}." for module in new_modules})
+
+        module = self._loader.late_modules[late_import]
+        self._add_variables_of(name_of(module), late_import.importer, module)
+        for name in late_import.names:
+            value = vars(module).get(name)
+            self._add_variables_of(f"{name_of(module)}.{name}", late_import.importer, value)
+        self._add_imported_holders()
+        return self.existing[count_before:]
 
     def created(self) -> Iterator[ProgramVariable]:
         """Yield the variables that the program has created since it was loaded."""
@@ -169,20 +180,30 @@ class ProgramVariables:
                 if is_created_by_program and _is_variable(name, attributes[name]):
                     yield holder.variable(name)
 
-    def find(self, name: str) -> ProgramVariable | None:
-        """Return the variable with this name, even if the program has yet to create it.
+    def find(self, name: str) -> list[ProgramVariable]:
+        """Return the variables with this name, even if the program has yet to create them.
 
-        Returns None if the name refers to a class, function or module that the program does not
-        have.
+        There are several if modules in different packages have the same name, and none if the name
+        refers to a class, function or module that the program does not have.
         """
-        for variable in self.existing:
-            if variable.name == name:
-                return variable
+        if variables := [variable for variable in self.existing if variable.name == name]:
+            return variables
         attribute = name.rpartition(".")[2]
-        for holder in self._holders:
-            if holder.prefix + attribute == name:
-                return holder.variable(attribute)
-        return None
+        holders = [holder for holder in self._holders if holder.prefix + attribute == name]
+        return [holder.variable(attribute) for holder in holders]
+
+    def _add_modules(self, prefixes: dict[ModuleType, str]) -> None:
+        """Add files of the program, each with the prefix for the names of its variables."""
+        for module in prefixes:
+            self._seen.add(id(module))
+            self.module_names.add(module.__name__)
+            self._files.add(module.__file__)
+            if module.__file__ and is_per_run_file(module.__file__):
+                self._per_run_files[module.__name__] = module.__file__
+            self.assigned_names |= _names_assigned_in_file(self._loader.code_of(module))
+        for module, prefix in prefixes.items():
+            self._add_holder(prefix, module.__file__ or "", module)
+        self._add_imported_holders()
 
     def _add_holder(self, prefix: str, file: str, value: Any) -> None:
         """Add the variables of a module, class or function of the program, and of its members."""
@@ -194,14 +215,19 @@ class ProgramVariables:
                 self.existing.append(holder.variable(name))
             self._add_variables_of(prefix + name, file, member)
 
-    def _add_imported_holder(self, prefix: str, file: str, value: Any) -> None:
-        """Add an imported class or module. Only attributes that the program assigns to count."""
-        attributes = frozenset(vars(value))
-        holder = _Holder(prefix, file, value, is_imported=True, first_attributes=attributes)
-        self._holders.append(holder)
-        for name in sorted(self.assigned_names & holder.first_attributes):
-            if _is_variable(name, vars(value)[name]):
-                self.existing.append(holder.variable(name))
+    def _add_imported_holders(self) -> None:
+        """Add the classes and modules in `_imported`, once the `assigned_names` are complete.
+
+        Only attributes that the program assigns to count.
+        """
+        for prefix, file, value in self._imported:
+            attributes = frozenset(vars(value))
+            holder = _Holder(prefix, file, value, is_imported=True, first_attributes=attributes)
+            self._holders.append(holder)
+            for name in sorted(self.assigned_names & holder.first_attributes):
+                if _is_variable(name, vars(value)[name]):
+                    self.existing.append(holder.variable(name))
+        self._imported.clear()
 
     def _add_variables_of(self, name: str, file: str, value: Any) -> None:
         """Add the variables of a value that is a class, a module or a function.
@@ -218,7 +244,7 @@ class ProgramVariables:
         self._seen.add(id(value))
         if isinstance(value, FunctionType):
             self._add_function(name, file, value)
-        elif isinstance(value, ModuleType) or value.__module__ not in self._module_names:
+        elif isinstance(value, ModuleType) or value.__module__ not in self.module_names:
             self._imported.append((f"{name}.", file, value))
         elif not issubclass(value, Enum):
             # A provided class belongs to its lecture's module, no matter which file imports it.

@@ -239,6 +239,95 @@ def test_harmless_sharing_costs_nothing(sharing, tmp_path):
     assert verdict.outcome is Outcome.PASSED, verdict.happened
 
 
+HELPERS = {
+    "shelf.py": "items = []\ndef add(item): items.append(item)",
+    "queues.py": "import queue\nQUEUES = [queue.Queue() for _ in range(3)]",
+    "plugin.py": "import shelf\nshelf.add('plugin')",
+    "alias.py": "from exercises.demo import STATE",
+    "tools/__init__.py": "from . import shelf",
+    "tools/shelf.py": "class Shelf:\n    items = []",
+    "folder/shelf.py": "items = []",
+}
+LATE_SHORTCUTS = [
+    ("shelf.items", through("shelf.items", before="import shelf; shelf.add(self.number)")),
+    ("shelf.items", through("self.items", init="from shelf import items; self.items = items")),
+    ("shelf.items", through("importlib.import_module('shelf').items", top="import importlib")),
+    ("shelf.items", through("__import__('shelf').items")),
+    ("shelf.items", through("get()", top="def get():\n from .shelf import items\n return items")),
+    ("tools.shelf.Shelf.items", through("__import__('tools').shelf.Shelf.items")),
+    ("folder.shelf.items", through("__import__('folder.shelf').shelf.items")),
+    ("shelf.items", through("folder.shelf.items", top="import shelf, folder.shelf")),
+    (
+        "queues.QUEUES",
+        program(
+            before="from queues import QUEUES; [inbox.put(self.number) for inbox in QUEUES]",
+            sent="0",
+            after="self.largest = max(QUEUES[self.index].get() for _ in heard)",
+        ),
+    ),
+    (
+        "time.best",
+        program(
+            before="import time; time.best = max(getattr(time, 'best', 0), self.number)",
+            sent="0",
+            after="self.largest = time.best",
+        ),
+    ),
+]
+LATE_HARMLESS = {
+    "a log": program(before="import shelf; shelf.add(self.index)"),
+    "a plugin that registers itself": program(
+        before="import shelf; import plugin; assert shelf.items == ['plugin']"
+    ),
+    "a second name": program(
+        top="STATE = {}",
+        after="STATE[self.index] = max(heard); import alias; "
+        "self.largest = alias.STATE[self.index]",
+    ),
+    "roles that the factory fills in": program(
+        factory=FACTORY.format("from shelf import add; add(index)"),
+        before="import shelf; assert shelf.items == [0, 1, 2]",
+    ),
+    "a list of members": program(
+        init="import shelf; shelf.add(index)",
+        before="import shelf; assert shelf.items == [0, 1, 2]",
+    ),
+    "a class that is pickled": program(
+        before="import pickle, tools; pickle.dumps(tools.shelf.Shelf())"
+    ),
+}
+
+
+@pytest.fixture
+def with_helpers(tmp_path):
+    for name, text in HELPERS.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text)
+    return tmp_path
+
+
+@pytest.mark.sampled(every=5)
+@pytest.mark.parametrize(("variable", "source"), LATE_SHORTCUTS, ids=range(len(LATE_SHORTCUTS)))
+def test_a_helper_is_watched_wherever_it_is_imported(variable, source, with_helpers):
+    verdict = verdict_on(source, with_helpers, evidence=False)
+    assert verdict.happened.startswith(f"it works only because the devices share {variable};")
+
+
+@pytest.mark.sampled(every=3)
+@pytest.mark.parametrize("sharing", LATE_HARMLESS)
+def test_harmless_use_of_a_helper_that_a_function_imports_costs_nothing(sharing, with_helpers):
+    verdict = verdict_on(LATE_HARMLESS[sharing], with_helpers)
+    assert verdict.outcome is Outcome.PASSED, verdict.happened
+
+
+@pytest.mark.parametrize("where", ["top", "before"])
+def test_a_plain_run_warns_of_a_helpers_variable_wherever_it_is_imported(where, with_helpers):
+    after = "items.append(1); self.largest = 0"
+    handed_in(with_helpers, source=program(**{where: "from shelf import items"}, after=after))
+    result = run(lecture=0, algorithm="PingPong", exercises=with_helpers)
+    assert str(result).count("all devices share one list") == 1
+
+
 def test_a_harmless_counter_beside_the_guilty_variable_is_not_named(tmp_path):
     source = through("BOARD", top="BOARD = []", attribute="built = 0", init="Node.built += 1")
     assert "share BOARD;" in verdict_on(source, tmp_path, evidence=False).happened
