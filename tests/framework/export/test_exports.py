@@ -60,7 +60,6 @@ def test_a_run_that_is_too_long_for_a_format_gets_a_warning(export, ending, said
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("qapp")
 @pytest.mark.parametrize(
     ("devices", "status", "said"), [(7, 0, "% of its size"), (35, 2, "export to .svg")]
 )
