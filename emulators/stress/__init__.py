@@ -17,6 +17,7 @@ The search:
 The timed adversary, which injects faults into an ordinary run and then lets the network heal:
     timed_adversary           the adversary; `timed_style` holds the rates that each run draws
     long_outage               a variant with one very long fault
+    long_delay                a variant whose delays are as long as the model allows
     deposed_server            a variant that has a server replaced, and then sends a reader to it
     client_operations         recognizes the answers that clients get
     run_features              optional features of a run, such as early timeouts

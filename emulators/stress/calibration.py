@@ -82,6 +82,8 @@ class Calibration:
     """The names of the classes whose devices have had an operation answered."""
     servers: int = 0
     """How many devices have had none."""
+    needs_pace: bool = False
+    """Whether some property assumes that the devices are about equally fast."""
 
     @property
     def longest_timeout(self) -> float:
@@ -143,6 +145,7 @@ def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
         answer_kinds=frozenset(probe.answer_kinds),
         client_classes=frozenset(type(run.device_at(client)).__name__ for client in probe.clients),
         servers=len(run.ids) - len(probe.clients),
+        needs_pace=any(guard.checker.needs_pace for guard in checked_trial.emulator.properties),
     )
 
 

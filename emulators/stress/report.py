@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from math import floor
 from typing import Any, NamedTuple
 
 from emulators.base.device_names import with_names
@@ -28,11 +29,12 @@ from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import NO_MIX, describe_mix, format_mix
+from emulators.scenarios.fault_kinds import MODEL_FAULTS
 from emulators.stress.counterexamples import StressCounterexample
 from emulators.stress.narrative import LOCAL_WAIT_TEXT, RunNarrative
 from emulators.stress.repetition import REPETITION_NOTE
 from emulators.stress.search import StressOutcome
-from emulators.stress.series import FoundFailure
+from emulators.stress.series import Extremes, FoundFailure
 from emulators.stress.size import RunSize, format_fault_counts
 from emulators.stress.trial import EFFORT_PROPERTY, NO_FAILURE_PROPERTY
 
@@ -282,10 +284,10 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
         )
     if largest_model.faults or tally.faults:
         yield f"  faults: {', '.join(format_fault_counts(tally.faults)) or 'none'}"
+    if extremes := "; ".join(_describe_extremes(tally.extremes)):
+        yield f"  at the worst: {extremes}"
     if corner_cases := sorted(tally.corners.keys() - {NO_MIX}):
         yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in corner_cases)
-    if bounds := "; ".join(_describe_bounds(largest_model)):
-        yield f"  bounds, with {largest_model.config.devices} devices: {bounds}"
     idle = _idle_properties(answer)
     for name, coverage in _coverage_by_property(answer).items():
         if coverage.runs:
@@ -294,6 +296,47 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
             yield f"  {describe_nothing_to_check(name)} ({coverage.why_not})"
         else:
             yield f"  {name}: {NOT_CHECKED}: {coverage.why_not}"
+    if untried := _list_untried(answer):
+        yield f"Not tried in any run: {', '.join(untried)}"
+    if bounds := "; ".join(_describe_bounds(largest_model)):
+        yield f"Allowed, with {largest_model.config.devices} devices: {bounds}"
+
+
+def list_tried_faults(outcome: StressOutcome) -> list[str]:
+    """Return the kinds of faults that the models allow, and that some run has had."""
+    tally = outcome.tally
+    happened = {name for name, count in tally.faults.items() if count}
+    if tally.own_clocks:  # any message of such a run may be late
+        happened.add("delay")
+    return [name for name in MODEL_FAULTS if name in happened & outcome.models[0].faults]
+
+
+def _list_untried(outcome: StressOutcome) -> list[str]:
+    """Return the faults, numbers of devices and corner cases that were allowed but never drawn."""
+    models = outcome.models
+    tried_faults = list_tried_faults(outcome)
+    untried = [name for name in MODEL_FAULTS if name in models[0].faults - set(tried_faults)]
+    if sizes := {model.config.devices for model in models} - outcome.tally.sizes:
+        untried.append(f"{format_range(sizes)} devices")
+    return untried + sorted(models[0].corners.keys() - outcome.tally.corners.keys())
+
+
+def _describe_extremes(extremes: Extremes) -> Iterator[str]:
+    if extremes.delay:
+        yield f"a delay of {_format_duration(extremes.delay)}"
+    if extremes.outage:
+        yield f"an outage of {_format_duration(extremes.outage)}"
+    if extremes.down:
+        yield f"{extremes.down} down at a time"
+    if extremes.liars:
+        yield f"{extremes.liars} lying"
+    if extremes.losses:
+        yield f"{extremes.losses:,} lost in a run"
+
+
+def _format_duration(duration: int) -> str:
+    """Format ticks as seconds, rounded down so that no more is claimed than has happened."""
+    return f"{floor(round(100 * seconds(duration), ndigits=6)) / 100:g} s"
 
 
 def _describe_bounds(model: FailureModel) -> Iterator[str]:
@@ -310,9 +353,9 @@ def _describe_bounds(model: FailureModel) -> Iterator[str]:
     if "loss" in faults and model.most_losses is not None:
         yield f"at most {model.most_losses} lost in a run"
     if faults & {"delay", "duplicate"} and model.longest_delay is not None:
-        yield f"delays up to {model.longest_delay:g} s"
+        yield f"no delay above {model.longest_delay:g} s"
     if faults & {"loss", "partition", "restart"} and model.longest_outage is not None:
-        yield f"outages up to {model.longest_outage:g} s"
+        yield f"no outage above {model.longest_outage:g} s"
     if faults and model.faults_until is not None:
         yield f"no fault after {model.faults_until:g} s"
 
@@ -353,11 +396,12 @@ def _idle_properties(outcome: StressOutcome) -> set[str]:
 
 
 def format_range(numbers: Iterable[int]) -> str:
-    """Return the range of some numbers, such as ``3 to 5``, or just ``3`` if they are all equal."""
-    ordered = sorted(numbers)
-    low = ordered[0]
-    high = ordered[-1]
-    return str(low) if low == high else f"{low} to {high}"
+    """Return some numbers in words, such as ``3``, ``3 to 5``, or ``3 to 5 and 9``."""
+    distinct = set(numbers)
+    lows = sorted(number for number in distinct if number - 1 not in distinct)
+    highs = sorted(number for number in distinct if number + 1 not in distinct)
+    ranges = zip(lows, highs, strict=True)
+    return listed([str(low) if low == high else f"{low} to {high}" for low, high in ranges])
 
 
 def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
@@ -376,6 +420,8 @@ def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
         "devices": sorted(tally.sizes),
         "messages": tally.messages,
         "faults": {kind: tally.faults[kind] for kind in fault_kinds},
+        "longest_delay": seconds(tally.extremes.delay),
+        "longest_outage": seconds(tally.extremes.outage),
         "properties": properties,
         "todos": tally.todos,
         "corners": {name: runs for name, runs in sorted(tally.corners.items()) if name != NO_MIX},

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
 _FEATURE_PROBABILITIES = {
     "long outage": 0.12,
+    "long delays": 0.1,
     "slow faults": 0.2,
     "early timeouts": 0.25,
     "stale answers": 0.2,

@@ -75,6 +75,35 @@ class FoundFailure(NamedTuple):
     """The signature of its `Defect`."""
 
 
+class Extremes(NamedTuple):
+    """How far the faults of some runs have gone: the longest `delay` and `outage` in ticks, the
+    most devices `down` at a time, and the most `liars` and `losses` in one run.
+    """
+
+    delay: int = 0
+    outage: int = 0
+    down: int = 0
+    liars: int = 0
+    losses: int = 0
+
+    @classmethod
+    def of(cls, trial: Trial) -> Extremes:
+        """Return the extremes of a finished run."""
+        injector = trial.emulator.attack_injector
+        durations = {} if injector is None else injector.longest_durations
+        return cls(
+            delay=durations.get("hold", 0),
+            outage=max(durations.get("cut", 0), durations.get("crash", 0)),
+            down=trial.size_observer.max_devices_down,
+            liars=len(trial.emulator.liars),
+            losses=trial.size.faults["loss"],
+        )
+
+    def combine(self, other: Extremes) -> Extremes:
+        """Return the greater value of each field."""
+        return Extremes(*map(max, self, other))
+
+
 @dataclass
 class StressTally:
     """The totals of some runs."""
@@ -88,6 +117,8 @@ class StressTally:
     """The number of messages that were received."""
     faults: Counter[str] = field(default_factory=Counter)
     """The number of faults of each kind."""
+    extremes: Extremes = field(default_factory=Extremes)
+    """How far the faults have gone."""
     judged: Counter[str] = field(default_factory=Counter)
     """For each property, the number of runs in which it had something to check, and held."""
     unjudged: dict[str, str] = field(default_factory=dict)
@@ -115,6 +146,7 @@ class StressTally:
         self.sizes.add(len(emulator.ids))
         self.messages += trial.size.messages
         self.faults += trial.size.faults
+        self.extremes = self.extremes.combine(Extremes.of(trial))
         self.corners.update(emulator.run_options.mix)
         if not self.todos:
             self.todos = emulator.todos
@@ -138,6 +170,7 @@ class StressTally:
         self.sizes |= later.sizes
         self.messages += later.messages
         self.faults += later.faults
+        self.extremes = self.extremes.combine(later.extremes)
         self.corners += later.corners
         self.eased += later.eased
         self.judged += later.judged

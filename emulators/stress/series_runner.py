@@ -25,6 +25,7 @@ from emulators.stress.calibration import Calibration, calibrate
 from emulators.stress.deposed_server import DeposedServerAdversary, can_depose_server
 from emulators.stress.fault_throttle import FaultThrottle, ThrottleLevel
 from emulators.stress.list_comparisons import ListComparisons
+from emulators.stress.long_delay import LongDelayAdversary
 from emulators.stress.long_outage import create_timed_adversary
 from emulators.stress.run_features import feature_rng, uses_random_walk
 from emulators.stress.series import (
@@ -60,13 +61,17 @@ _RUNS_PER_FULL_COLLECTION = 128
 class SeriesRunner:
     """Performs series of runs, and caches the compiled program and its calibrations between them.
 
-    With `full_length`, no run is cut short just because it only repeats itself.
+    With `full_length`, no run is cut short just because it only repeats itself. Without
+    `long_delays`, no run has a `LongDelayAdversary`.
     """
 
-    def __init__(self, models: Sequence[FailureModel], full_length: bool = False) -> None:
+    def __init__(
+        self, models: Sequence[FailureModel], full_length: bool = False, long_delays: bool = True
+    ) -> None:
         self.models = models
         self.program = ProgramCode()
         self._full_length = full_length
+        self._has_long_delays = long_delays
         self._calibrations: dict[str, Calibration] = {}
 
     def calibration_for(self, model: FailureModel) -> Calibration:
@@ -189,10 +194,12 @@ class SeriesRunner:
         if not is_first_run:
             model = model.with_drawn_mix(seed)
         to_the_end = calibration.checks_liveness
-        adversary: TimedAdversary
+        adversary: TimedAdversary | None = None
         if deposes_server:
             adversary = DeposedServerAdversary(model, calibration, seed, to_the_end)
-        else:
+        elif self._has_long_delays and not is_first_run and level == ThrottleLevel.NONE:
+            adversary = LongDelayAdversary.from_seed(model, calibration, seed, to_the_end)
+        if adversary is None:
             adversary = create_timed_adversary(
                 model, calibration, seed, to_the_end, calm=is_first_run, throttle_level=level
             )

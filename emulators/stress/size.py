@@ -71,6 +71,8 @@ class SizeObserver(Observer):
         self._received = 0
         self._message_faults: list[tuple[str, int]] = []  # the kind of fault, and the sender
         self._other_faults: Counter[str] = Counter()
+        self.max_devices_down = 0
+        """The most devices that were down at the same time."""
         self.faulty_serials: list[int] = []
         """The serial numbers of the messages that were lost, duplicated or changed."""
 
@@ -117,6 +119,7 @@ class SizeObserver(Observer):
     def on_crash(self, event: RawEvent) -> None:
         """Count a crash."""
         self._other_faults["crash"] += 1
+        self.max_devices_down = max(self.max_devices_down, self._other_faults["crash"])
 
     def on_restart(self, event: RawEvent) -> None:
         """Count a restart in place of the crash before it, so that the pair is one fault."""

@@ -115,7 +115,8 @@ class Stress:
         not need the missing part, so the caller has to check ordinary runs instead.
         """
         models = self._build_models(properties)
-        runner = SeriesRunner(models, full_length=True)
+        # Long delays would replace some of the runs that a suite's points depend on.
+        runner = SeriesRunner(models, full_length=True, long_delays=False)
         tally = StressTally()
         long_runs = LongRuns(self.runs)
         self._perform_remaining_runs(runner, tally, long_runs)

@@ -87,6 +87,8 @@ class AttackInjector:
         self._open_faults: dict[int, None] = {}  # an ordered set of holds and partitions
         self._start_times: dict[int, int] = {}  # of the faults that have happened
         self._end_actions: dict[int, Callable[[], object]] = {}  # of those that are in effect
+        self.longest_durations: dict[str, int] = defaultdict(int)
+        """For each kind of fault, the most ticks that one has lasted from its start to its end."""
         self._last_planned_time = 0
         self._settled_at = 0  # when the devices should have recovered; 0 if there is no need
 
@@ -352,6 +354,9 @@ class AttackInjector:
         self._open_faults.pop(fault_number, None)
         end_action = self._end_actions.pop(fault_number, None)
         if end_action is not None:
+            kind = self.faults[fault_number].kind
+            duration = self._scheduler.now - self._start_times[fault_number]
+            self.longest_durations[kind] = max(self.longest_durations[kind], duration)
             end_action()
 
     def _inject(self, fault_number: int) -> None:

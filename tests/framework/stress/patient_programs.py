@@ -9,6 +9,7 @@ from emulators.properties.property import Property
 
 LONGEST_PAUSE = 2.0
 TRIES = 10**9
+PATIENCE = 1000
 WAITS_BY = "timeout"
 
 
@@ -27,6 +28,20 @@ class Caller(Device):
                 self.is_answered = True
                 return
             pause = min(2 * pause, LONGEST_PAUSE)
+
+
+class Quitter(Device):
+    """Device 0 asks device 1 once, and gives up without a word if the answer takes too long."""
+
+    time_unit = "seconds"
+    is_answered = False
+
+    def run(self):
+        if self.index == 0:
+            self.medium.send(MessageStub(0, 1))
+            self.is_answered = self.medium.wait_for_message(PATIENCE) is not None
+        elif self.index == 1:
+            self.medium.send(MessageStub(1, self.medium.wait_for_message().source))
 
 
 class Answered(Property):

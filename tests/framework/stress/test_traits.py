@@ -19,7 +19,7 @@ from emulators.stress import fault_throttle, run_features, series_runner
 from emulators.stress.counterexamples import record_to_file, shrink_run
 from emulators.stress.model import models_of
 from emulators.stress.narrative import narrate_run
-from emulators.stress.report import describe_coverage
+from emulators.stress.report import describe_coverage, format_range
 from emulators.stress.search import stress
 from emulators.stress.series import Series, StressTally
 from emulators.stress.series_runner import SeriesRunner
@@ -265,3 +265,42 @@ def test_where_few_runs_have_something_to_judge_the_adversary_eases_off_and_says
 def test_where_the_runs_have_something_to_judge_it_does_not_ease_off():
     models = models_of(config("Caller", ANSWERED), faults=["loss", "delay"], devices=[2])
     assert not stress(models, runs=16).tally.eased
+
+
+@pytest.mark.sampled(every=4)
+@pytest.mark.parametrize("kind", ["sync", "async"])
+@pytest.mark.parametrize(
+    ("bound", "patience", "gives_up"),
+    [(8, 7.5, True), (8, 12, True), (8, 17, False), (None, 50, True)],
+    ids=["one delay", "two in a row", "beyond the bound", "no bound"],
+)
+def test_long_delays_show_a_timeout_after_which_nothing_is_sent(
+    only, kind, bound, patience, gives_up
+):
+    only("long delays")
+    run = config("Quitter", ANSWERED, PATIENCE=patience)
+    assert bool(failing(run, ["delay"], 30, types=[kind], longest_delay=bound)) == gives_up
+
+
+def coverage(faults, count, **bounds):
+    models = models_of(config("Quitter", ANSWERED), faults=faults, **bounds)
+    return "\n".join(describe_coverage(stress(models, runs=count)))
+
+
+def test_the_report_has_the_longest_delay_that_a_run_has_had(only):
+    only("long delays")
+    assert "at the worst: a delay of 9 s" in coverage(["delay"], 8, devices=[2], longest_delay=9)
+    only("none")
+    assert "at the worst: a delay of 0." in coverage(["delay"], 8, devices=[2], longest_delay=9)
+
+
+def test_the_report_sets_apart_what_was_allowed_but_never_tried():
+    report = coverage(["delay", "crash"], 1, devices=[2, 3, 4], longest_delay=9)
+    tried, _, untried = report.partition("Not tried in any run: ")
+    assert "1 run of 4 devices" in tried
+    assert "9 s" not in tried
+    assert untried.startswith("delay, crash, 2 to 3 devices\n")
+
+
+def test_the_report_skips_the_numbers_of_devices_that_no_run_has_had():
+    assert format_range([11, 3, 2, 4]) == "2 to 4 and 11"
