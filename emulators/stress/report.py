@@ -288,18 +288,22 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
         yield f"  at the worst: {extremes}"
     if corner_cases := sorted(tally.corners.keys() - {NO_MIX}):
         yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in corner_cases)
-    idle = _idle_properties(answer)
-    for name, coverage in _coverage_by_property(answer).items():
+    yield from _describe_property_coverage(answer)
+    if untried := _list_untried(answer):
+        yield f"Not tried in any run: {', '.join(untried)}"
+    if bounds := "; ".join(_describe_bounds(largest_model)):
+        yield f"Allowed, with {largest_model.config.devices} devices: {bounds}"
+
+
+def _describe_property_coverage(outcome: StressOutcome) -> Iterator[str]:
+    idle = _idle_properties(outcome)
+    for name, coverage in _coverage_by_property(outcome).items():
         if coverage.runs:
             yield f"  {name}: held in {plural(coverage.runs, 'run')}"
         elif name in idle:
             yield f"  {describe_nothing_to_check(name)} ({coverage.why_not})"
         else:
             yield f"  {name}: {NOT_CHECKED}: {coverage.why_not}"
-    if untried := _list_untried(answer):
-        yield f"Not tried in any run: {', '.join(untried)}"
-    if bounds := "; ".join(_describe_bounds(largest_model)):
-        yield f"Allowed, with {largest_model.config.devices} devices: {bounds}"
 
 
 def list_tried_faults(outcome: StressOutcome) -> list[str]:
