@@ -84,6 +84,7 @@ LIMITS = {
     8: "--max-time 20",
     9: "--max-time 20",
     10: "--max-time 20",
+    11: "--max-time 20",
     16: "--max-rounds 80",
 }
 SLOW_LECTURES = (8, 9, 10, 15)
