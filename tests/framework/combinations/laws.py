@@ -447,7 +447,9 @@ def pytest_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None
 
     outcomes = {case["name"]: Outcome(case["outcome"]) for case in grade.data["cases"]}
     for test in ET.parse("out/pytest.xml").iter("testcase"):
-        name = re.match(r"test_(\w+)", test.get("name"))[1]
+        name = test.get("name").removeprefix("test_")
+        if name not in outcomes:  # `grade` adds the algorithm only if the case has several.
+            name, _, _ = name.partition("[")
         outcome = outcomes.pop(name, None)
         skip = test.find("skipped")
         if skip is not None:  # This includes a case that fails because an earlier one does.

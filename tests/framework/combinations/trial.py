@@ -41,7 +41,10 @@ def try_seeds(shell: Shell, seeds: range, shrinks: bool = False) -> bool:
     fault_count = refused_count = 0
     for seed in seeds:
         steps = draw_case(seed)
-        trial = try_case(shell, steps)
+        try:
+            trial = try_case(shell, steps)
+        except Exception as error:
+            raise RuntimeError(f"the laws could not be checked in case {seed}") from error
         done.update(trial.done)
         refused.update(trial.refused)
         if trial.fault:
