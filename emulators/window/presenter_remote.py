@@ -26,7 +26,8 @@ _MAX_DUPLICATE_DELAY_SECONDS = 1.0
 class PresenterRemote:
     """Calls `step` or `back`, from a background thread, when a key of the remote is pressed.
 
-    The space bar calls `space` if that is given, and otherwise `step`.
+    The space bar calls `space` if that is given, and otherwise `step`. If the keys can no longer
+    be read, the remote turns itself off, and calls `failed` with a sentence that says why.
     """
 
     def __init__(
@@ -34,7 +35,9 @@ class PresenterRemote:
         step: Callable[[], object],
         back: Callable[[], object],
         space: Callable[[], object] | None = None,
+        failed: Callable[[str], object] = print,
     ) -> None:
+        self._failed = failed
         self._callbacks: dict[object, Callable[[], object]] = {
             key_listener.STEP: step,
             key_listener.BACK: back,
@@ -74,8 +77,11 @@ class PresenterRemote:
         """Call the callback of each key that the listener reports, until it ends or is stopped."""
         while True:
             report = listener.receive()
-            has_ended = report not in self._callbacks
-            if has_ended or listener is not self._listener:
+            if listener is not self._listener:
+                return
+            if report not in self._callbacks:
+                self.stop()
+                self._failed(f"the remote has turned itself off: {report}")
                 return
             self._callbacks[report]()
 

@@ -207,7 +207,9 @@ def _read_keys(
 
     remote_requests: SimpleQueue[str] = SimpleQueue()
     remote = PresenterRemote(
-        step=lambda: remote_requests.put("step"), back=lambda: remote_requests.put("back")
+        step=lambda: remote_requests.put("step"),
+        back=lambda: remote_requests.put("back"),
+        failed=print_notice,
     )
     try:
         remote.start()

@@ -87,6 +87,7 @@ class Session(QObject):
 
     _remote_key_pressed = signal(str)
     """Carries a key of the presenter remote from the remote's thread to the window's."""
+    _remote_failed = signal(str)
 
     def __init__(
         self,
@@ -145,9 +146,11 @@ class Session(QObject):
             step=partial(self._remote_key_pressed.emit, STEP),
             back=partial(self._remote_key_pressed.emit, BACK),
             space=partial(self._remote_key_pressed.emit, SPACE),
+            failed=self._remote_failed.emit,
         )
         self._duplicate_keys = DuplicateKeys()
         self._remote_key_pressed.connect(self._on_remote_key)
+        self._remote_failed.connect(self._on_remote_failed)
 
     def start(self) -> None:
         """Load the run in its thread. The signal `moved` reports when it is ready."""
@@ -440,6 +443,10 @@ class Session(QObject):
                 self.failed.emit(str(error))
         else:
             self._remote.stop()
+        self.remote_changed.emit(self._remote.is_listening)
+
+    def _on_remote_failed(self, reason: str) -> None:
+        self.failed.emit(reason)
         self.remote_changed.emit(self._remote.is_listening)
 
     def _on_remote_key(self, key: str) -> None:

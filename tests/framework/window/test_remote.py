@@ -18,7 +18,7 @@ from emulators.window.presenter_remote import (
     find_unavailable_reason,
 )
 from emulators.workers.process import WorkerProcess
-from tests.framework.window.walking import Heard, settled
+from tests.framework.window.walking import Heard, settled, wait
 
 
 class Listener:
@@ -32,6 +32,9 @@ class Listener:
 
     def start(self):
         self.made.append(self)
+
+    def run(self):
+        """End at once, as the thread of pynput does when the system refuses it the keys."""
 
     def wait(self):
         pass
@@ -128,6 +131,23 @@ def test_where_it_does_not_work_one_line_says_why(monkeypatch):
     assert refused() == "the remote does not work here: there is no X display"
 
 
+def test_a_listener_that_is_ready_but_has_ended_is_refused_with_both_permissions(monkeypatch):
+    monkeypatch.setattr(Listener, "start", lambda self: self.run())
+    assert "Input Monitoring and Accessibility" in refused()
+    monkeypatch.delattr(Listener, "IS_TRUSTED")
+    assert refused() == "the remote does not work here: the system passes on no keys"
+
+
+def test_a_remote_that_goes_deaf_later_turns_itself_off_and_says_so(begin):
+    session = begin()
+    changed, failed = Heard(session.remote_changed), Heard(session.failed)
+    session.set_remote(True)
+    Listener.made[-1].run()
+    wait(lambda: changed.values == [True, False])
+    assert failed.values[0].startswith("the remote has turned itself off: in System Settings")
+    assert InThisProcess.last.is_closed
+
+
 PRESSING = """import threading, time, types
 class Listener(threading.Thread):
     def __init__(self, on_press): super().__init__(); self.on_press = on_press
@@ -135,6 +155,9 @@ class Listener(threading.Thread):
     def run(self):
         while not time.sleep(0.01): self.on_press(types.SimpleNamespace(name="left"))
 keyboard = types.SimpleNamespace(Listener=Listener)"""
+NEVER_READY = PRESSING.replace("def wait(self): pass", "def wait(self): time.sleep(60)").replace(
+    "def run(self):", "def run(self):\n        raise OSError('no RECORD extension')"
+)
 
 
 @pytest.mark.slow
@@ -149,6 +172,8 @@ def test_the_keys_are_heard_in_another_process_whose_crash_is_only_reported(monk
     made.stop()
     (tmp_path / "pynput.py").write_text("import os; os._exit(7)")
     assert refused() == "the remote does not work here: a process exited with status 7"
+    (tmp_path / "pynput.py").write_text(NEVER_READY)
+    assert refused().endswith("here: pynput cannot read the keys (no RECORD extension)")
 
 
 @pytest.mark.parametrize(
