@@ -2,6 +2,7 @@
 
 import type { Step } from "./description";
 import { getElement, isRefused, setRefusal } from "./elements";
+import { COMMAND_KEY } from "./names";
 import type { InteractionData } from "./offers";
 
 const GO_LIVE_TOOLTIP = "Switch the automatic clients off: the run waits for your requests and does not end";
@@ -20,7 +21,7 @@ export class ActionButtons {
     }
     getElement("#live").onclick = () => runCommand(this.isLive ? "end" : "live");
     const { undo, redo } = interaction;
-    updateButton("#undo", `Undo “${undo}” (Ctrl+Z)`, undo ? "" : "There is nothing to undo");
+    updateButton("#undo", `Undo “${undo}” (${COMMAND_KEY}+Z)`, undo ? "" : "There is nothing to undo");
     updateButton("#redo", `Redo “${redo}”`, redo ? "" : "There is nothing to redo");
   }
 

@@ -244,12 +244,13 @@ function connectKeys(player: Player, moreMenu: MoreMenu): void {
   });
 }
 
-/** Return the handler of each shortcut, by its key. */
+/** Return the handler of each shortcut, by its key. Each has a key that a Mac laptop has without fn. */
 function createShortcuts(player: Player, moreMenu: MoreMenu): Record<string, (event: KeyboardEvent) => void> {
   const click = (selector: string) => getElement(selector).click();
+  const movePageBack = () => player.goToIndex(player.stepIndex - PAGE_SIZE);
   return {
     " ": () => click("#next"),
-    b: () => click("#back"),
+    b: ({ shiftKey }) => click(shiftKey ? "#first" : "#back"),
     ArrowRight: () => player.move(FORWARD),
     ArrowLeft: () => player.move(BACKWARD),
     ".": () => player.move(FORWARD),
@@ -258,12 +259,13 @@ function createShortcuts(player: Player, moreMenu: MoreMenu): Record<string, (ev
     End: () => click("#last"),
     Enter: () => click("#last"),
     PageDown: () => movePageForward(player),
-    PageUp: () => player.goToIndex(player.stepIndex - PAGE_SIZE),
+    PageUp: movePageBack,
+    j: ({ shiftKey }) => (shiftKey ? movePageBack() : movePageForward(player)),
     c: ({ shiftKey }) => player.move(shiftKey ? BACKWARD : FORWARD, { changes: true }),
     n: () => player.move(FORWARD, { device: getInspectedDeviceIndex(player) }),
     r: () => click("#play"),
     k: () => click("#together"),
-    d: () => toggleDeviceFilter(player),
+    d: ({ shiftKey }) => (shiftKey ? click("#unfold") : toggleDeviceFilter(player)),
     "/": () => moreMenu.open(getElement("#search")),
     p: () => click("#causes"),
     m: () => click("#list"),

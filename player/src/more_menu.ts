@@ -5,6 +5,7 @@
 
 import { getArrowKeyOffset, getElement, hasFocusWithin, isEventWithin, setAriaState } from "./elements";
 import { cycleFocus } from "./menu";
+import { COMMAND_KEY } from "./names";
 
 export class MoreMenu {
   private readonly button = getElement("#more");
@@ -41,7 +42,7 @@ export class MoreMenu {
   /** Copy the shortcut of each item to `data-key`, which the style sheet displays. */
   private showShortcuts(): void {
     for (const item of this.panel.querySelectorAll<HTMLElement>("button[aria-keyshortcuts]")) {
-      item.dataset.key = item.getAttribute("aria-keyshortcuts")!.replace("Control", "Ctrl");
+      item.dataset.key = item.getAttribute("aria-keyshortcuts")!.replace("Control", COMMAND_KEY);
     }
   }
 

@@ -26,3 +26,6 @@ export const COMMANDS = {
   "grade_all": "Grade all",
   "output": "Output"
 };
+
+/** What this computer calls the modifier of shortcuts such as Undo. Node, which runs some tests, has no navigator. */
+export const COMMAND_KEY = /^(Mac|iP)/.test(globalThis.navigator?.platform) ? "Cmd" : "Ctrl";

@@ -61,6 +61,21 @@ test("Space, B, Home and End move through the run", { skip }, async () => {
   assert.match(await readText("#sentence"), /^✗ /);
 });
 
+test("a laptop without Home, Page and F keys has letters for them", { skip }, async () => {
+  await press("Home", "PageDown");
+  const pageStep = await readStepNumber();
+  await press("Shift+B");
+  assert.equal(await readStepNumber(), 0);
+  await press("j");
+  assert.equal(await readStepNumber(), pageStep);
+  await press("Shift+J");
+  assert.equal(await readStepNumber(), 0);
+  const wasExpanded = await page.getAttribute("#unfold", "aria-expanded");
+  await press("Shift+D");
+  assert.notEqual(await page.getAttribute("#unfold", "aria-expanded"), wasExpanded);
+  await press("Shift+D");
+});
+
 test("Space is the next step also after a click on a button", { skip }, async () => {
   await press("Home");
   await page.click("#back", { force: true });

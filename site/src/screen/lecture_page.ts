@@ -1,5 +1,6 @@
 /** The view of a lecture. It connects the tasks, the editor, the options and the player. */
 
+import { COMMAND_KEY } from "../../../player/src/names.js";
 import { splitCommand } from "../course/commands.js";
 import { type Course, hasLecture, type Lecture } from "../course/course.js";
 import { loadLecture } from "../course/loading.js";
@@ -204,6 +205,7 @@ export class LecturePage {
     const gradeOrRun = this.#createHandler(() => this.#gradeOrRun());
 
     getElement("main").onclick = gradeOrRun;
+    getElement("main").title = `${COMMAND_KEY}+Enter`;
     getElement("go").onclick = runOnce;
     getElement("options").onsubmit = runOnce;
     getElement("go-live").onclick = runLive;
