@@ -6,11 +6,19 @@ from docs.tools.markdown import format_prose, format_table, format_usage, join_b
 from emulators.cli.stepping.step_commands import KEY_HELP
 from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
 from emulators.window.action_table import ACTIONS
+from emulators.window.start.key_table import START_KEYS
 
+_INTRODUCTION = """\
+On a Mac, use Cmd for Ctrl, Option for Alt, and the key labeled *delete* for Backspace. The first
+key of each action needs no fn key on a laptop. These keys [have not been tried on a
+Mac](window.md#keyboard-and-screen-readers)."""
+_START_KEY_NOTES = """\
+Enter also runs your program, and Tab reaches every button. Alt with the first letter of a run
+option goes to its field. Except on a Mac, Alt with the underlined letter of a button presses it."""
 _WINDOW_KEY_NOTES = """\
-On macOS, use Cmd instead of Ctrl. The arrow keys select a device, a message or an event, and
-Shift+Return opens the selected row of a list. In a diagram, press `+` or `-` to zoom, and Home or
-End to scroll. Escape cancels or closes whatever is in progress.
+The arrow keys select a device, a message or an event, and Shift+Return opens the selected row of a
+list. In a diagram, press `+` or `-` to zoom. Ctrl+Up and Ctrl+Down, or Home and End, go to either
+end of the space-time diagram or of a list. Escape cancels or closes whatever is in progress.
 
 These keys do the same wherever the focus is, except in text fields and forms. So on a button
 that has the focus, Shift+Return presses it, and the arrow keys move on. Shift+Tab moves the focus
@@ -24,9 +32,13 @@ def render_page() -> str:
     """Return the page as Markdown."""
     blocks = [
         "# Keys and stepping commands",
+        _INTRODUCTION,
         "## Window keys",
         _render_window_keys(),
         _WINDOW_KEY_NOTES,
+        "## Start window keys",
+        _render_start_keys(),
+        _START_KEY_NOTES,
         "## Terminal keys",
         _render_terminal_keys(),
         "## Stepping commands",
@@ -40,9 +52,18 @@ def _render_window_keys() -> str:
     rows = []
     for action in ACTIONS:
         if action.keys:
-            keys = " or ".join(f"`{key}`" for key in action.keys)
+            keys = _format_keys(action.keys)
             rows.append((keys, format_prose(action.text), format_prose(action.tip)))
     return format_table(("Key", "Action", "Effect"), rows)
+
+
+def _render_start_keys() -> str:
+    rows = [(_format_keys(entry.keys), entry.effect) for entry in START_KEYS.values()]
+    return format_table(("Key", "Effect"), rows)
+
+
+def _format_keys(keys: tuple[str, ...]) -> str:
+    return " or ".join(f"`{key}`" for key in keys)
 
 
 def _render_terminal_keys() -> str:

@@ -23,6 +23,7 @@ class ActionEntry:
     id: str
     text: str
     keys: tuple[str, ...]
+    """The menu shows the first key, so it has to be one that a Mac laptop has without fn."""
     tip: str
     method: str
     """The method to call, as an attribute path from the main window, such as ``session.step``."""
@@ -76,10 +77,10 @@ _EDIT = (
         "session.undo", only_for=PROGRAM),
     ActionEntry("redo", "Redo", ("Ctrl+Shift+Z", "Ctrl+Y"),
         "Do again what you have just undone", "session.redo", only_for=PROGRAM),
-    ActionEntry("bookmark", "Bookmark this step …", ("F2", "*"),
+    ActionEntry("bookmark", "Bookmark this step …", ("*", "F2"),
         "Bookmark this step and type its caption, or edit the existing caption",
         "editor.begin", only_for=PROGRAM),
-    ActionEntry("unbookmark", "Remove the bookmark", ("Shift+F2",),
+    ActionEntry("unbookmark", "Remove the bookmark", ("Ctrl+Shift+B", "Shift+F2"),
         "Remove the bookmark from this step", "editor.remove", only_for=PROGRAM),
 )
 _RUN = (
@@ -127,13 +128,13 @@ _GO = (
     ActionEntry("next", "Next message of the selected device", ("N",),
         "Go to the next message that the selected device sends or receives",
         "session.run_to_device_event"),
-    ActionEntry("turn", "Next bookmark", ("PgDown",),
+    ActionEntry("turn", "Next bookmark", ("J", "PgDown"),
         "Reveal the answer or go to the next bookmark; if there are no bookmarks, go to the "
-        "next step. Clickers send this key", "session.turn_page", (True,), repeats=True),
-    ActionEntry("turn-back", "Previous bookmark", ("PgUp",),
+        "next step. Clickers send Page Down", "session.turn_page", (True,), repeats=True),
+    ActionEntry("turn-back", "Previous bookmark", ("Shift+J", "PgUp"),
         "Go to the previous bookmark or question; if there are no bookmarks, go to the previous "
         "step", "session.turn_page", (False,), repeats=True),
-    ActionEntry("start", "Go to the start", ("Ctrl+Home",),
+    ActionEntry("start", "Go to the start", ("Shift+B", "Ctrl+Home"),
         "Go back to the start of this branch", "session.request", ("go_to", 0)),
     ActionEntry("until", "Run until …", ("U",),
         "Run until a condition is met. Type a role, a message type, a round or an expression",
@@ -158,7 +159,7 @@ _ACT = (
     ActionEntry("pick", "Deliver next", ("S",),
         "Deliver the selected message before any other message in transit",
         "act_on_message", ("pick",), only_for=PROGRAM),
-    ActionEntry("drop", "Lose", ("Delete",),
+    ActionEntry("drop", "Lose", ("Shift+Backspace", "Delete"),
         "Drop the selected message so that it never arrives",
         "act_on_message", ("drop",), only_for=PROGRAM),
     ActionEntry("duplicate", "Duplicate", ("Ctrl+D",),
@@ -211,22 +212,22 @@ _WHY = (
         "branch", "session.explore", only_for=PROGRAM),
 )
 _VIEW = (
-    ActionEntry("lecture", "Lecture view", ("F4",),
+    ActionEntry("lecture", "Lecture view", ("Shift+L", "F4"),
         "Switch between the lecture view, which is meant for a class, and the full view",
         "show_lecture_view", is_switch=True),
-    ActionEntry("present", "Full screen", ("F11",),
+    ActionEntry("present", "Full screen", ("Shift+F", "F11"),
         "Fill the screen and use large type", "set_full_screen", is_switch=True),
-    ActionEntry("remote", "Presenter remote", ("F9",),
+    ActionEntry("remote", "Presenter remote", ("Ctrl+Shift+P", "F9"),
         "Step with a clicker while your slides have the focus. Keystrokes in other applications "
         "are monitored only while this mode is on", "session.set_remote", is_switch=True),
-    ActionEntry("side", "Device details", ("F7",),
+    ActionEntry("side", "Device details", ("Shift+D", "F7"),
         "Show or hide a device's state and, unless the code is hidden, the line that it is "
         "executing", "show_side", only_for=PROGRAM, is_switch=True, begins_on=True),
     ActionEntry("code", "Show the code", ("Ctrl+U",),
         "Show or hide the program's code, also in the answers to “why”. The code of a reference "
         "solution is hidden until you switch this on",
         "session.show_code", only_for=PROGRAM, is_switch=True),
-    ActionEntry("bottom", "Show the lists", ("F8",),
+    ActionEntry("bottom", "Show the lists", ("Shift+M", "F8"),
         "Show or hide the lists: events, messages in transit, history, output and more",
         "show_lists", is_switch=True),
     ActionEntry("queue", "Messages in transit", ("Tab",),
@@ -258,14 +259,15 @@ _VIEW = (
     *(_create_theme_entry(name, number) for number, name in enumerate(THEME_NAMES, start=1)),
     ActionEntry("theme", "Next theme", ("T",),
         "Cycle through the light, dark and high-contrast themes", "cycle_theme"),
-    ActionEntry("panel", "Focus the next pane", ("F6",),
+    ActionEntry("panel", "Focus the next pane", ("Ctrl+G", "F6"),
         "Move the keyboard focus to the next pane, or to the buttons", "focus_next_pane"),
-    ActionEntry("panel-back", "Focus the previous pane", ("Shift+F6",),
+    ActionEntry("panel-back", "Focus the previous pane", ("Ctrl+Shift+G", "Shift+F6"),
         "Move the keyboard focus to the previous pane, or to the buttons",
         "focus_previous_pane"),
 )
 _HELP = (
-    ActionEntry("controls", "All keys", ("F1",), "Show all actions and their keys", "show_keys"),
+    ActionEntry("controls", "All keys", ("?", "F1"),
+        "Show all actions and their keys", "show_keys"),
 )
 # fmt: on
 

@@ -10,6 +10,7 @@ from PyQt6.QtCore import QObject
 from PyQt6.QtGui import QAction, QKeySequence, QShortcut
 
 from emulators.window.action_table import ACTIONS, ActionEntry
+from emulators.window.widgets.keyboard import format_keys
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import signal
 from emulators.window.widgets.theme import Theme
@@ -44,6 +45,10 @@ class Actions(QObject):
     def __iter__(self) -> Iterator[tuple[ActionEntry, QAction]]:
         for entry in ACTIONS:
             yield entry, self._actions[entry.id]
+
+    def describe_keys(self, name: str) -> str:
+        """Return the keys of an action as this platform writes them."""
+        return format_shortcut(self._entries[name])
 
     def get_refusal(self, name: str) -> str:
         """Return why an action is disabled, or an empty string if it is enabled."""
@@ -114,8 +119,7 @@ def _format_tooltip(entry: ActionEntry) -> str:
 
 def format_shortcut(entry: ActionEntry) -> str:
     """Return the keys of an action as this platform writes them."""
-    native_format = QKeySequence.SequenceFormat.NativeText
-    text = " or ".join(QKeySequence(key).toString(native_format) for key in entry.keys)
+    text = format_keys(*entry.keys)
     return f"{text} (hold)" if entry.needs_key_held else text
 
 

@@ -10,7 +10,7 @@ from PyQt6.QtGui import QPainter, QPaintEvent, QRegion
 from PyQt6.QtWidgets import QApplication, QLayout, QLineEdit, QTabBar, QWidget
 
 from emulators.window.widgets.buttons import FlatButton
-from emulators.window.widgets.keyboard import FOCUS_MARK_WIDTH, paint_focus_mark
+from emulators.window.widgets.keyboard import FOCUS_MARK_WIDTH, accepts_tab_focus, paint_focus_mark
 from emulators.window.widgets.qt_helpers import signal
 
 _GEOMETRY_EVENTS = (QEvent.Type.Move, QEvent.Type.Resize)
@@ -95,7 +95,7 @@ class KeyboardFocus(QObject):
         controls: list[QWidget] = []
         for region in self._regions:
             for widget in _iterate_in_layout_order(region):
-                if self._accepts_focus(widget) and widget not in controls:
+                if accepts_tab_focus(widget, self._window) and widget not in controls:
                     controls.append(widget)
         return controls
 
@@ -169,7 +169,9 @@ class KeyboardFocus(QObject):
         self._remove_announcement()
         # Qt passes the focus on when a widget is hidden or disabled. A button that got it that way
         # would look selected, although nobody has chosen it.
-        was_passed_on = old_focus is not None and not _is_usable(old_focus)
+        was_passed_on = old_focus is not None and not (
+            old_focus.isVisible() and old_focus.isEnabled()
+        )
         if new_focus is None or (was_passed_on and isinstance(new_focus, FlatButton)):
             self._default_widget.setFocus()
             return
@@ -185,22 +187,6 @@ class KeyboardFocus(QObject):
         else:
             self.ring.surround(None)
         self.button_focused.emit(is_button)
-
-    def _accepts_focus(self, widget: QWidget) -> bool:
-        """Return whether the Tab key should stop at a widget."""
-        if isinstance(widget, QTabBar) and widget.count() < 2:
-            return False
-        has_tab_focus_policy = bool(widget.focusPolicy().value & Qt.FocusPolicy.TabFocus.value)
-        return (
-            has_tab_focus_policy
-            and widget.focusProxy() is None
-            and widget.window() is self._window
-            and _is_usable(widget)
-        )
-
-
-def _is_usable(widget: QWidget) -> bool:
-    return widget.isVisible() and widget.isEnabled()
 
 
 def _iterate_in_layout_order(widget: QWidget) -> Iterator[QWidget]:

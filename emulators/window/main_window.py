@@ -11,7 +11,7 @@ from functools import partial
 from operator import attrgetter
 from typing import NamedTuple
 
-from PyQt6.QtCore import QEvent, Qt
+from PyQt6.QtCore import QEvent, QRect, Qt
 from PyQt6.QtGui import QCloseEvent, QKeyEvent, QResizeEvent
 from PyQt6.QtWidgets import QApplication, QMainWindow, QVBoxLayout, QWidget
 
@@ -21,6 +21,7 @@ from emulators.window.action_states import SELECT_A_DEVICE, ActionStates
 from emulators.window.action_table import ActionEntry
 from emulators.window.actions import Actions
 from emulators.window.diagram_picture import DiagramPicture
+from emulators.window.held_key import HeldKey
 from emulators.window.keyboard_focus import KeyboardFocus
 from emulators.window.legend import LegendLabel
 from emulators.window.menus import add_menus
@@ -80,7 +81,7 @@ class MainWindow(QMainWindow):
         self._action_states = ActionStates(session, self.questions, self.actions_table)
         self._hidden_in_full_screen: list[QWidget] = []
         self._lists_before_queue: _ListsState | None = None
-        self._normal_geometry = self.geometry()
+        self._normal_geometry: QRect | None = None
         self._clock_kind = CLOCKS[0]
 
         self._create_views()
@@ -155,6 +156,9 @@ class MainWindow(QMainWindow):
         self.menus = add_menus(menu_bar, self.session, self.actions_table)
         # The keys also have to work in full screen, where the menu bar is hidden.
         self.addActions(action for _, action in self.actions_table)
+        for entry, action in self.actions_table:
+            if entry.needs_key_held:
+                HeldKey(action, self)
 
     def _connect_signals(self) -> None:
         session = self.session
@@ -248,19 +252,20 @@ class MainWindow(QMainWindow):
         self.questions.set_quiet(on)
         self.area.make_room()
         self.session.set_presentation(on)
-        if on:
-            self._fill_screen()
-        else:
-            self.showNormal()
+        if on != self.isFullScreen():
+            self._switch_window_state(on)
+        if not on and self._normal_geometry is not None:
             self.setGeometry(self._normal_geometry)
+            self._normal_geometry = None
 
-    def _fill_screen(self) -> None:
-        self._normal_geometry = self.geometry()
+    def _switch_window_state(self, is_full_screen: bool) -> None:
+        """Ask the system to enter or leave full screen. A maximized window stays maximized."""
         screen = self.screen()
-        if screen is not None:
-            # Without a window manager, `showFullScreen` does not resize the window.
+        if is_full_screen and screen is not None and not self.isMaximized():
+            # Without a window manager, the state alone does not resize the window.
+            self._normal_geometry = self.geometry()
             self.setGeometry(screen.geometry())
-        self.showFullScreen()
+        self.setWindowState(self.windowState() ^ Qt.WindowState.WindowFullScreen)
 
     def show_side(self, on: bool) -> None:
         """Show or hide the device details. This never reveals code that is hidden."""
@@ -458,22 +463,16 @@ class MainWindow(QMainWindow):
         self._fit_fonts()
         self.area.make_room()
 
-    def event(self, event: QEvent | None) -> bool:
-        """Stop fast-forward when the window loses the focus, as it would miss the key release."""
-        if event is not None and event.type() == QEvent.Type.WindowDeactivate:
-            self.actions_table["fast"].setChecked(False)
-        return super().event(event)
+    def changeEvent(self, event: QEvent | None) -> None:  # noqa: N802
+        """Follow the system when it puts the window into full screen, or takes it out."""
+        super().changeEvent(event)
+        if event is not None and event.type() == QEvent.Type.WindowStateChange:
+            self.actions_table["present"].setChecked(self.isFullScreen())
 
     def focusNextPrevChild(self, next: bool) -> bool:  # noqa: A002, N802
         """Let Tab and Shift+Tab follow the order in which the window is read."""
         self.keyboard.move(forward=next, by_pane=False)
         return True
-
-    def keyReleaseEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Stop fast-forward when its key is released."""
-        if event is not None and event.key() == Qt.Key.Key_F and not event.isAutoRepeat():
-            self.actions_table["fast"].setChecked(False)
-        super().keyReleaseEvent(event)
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
         """Handle the Escape key."""

@@ -66,7 +66,9 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
     if can_answer_debugger:
         replay_for_debugger(config, options.replay, options.quiet, "the window opens")
     warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")
-    warn_of_ignored(options, ("remote",), "in the window, where F9 switches the remote on")
+    warn_of_ignored(
+        options, ("remote",), "in the window, where the View menu switches the remote on"
+    )
     warn_of_ignored(options, ("pace", "show_all"), "in the window")
     with hide_status_line():
         return run_stepping(config, options.replay, options.host.step, options.host.is_outdated)

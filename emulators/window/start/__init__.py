@@ -4,6 +4,7 @@ The student's program never runs in the window's own process. Start reading at `
 
 start_window    handles the user's actions
 window_layout   arranges the parts of the window
+key_table       the keys of the window
 workspace       knows which folder or file holds the program of each lecture
 student_work    a lecture's tasks, with the results of one program
 checker         checks a program in a process that was started in advance

@@ -20,6 +20,7 @@ from emulators.runs.program import default_network_type
 from emulators.runs.run import RunConfig, validate_config
 from emulators.window.start.student_work import StudentWork
 from emulators.window.start.style import create_button, set_name_and_tooltip
+from emulators.window.widgets.keyboard import format_keys
 from emulators.window.widgets.qt_helpers import signal
 
 NETWORK_TYPES = (
@@ -116,7 +117,7 @@ class RunForm(QWidget):
             initial = title[0]
             shortcut = f"Alt+{initial}"
             self.fields_by_shortcut[shortcut] = field
-            set_name_and_tooltip(field, title, f"{tip} ({shortcut})")
+            set_name_and_tooltip(field, title, f"{tip} ({format_keys(shortcut)})")
             field.setMinimumWidth(_MIN_FIELD_WIDTH)
             grid.addWidget(QLabel(f"<u>{initial}</u>{title[1:]}"), row, column)
             grid.addWidget(field, row, column + 1, 1, span)

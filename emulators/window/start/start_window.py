@@ -9,9 +9,9 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-from PyQt6.QtCore import QByteArray, QEvent, QTimer, QUrl
+from PyQt6.QtCore import QByteArray, QEvent, Qt, QTimer, QUrl
 from PyQt6.QtGui import QCloseEvent, QDesktopServices, QKeyEvent, QKeySequence, QShortcut
-from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu
+from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu, QWidget
 
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import display_path
@@ -25,13 +25,15 @@ from emulators.runs.recording_reader import locate_recorded_program
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.window.start.editor import EditorLauncher, set_preferred_editor
 from emulators.window.start.file_watcher import FileWatcher
+from emulators.window.start.key_table import START_KEYS, describe_keys
 from emulators.window.start.run_form import omit_default_folder, parse_int
 from emulators.window.start.run_view import RunView
 from emulators.window.start.student_work import ResultOrigin, StudentWork, list_case_names
 from emulators.window.start.style import connect_click
 from emulators.window.start.window_layout import WindowLayout
 from emulators.window.start.workspace import Workspace
-from emulators.window.widgets.keyboard import ENTER_KEYS
+from emulators.window.widgets.buttons import Button
+from emulators.window.widgets.keyboard import ENTER_KEYS, accepts_tab_focus
 from emulators.window.widgets.qt_helpers import fit_to_screen
 from emulators.window.widgets.theme import THEME_NAMES, apply_theme, get_theme
 from emulators.window.widgets.user_settings import open_settings
@@ -75,14 +77,14 @@ class StartWindow(WindowLayout):
         connect_click(self.explore_button, self.explore)
         connect_click(self.watch_button, self.watch)
         connect_click(self.edit_button, self.edit)
-        connect_click(self.recording_button, self._ask_for_recording)
+        connect_click(self.recording_button, self.ask_for_recording)
         connect_click(self.text_button, self._toggle_lecture_text)
 
     def _connect_signals(self) -> None:
         self.lectures.currentRowChanged.connect(self._load_selected_lecture)
         self.tasks.currentChanged.connect(self.choose_task)
         self.tasks.tabBarClicked.connect(lambda: self.show_page(self.page))
-        self.page.next_task_requested.connect(self._choose_next_task)
+        self.page.next_task_requested.connect(self.choose_next_task)
         self.page.next_lecture_requested.connect(self._choose_next_lecture)
         self.page.run_requested.connect(self.tabs.open_run)
         self.page.locator.changed.connect(self._update_display)
@@ -95,25 +97,26 @@ class StartWindow(WindowLayout):
             text_view.command_clicked.connect(self._run_linked_command)
 
     def _add_shortcuts(self) -> None:
-        handlers: dict[str, Callable[[], object]] = {
-            "Ctrl+Return": self.check,
-            "Ctrl+Shift+Return": self.check_all,
-            "Ctrl+PgDown": self._choose_next_task,
-            "Ctrl+PgUp": self._choose_previous_task,
-            "Ctrl+Q": self.close,
-            "Ctrl+W": self._close_current_tab,
-            "Alt+L": self.focus_lectures,
-            "Esc": self._on_escape,
-        }
+        for name, entry in START_KEYS.items():
+            target = getattr(self, name)
+            if isinstance(target, Button):
+                # As the button's child, the shortcut is off while that is hidden or disabled.
+                shortcut = QShortcut(target)
+                shortcut.activated.connect(target.click)
+                shortcut.setAutoRepeat(False)
+                target.setToolTip(f"{target.toolTip()} ({describe_keys(name)})")
+            else:
+                shortcut = QShortcut(self)
+                shortcut.activated.connect(target)
+            shortcut.setKeys([QKeySequence(key) for key in entry.keys])
         for key, field in self.form.fields_by_shortcut.items():
-            handlers[key] = partial(self.focus_field, field)
-        for key, handler in handlers.items():
-            QShortcut(QKeySequence(key), self).activated.connect(handler)
+            QShortcut(QKeySequence(key), self).activated.connect(partial(self.focus_field, field))
 
     def _create_menu(self) -> QMenu:
         """Create the menu of the button "More"."""
         menu = QMenu(self)
-        menu.addAction("Open a &recording…", QKeySequence("Ctrl+O"), self._ask_for_recording)
+        recording_keys = describe_keys("ask_for_recording")
+        menu.addAction(f"Open a &recording…\t{recording_keys}", self.ask_for_recording)
         menu.addAction(
             "&Watch a saved run…",
             lambda: self._ask_for_path("Watch a run", self.watch_file, _RECORDING_FILTERS),
@@ -211,10 +214,12 @@ class StartWindow(WindowLayout):
         self.show_page(self.page)
         self._update_display()
 
-    def _choose_next_task(self) -> None:
+    def choose_next_task(self) -> None:
+        """Go to the next task, if there is one."""
         self.choose_task(self.tasks.currentIndex() + 1)
 
-    def _choose_previous_task(self) -> None:
+    def choose_previous_task(self) -> None:
+        """Go to the previous task, if there is one."""
         self.choose_task(self.tasks.currentIndex() - 1)
 
     def _choose_next_lecture(self) -> None:
@@ -424,7 +429,7 @@ class StartWindow(WindowLayout):
             return view
         return None
 
-    def _on_escape(self) -> None:
+    def cancel(self) -> None:
         """Close or stop the first of these that applies: banner, run, other page, search, check."""
         view = self._get_visible_run()
         if self.banner.text:
@@ -438,7 +443,8 @@ class StartWindow(WindowLayout):
         else:
             self.checker.stop()
 
-    def _close_current_tab(self) -> None:
+    def close_current_tab(self) -> None:
+        """Close the tab of the run that the user is looking at."""
         if self.is_showing(self.tabs):
             self.tabs.close_tab(self.tabs.currentIndex())
 
@@ -472,7 +478,8 @@ class StartWindow(WindowLayout):
         dialog.finished.connect(dialog.deleteLater)
         dialog.open()
 
-    def _ask_for_recording(self) -> None:
+    def ask_for_recording(self) -> None:
+        """Ask for a recording, and step through it."""
         self._ask_for_path("Open a recording", self.replay, _RECORDING_FILTERS)
 
     def _toggle_lecture_text(self) -> None:
@@ -559,6 +566,19 @@ class StartWindow(WindowLayout):
         super().changeEvent(event)
         if event and event.type() == QEvent.Type.ActivationChange and self.isActiveWindow():
             self._refresh_scores()
+
+    def focusNextPrevChild(self, next: bool) -> bool:  # noqa: A002, N802
+        """Let Tab stop at buttons too. By default, Qt skips them on macOS."""
+        advance = QWidget.nextInFocusChain if next else QWidget.previousInFocusChain
+        reason = Qt.FocusReason.TabFocusReason if next else Qt.FocusReason.BacktabFocusReason
+        origin = self.focusWidget() or self
+        widget = advance(origin)
+        while widget is not None and widget is not origin:
+            if accepts_tab_focus(widget, self):
+                widget.setFocus(reason)
+                return True
+            widget = advance(widget)
+        return False
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
         """Start a run when Enter is pressed anywhere but in the tab of a run."""

@@ -14,6 +14,7 @@ from emulators.course.catalog import current_course
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.case_summary import CaseSummary
 from emulators.window.start.checker import Checker
+from emulators.window.start.key_table import describe_keys
 from emulators.window.start.locate_row import LocateRow
 from emulators.window.start.locator import Locator
 from emulators.window.start.markdown_html import wrap_in_details
@@ -73,7 +74,7 @@ class TaskPage(QScrollArea):
         self.text = CourseText("The task", self._theme, is_task=True)
         self.summary = ResultCard(self._theme)
         self.next_button = create_button(
-            "&Go to the next task", "Ctrl+Page Down", self.next_task_requested.emit
+            "Go to the next task", describe_keys("choose_next_task"), self.next_task_requested.emit
         )
         self.lecture_button = create_button(
             "Go to the next lecture",

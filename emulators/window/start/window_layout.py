@@ -20,6 +20,7 @@ from PyQt6.QtWidgets import (
 
 from emulators.course.catalog import current_course
 from emulators.window.start.checker import Checker
+from emulators.window.start.key_table import describe_keys
 from emulators.window.start.lecture_list import LectureList
 from emulators.window.start.run_form import RunForm
 from emulators.window.start.run_tabs import RunTabs
@@ -122,7 +123,7 @@ class WindowLayout(QWidget):
         heading = create_label("heading")
         heading.setText(" Lectures")
         self.recording_button = create_button(
-            "Open a recording…", "Step through a saved run (Ctrl+O)"
+            "Open a recording…", f"Step through a saved run ({describe_keys('ask_for_recording')})"
         )
 
         column = QVBoxLayout(sidebar)
@@ -171,7 +172,9 @@ class WindowLayout(QWidget):
         self.status = ElidedLabel("aside")
         self._progress_bar = ProgressBar()
         self.stop_button = create_button("Stop", "Stop grading (Esc)")
-        self.check_all_button = create_button("Grade &all", "Grade all tasks (Ctrl+Shift+Enter)")
+        self.check_all_button = create_button(
+            "Grade all", f"Grade all tasks ({describe_keys('check_all')})"
+        )
         self.edit_button = create_button(
             "Open in &editor", "Write your program; saving it grades the task"
         )
@@ -187,10 +190,12 @@ class WindowLayout(QWidget):
 
     def _create_command_row(self) -> QHBoxLayout:
         """Create the bottom row: the commands on the left, options and output on the right."""
-        self.check_button = create_button("&Grade", "Grade this task, as saving does (Ctrl+Enter)")
+        self.check_button = create_button(
+            "&Grade", f"Grade this task, as saving does ({describe_keys('check')})"
+        )
         self.check_button.setObjectName("main")
         self.start_button = create_button(
-            "&Run", "Run your program once and see what it prints (Enter)"
+            "&Run", "Run your program once and see what it prints, as Enter does"
         )
         self.step_button = create_button("Ste&p", "Step through a run in a separate window")
         self.live_button = create_button(
@@ -366,7 +371,8 @@ class WindowLayout(QWidget):
             label = "Options"
         arrow = "▾" if button.isChecked() else "▴"
         button.setText(f"{escape_ampersands(label)} {arrow}")
-        button.setToolTip(to_tooltip_html(f"Run options: {summary}"))
+        keys = describe_keys("options_button")
+        button.setToolTip(to_tooltip_html(f"Run options: {summary} ({keys})"))
 
     def _update_live_button(self) -> None:
         self.live_button.setVisible(self.form.has_clients)

@@ -120,7 +120,8 @@ class Footer(QWidget):
 
     def _create_remote_indicator(self) -> QLabel:
         label = QLabel("● remote on", self)
-        label.setToolTip("The presenter remote is listening to all keys; F9 stops it")
+        keys = self._actions.describe_keys("remote")
+        label.setToolTip(f"The presenter remote is listening to all keys; {keys} stops it")
         label.setForegroundRole(QPalette.ColorRole.BrightText)
         return label
 
@@ -229,8 +230,9 @@ class Footer(QWidget):
         """Return the wordings of the hint that is most useful at a step."""
         is_story = self.session.story is not None
         if has_open_question(snapshot):
-            key = "Space" if is_story else "Page Down"
-            return f"{key} shows the answer", f"{key}: answer"
+            if is_story:
+                return "Space shows the answer", "Space: answer"
+            return "J or Page Down shows the answer", "J: answer"
         failure = "" if is_story else find_avoidable_failure(snapshot.step)
         if failure:
             return f"Press W to find a run without the {failure}", f"W: a run without the {failure}"

@@ -32,7 +32,7 @@ from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.network_canvas import NetworkCanvas
 from emulators.window.views.network_targets import NetworkHitTest, NetworkTarget, get_message_serial
 from emulators.window.views.partition_stroke import PartitionStroke
-from emulators.window.widgets.keyboard import cycle_selection
+from emulators.window.widgets.keyboard import CONTROL_KEY_NAME, cycle_selection
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import to_qpoint
 from emulators.window.widgets.qt_helpers import describe_widget, open_menu
@@ -90,8 +90,8 @@ class NetworkView(NetworkCanvas):
         self.setWhatsThis(
             "Click a device to act on it, a message to deliver it, or a value to ask why. The left "
             "and right arrow keys select a device, and up and down select a message; X opens its "
-            "menu. Drag a line between the devices to partition them. Ctrl and the mouse wheel "
-            "zoom the network."
+            f"menu. Drag a line between the devices to partition them. {CONTROL_KEY_NAME} and the "
+            "mouse wheel zoom the network."
         )
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMouseTracking(True)

@@ -25,6 +25,7 @@ from emulators.window.views.input_events import (
 )
 from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.spacetime_canvas import CLOCKS, SpaceTimeCanvas
+from emulators.window.widgets.keyboard import CONTROL_KEY_NAME, find_jump_direction
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import open_menu
 
@@ -54,8 +55,8 @@ class SpaceTimeView(SpaceTimeCanvas):
         self.setWhatsThis(
             "The left and right arrow keys select an event; up and down move to another lane. "
             "Shift+Return goes to the selected event. Click a point again for the next event that "
-            "shares it. Zoom with + and -, or with Ctrl and the mouse wheel. Press 0 to unfold a "
-            "failure and show the whole run. Drag to pan."
+            f"shares it. Zoom with + and -, or with {CONTROL_KEY_NAME} and the mouse wheel. "
+            "Press 0 to unfold a failure and show the whole run. Drag to pan."
         )
         self.surface.setMouseTracking(True)
 
@@ -255,6 +256,8 @@ class SpaceTimeView(SpaceTimeCanvas):
         selected_row = self._session.selected_row
         if key == Qt.Key.Key_Return and is_shift_held(event) and selected_row != NO_SELECTION:
             self._session.go_to_event(selected_row)
+        elif direction := find_jump_direction(event):
+            self._scroll_by(direction * self._scroll_bar.maximum())
         elif key in HORIZONTAL_DIRECTIONS:
             self._select_next_event(HORIZONTAL_DIRECTIONS[key])
         elif key in VERTICAL_DIRECTIONS:
@@ -265,10 +268,6 @@ class SpaceTimeView(SpaceTimeCanvas):
             self.show_all()
         elif key in _PAGES_PER_KEY:
             self._scroll_by(self._scroll_bar.pageStep() * _PAGES_PER_KEY[key])
-        elif key == Qt.Key.Key_Home:
-            self._scroll_by(-self._scroll_bar.maximum())
-        elif key == Qt.Key.Key_End:
-            self._scroll_by(self._scroll_bar.maximum())
         else:
             event.ignore()
 

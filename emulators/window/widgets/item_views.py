@@ -17,6 +17,7 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
+from emulators.window.widgets.keyboard import find_jump_direction
 from emulators.window.widgets.qt_helpers import describe_widget, open_menu
 
 # These three are in line heights, so that they scale with the font.
@@ -143,13 +144,13 @@ class TableView(QTableView):
         """Turn off Qt's search as you type, because letters are shortcuts of the window."""
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Go to the first or last row on Home or End, and leave characters to the window."""
+        """Go to the first or last row on a key that jumps, and leave characters to the window."""
         if event is None:
             return
         model = self.model()
-        is_home_or_end = event.key() in (Qt.Key.Key_Home, Qt.Key.Key_End)
-        if is_home_or_end and model is not None and model.rowCount() > 0:
-            row = 0 if event.key() == Qt.Key.Key_Home else model.rowCount() - 1
+        direction = find_jump_direction(event)
+        if direction is not None and model is not None and model.rowCount() > 0:
+            row = 0 if direction < 0 else model.rowCount() - 1
             self.setCurrentIndex(model.index(row, 0))
         elif event.text().isprintable() and event.text().strip():
             event.ignore()

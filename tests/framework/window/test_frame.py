@@ -2,12 +2,12 @@
 
 import pytest
 from msgspec.structs import replace
-from PyQt6.QtCore import Qt, QUrl
+from PyQt6.QtCore import QSize, Qt, QUrl
 from PyQt6.QtTest import QTest
 
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.visualization.sentences import to_plain_text
-from tests.framework.window.walking import TALK, go_to, press, settled, window
+from tests.framework.window.walking import TALK, go_to, press, resize, settled, window
 
 NESTED = TALK.replace(
     "self.heard = 0",
@@ -131,8 +131,7 @@ def test_five_logs_stay_logs_in_a_small_presentation_with_a_partition_and_an_ans
     options = {"exercises": EXERCISES.parent / "tests" / "solutions", "synchronous": False}
     shown = window(RunConfig(18, "Replication", "stepping", 6, 1, **options))
     shown.actions_table["present"].setChecked(True)
-    shown.showNormal()
-    shown.resize(1280, 720)
+    resize(shown, QSize(1280, 720))
     go_to(shown, 150)
     shown.session.request("act_as_typed", "partition 1 2")
     for question in ("", "3 commit_index"):

@@ -3,7 +3,7 @@
 from itertools import combinations, permutations
 
 import pytest
-from PyQt6.QtCore import QCoreApplication, QPoint, QRect, QSize
+from PyQt6.QtCore import QPoint, QRect, QSize
 from PyQt6.QtWidgets import QLabel, QPushButton
 
 from emulators.course.catalog import current_course
@@ -12,21 +12,13 @@ from emulators.window.widgets.containers import TextTabs
 from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
 from emulators.window.widgets.text_block import TextRow
 from emulators.window.widgets.theme import MARGIN
-from tests.framework.window.walking import go_to, settled, window
+from tests.framework.window.walking import go_to, resize, settled, window
 
 HALL = QSize(1280, 720)
 SCALED = QSize(960, 540)
 """What a screen of 1920 × 1080 pixels leaves at scale 2."""
 FRAMED = QSize(944, 492)
 """What is left of that for a window with a border and a title."""
-
-
-def resize(shown, size):
-    shown.showNormal()
-    shown.resize(size)
-    for _ in range(5):  # each layout tells the one around it
-        QCoreApplication.processEvents()
-    assert shown.size() == size
 
 
 def area_of(widget):

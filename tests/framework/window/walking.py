@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from PyQt6.QtCore import QCoreApplication, QEventLoop, QTimer
+from PyQt6.QtCore import QCoreApplication, QEventLoop, QSize, QTimer
 from PyQt6.QtTest import QTest
 
 from emulators.runs.run import RunConfig
@@ -110,6 +110,16 @@ def press(shown: MainWindow, *keys: Any) -> None:
     for key in keys:
         QTest.keyClick(shown, key)
         settled(shown.session)
+
+
+def resize(shown: MainWindow, size: QSize) -> None:
+    """Give a window a size. In full screen, it stays there, as if the screen had that size."""
+    was_presented = shown.session.is_presented
+    QCoreApplication.processEvents()  # a pending change to full screen would undo the size
+    shown.resize(size)
+    for _ in range(5):  # each layout tells the one around it
+        QCoreApplication.processEvents()
+    assert (shown.size(), shown.session.is_presented) == (size, was_presented)
 
 
 def go_to(shown: MainWindow, position: int) -> None:
