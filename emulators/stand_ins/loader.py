@@ -268,8 +268,11 @@ class Loader:
             self._executing_file_count -= 1
             _unregister_module(module)
         if self._registered and str(path) not in self._library_names:
-            self._registered[-1].append(module)
-            _register_module(module)
+            registered = self._registered[-1]
+            # A file that imports its own name, as pickle does for it, gets the course's file.
+            if all(other.__name__ != name for other in registered):
+                registered.append(module)
+                _register_module(module)
         return module
 
     def _load_afresh(self, shared: ModuleType) -> ModuleType:
