@@ -11,7 +11,7 @@ import os
 import time
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.simulation.memory import load_psutil
+from emulators.simulation.memory import load_psutil, physical_memory
 
 if TYPE_CHECKING:
     from psutil import Process
@@ -78,11 +78,11 @@ class ProcessTree:
 
 def _memory_in_use(process: Process) -> int:
     """Return the number of bytes of memory that a process occupies."""
-    memory = process.memory_info()
     if os.name == "nt":
+        memory = process.memory_info()
         # On Windows, `vms` is committed memory. Elsewhere it is only address space.
         return max(memory.rss, memory.vms)
-    return memory.rss
+    return physical_memory(process)
 
 
 def _wait_for_exit(process: Process, deadline: float) -> None:

@@ -5,6 +5,7 @@ An ordinary run only calls `peak_memory`, which does not need psutil.
 
 from __future__ import annotations
 
+import ctypes
 import os
 import sys
 from collections.abc import Callable, Iterator
@@ -14,15 +15,22 @@ from importlib.util import find_spec
 from io import FileIO
 from pathlib import Path
 from types import ModuleType
+from typing import TYPE_CHECKING
 
 from emulators.bootstrap.file_locations import IN_BROWSER
 
-if sys.platform == "win32":
-    import ctypes
+if TYPE_CHECKING:
+    from psutil import Process
 
+if sys.platform == "win32":
     _get_process_memory_info = ctypes.WinDLL("kernel32").K32GetProcessMemoryInfo
 elif sys.platform != "emscripten":
     import resource
+
+_proc_pid_rusage: Callable[..., int] | None = None
+if sys.platform == "darwin":
+    # It is looked up now, because the sandbox does not allow that in the middle of a run.
+    _proc_pid_rusage = getattr(ctypes.pythonapi, "proc_pid_rusage", None)
 
 MAX_MEMORY_GROWTH = 300_000_000
 """Bytes by which the process may grow during a run."""
@@ -83,8 +91,22 @@ def _portable_memory_meter() -> Callable[[], int]:
     psutil = load_psutil()
     if psutil is None:
         return peak_memory
-    process = psutil.Process()
-    return lambda: process.memory_info().rss
+    return partial(physical_memory, psutil.Process())
+
+
+def physical_memory(process: Process) -> int:
+    """Return the number of bytes of the machine's memory that a process occupies.
+
+    On macOS, the resident size leaves out compressed pages and includes freed ones. So the result
+    there is the "physical footprint", which Activity Monitor shows too.
+    """
+    if _proc_pid_rusage is not None:
+        # The struct rusage_info_v0 has an ID of 16 bytes, and then ten 64-bit fields, of which the
+        # eighth is the footprint.
+        fields = (ctypes.c_uint64 * 12)()
+        if _proc_pid_rusage(process.pid, 0, fields) == 0:
+            return int(fields[2 + 7])
+    return process.memory_info().rss
 
 
 def _read_resident_bytes(pread: Callable[[int, int, int], bytes], statm: FileIO) -> int:

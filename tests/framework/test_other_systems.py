@@ -1,9 +1,11 @@
 """What differs on Windows and macOS, tried with the means of whichever system runs the tests."""
 
 import os
+import struct
 import subprocess
 import sys
 import time
+from types import SimpleNamespace
 
 import psutil
 import pytest
@@ -93,6 +95,18 @@ def test_growth_is_measured_without_the_files_of_linux(monkeypatch, tmp_path):
     with memory.track_memory_growth() as growth:
         kept = b"x" * 100_000_000
         assert growth() > len(kept) / 2
+
+
+@pytest.mark.parametrize("status", [0, -1])
+def test_a_mac_is_asked_for_the_footprint_which_includes_compressed_pages(monkeypatch, status):
+    def proc_pid_rusage(pid, flavor, buffer):
+        assert (pid, flavor) == (7, 0)
+        struct.pack_into("16s10Q", buffer, 0, b"", *[0] * 6, 1000, 5000, 0, 0)
+        return status
+
+    monkeypatch.setattr(memory, "_proc_pid_rusage", proc_pid_rusage)
+    child = SimpleNamespace(pid=7, memory_info=lambda: SimpleNamespace(rss=1000))
+    assert memory.physical_memory(child) == (5000 if status == 0 else 1000)
 
 
 def test_the_peak_of_memory_is_known_without_psutil():
