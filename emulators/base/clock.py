@@ -6,15 +6,21 @@ checked. So the clock finds a pause by itself, in the very call that reads it: t
 neither computed nor read the clock for a while.
 
 Hence the one rule: whoever waits for a deadline must read the clock every `POLL_SECONDS`, as
-`wait_up_to` does. A single long wait looks like a pause. Each process has its own clock, so send
-another process the seconds that are left, not a deadline.
+`wait_up_to` and `counting_waits` do. A single long wait looks like a pause. Each process has its
+own clock, so send another process the seconds that are left, not a deadline.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from time import monotonic, process_time
-from typing import NamedTuple
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from math import inf
+from time import perf_counter, process_time
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from subprocess import CompletedProcess
 
 POLL_SECONDS = 0.1
 """How long to block at a time while waiting for a deadline."""
@@ -30,14 +36,14 @@ class _Reading(NamedTuple):
 
 # Threads replace this as a whole, without a lock, which an interrupt or a fork could leave locked.
 # If one of them puts back a reading from before a pause, the next call finds that pause again.
-_last_reading = _Reading(monotonic(), process_time(), paused_seconds=0.0)
+_last_reading = _Reading(perf_counter(), process_time(), paused_seconds=0.0)
 
 
 def running_time() -> float:
-    """Return `time.monotonic()` without the time for which this process has been suspended."""
+    """Return the seconds since some fixed time, without those for which the process was paused."""
     global _last_reading
     reading = _last_reading
-    now = monotonic()
+    now = perf_counter()
     if now - reading.real_time >= POLL_SECONDS / 2:  # the CPU time is too slow to read every time
         cpu_time = process_time()
         busy_seconds = max(0.0, cpu_time - reading.cpu_time)  # a fork starts again from 0
@@ -60,3 +66,39 @@ def wait_up_to(seconds: float, wait: Callable[[float], object]) -> bool:
             return True
         if seconds_left == 0:
             return False
+
+
+@contextmanager
+def counting_waits() -> Iterator[None]:
+    """Keep the clock going in a block whose waits take no timeout, such as reads from a pipe."""
+    finished = threading.Event()
+    thread = threading.Thread(target=wait_up_to, args=[inf, finished.wait], daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        finished.set()
+        thread.join()
+
+
+def run_up_to(seconds: float, command: Sequence[str]) -> CompletedProcess[str] | None:
+    """Run a command and capture its output. If it takes too long, kill it and return None."""
+    import subprocess  # an ordinary run starts faster without it
+
+    deadline = running_time() + seconds
+    with subprocess.Popen(
+        command,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
+        errors="replace",
+    ) as process:
+        try:
+            while running_time() < deadline:
+                with suppress(subprocess.TimeoutExpired):
+                    output, errors = process.communicate(timeout=POLL_SECONDS)
+                    return subprocess.CompletedProcess(command, process.returncode, output, errors)
+            return None
+        finally:
+            process.kill()

@@ -3200,7 +3200,6 @@ RENAMED = {
     "runs.signal_handlers": {
         "ENDINGS": "TERMINATION_SIGNALS",
         "handling": "handle_signals",
-        "suspend": "suspend_process",
     },
     "runs.stepping.breakpoints": {
         "BreakCondition.check": "validate",

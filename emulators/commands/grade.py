@@ -39,7 +39,6 @@ from emulators.grading.reports.course_platforms import REPORT_FORMATS, write_rep
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
-from emulators.runs.signal_handlers import handle_signals, suspend_process
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 
 _FAILING_OUTCOMES = (Outcome.FAILED, Outcome.COULD_NOT_RUN)
@@ -137,7 +136,7 @@ def grade(request: GradeRequest, listener: GradeListener | None = None) -> Grade
             with _use_trusted_course(request.lecture, program):
                 return _grade_in_sandbox(request, program, listener)
         report_stuck_code = partial(_report_stuck_code, listener)
-        with on_stuck_code(report_stuck_code), handle_signals({"SIGTSTP": suspend_process}):
+        with on_stuck_code(report_stuck_code):
             report = _grade_without_sandbox(request, program, listener)
             return GradeResult(report, program)
 

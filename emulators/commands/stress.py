@@ -38,7 +38,7 @@ from emulators.runs.failure_model import FailureModel
 from emulators.runs.recording_header import with_recorded_violation
 from emulators.runs.recording_reader import read_recording, with_recorded_decisions
 from emulators.runs.replay_hint import replay_hint_lines
-from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals, suspend_process
+from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.runs.stuck_code import on_stuck_code
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
 from emulators.stress import report, search
@@ -141,11 +141,7 @@ def stress(request: StressRequest, listener: Listener | None = None) -> StressRe
     """
     request.check()
     job = _StressJob(request, listener or Listener())
-    with (
-        request.in_course(),
-        on_stuck_code(job.report_stuck_code),
-        handle_signals({"SIGTSTP": suspend_process}),
-    ):
+    with request.in_course(), on_stuck_code(job.report_stuck_code):
         result = job.shrink_single_run() if request.shrinks_single_run else job.search()
     result.is_interrupted = job.is_interrupted
     return result

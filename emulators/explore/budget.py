@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import contextlib
 import threading
-import time
 from collections.abc import Callable, Iterator
 from math import inf
 
+from emulators.base.clock import running_time
 from emulators.explore.transition import SearchStopped
 
 GRACE_SECONDS = 3.0
@@ -59,18 +59,18 @@ def raise_if_canceled() -> None:
 
 
 def deadline(seconds: float | None) -> float:
-    """Return the monotonic time at which work with a limit of `seconds` has to end.
+    """Return the `running_time` at which work with a limit of `seconds` has to end.
 
     The result is never later than the deadline of the whole search. None means no further limit.
     """
     if seconds is None:
         return _budget.deadline
-    return min(_budget.deadline, time.monotonic() + seconds)
+    return min(_budget.deadline, running_time() + seconds)
 
 
 def is_exhausted() -> bool:
     """Return whether the budget is used up."""
-    return time.monotonic() > _budget.deadline
+    return running_time() > _budget.deadline
 
 
 def raise_if_exhausted() -> None:
@@ -81,4 +81,4 @@ def raise_if_exhausted() -> None:
 
 def is_grace_over() -> bool:
     """Return whether there is no time left even to shrink a counterexample."""
-    return time.monotonic() > _budget.deadline + GRACE_SECONDS
+    return running_time() > _budget.deadline + GRACE_SECONDS

@@ -10,10 +10,10 @@ A path to a violation is only a candidate. It is reported once an ordinary run h
 from __future__ import annotations
 
 import contextlib
-import time
 from collections.abc import Iterator
 from dataclasses import replace
 
+from emulators.base.clock import running_time
 from emulators.base.errors import UsageError
 from emulators.base.outcomes import HOLDS as PROPERTY_HOLDS
 from emulators.base.outcomes import NOTHING_TO_JUDGE, UNDECIDED
@@ -126,9 +126,9 @@ class Explorer:
     def search(self) -> ExploreAnswer:
         """Search all schedules with the chosen strategy, and return the answer."""
         with budget.time_limit(self.options.seconds):
-            start_time = time.monotonic()
+            start_time = running_time()
             answer = self._search_and_shorten()
-            answer.seconds = time.monotonic() - start_time
+            answer.seconds = running_time() - start_time
             self._qualify_verdict(answer)
             return answer
 

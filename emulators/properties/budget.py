@@ -8,9 +8,10 @@ import math
 import sys
 import threading
 from collections.abc import Callable, Iterator
-from time import perf_counter, process_time
+from time import process_time
 from typing import Any
 
+from emulators.base.clock import running_time
 from emulators.simulation.memory import MAX_MEMORY_GROWTH, peak_memory
 
 _MAX_CALLS_PER_SAMPLE = 97
@@ -37,7 +38,7 @@ class ResourceBudget:
     def __init__(self, seconds: float) -> None:
         self._seconds = seconds
         self._real_seconds_spent = 0.0
-        self._real_start = perf_counter()
+        self._real_start = running_time()
         self._cpu_start = process_time()
         self._memory_at_start = peak_memory()
 
@@ -47,9 +48,9 @@ class ResourceBudget:
         Return the size of the batch, which is smaller for slow calls. The caller should time
         another call after that many. Raises `BudgetExhausted` if the time or the memory is used up.
         """
-        start = perf_counter()
+        start = running_time()
         work(argument)
-        seconds = max(perf_counter() - start, _MIN_SECONDS)
+        seconds = max(running_time() - start, _MIN_SECONDS)
         calls = min(_MAX_CALLS_PER_SAMPLE, math.ceil(_MAX_SECONDS_PER_SAMPLE / seconds))
         self._real_seconds_spent += calls * seconds
         if self._is_out_of_memory():
@@ -63,7 +64,7 @@ class ResourceBudget:
 
         Real time alone would charge the property for the delays of a busy machine.
         """
-        real_elapsed = perf_counter() - self._real_start
+        real_elapsed = running_time() - self._real_start
         cpu_elapsed = process_time() - self._cpu_start
         share = min(1.0, self._real_seconds_spent / max(real_elapsed, _MIN_SECONDS))
         return cpu_elapsed * share

@@ -1,16 +1,14 @@
-"""Handles signals during a run: Ctrl-C, Ctrl-Z, `kill`, and the closing of the terminal."""
+"""Handles signals during a run: Ctrl-C, `kill`, and the closing of the terminal."""
 
 from __future__ import annotations
 
 import contextlib
-import os
 import signal
 from collections.abc import Callable, Iterator, Mapping
 from types import FrameType
 from typing import Any
 
 from emulators.runs.stuck_code import ActiveRun
-from emulators.simulation import watchdog
 
 TERMINATION_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP")
 """The signals that end a run cleanly: Ctrl-C, `kill`, and the closing of the terminal."""
@@ -20,8 +18,7 @@ TERMINATION_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP")
 def interruptible(made: ActiveRun) -> Iterator[None]:
     """Within the block, Ctrl-C ends a run, even if student code catches all exceptions.
 
-    `made` is that run. The other signals that ask for termination end it too, and Ctrl-Z suspends
-    the process.
+    `made` is that run. The other signals that ask for termination end it too.
     """
 
     def interrupt(number: int, frame: FrameType | None) -> None:
@@ -33,8 +30,7 @@ def interruptible(made: ActiveRun) -> Iterator[None]:
         if may_raise_now:
             raise KeyboardInterrupt
 
-    handlers = dict.fromkeys(TERMINATION_SIGNALS, interrupt) | {"SIGTSTP": suspend_process}
-    with handle_signals(handlers):
+    with handle_signals(dict.fromkeys(TERMINATION_SIGNALS, interrupt)):
         yield
 
 
@@ -58,9 +54,3 @@ def handle_signals(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterato
     finally:
         for number, handler in previous_handlers.items():
             signal.signal(number, handler)
-
-
-def suspend_process(number: int, frame: FrameType | None) -> None:
-    """Suspend this process. This is the signal handler for Ctrl-Z, and ignores its arguments."""
-    watchdog.suspend_alarm()  # or else the watchdog would mistake the pause for a hang
-    os.kill(os.getpid(), signal.SIGSTOP)

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, ClassVar, Protocol, TextIO
 from emulators.base.errors import Failure, Unresponsive
 from emulators.base.source_locations import SourceLocation
 from emulators.simulation import watchdog
+from emulators.simulation.alarm import prepare_for_ctrl_z
 
 if TYPE_CHECKING:
     from emulators.runs.run import Result
@@ -65,6 +66,7 @@ def on_stuck_code(say: Callable[[SourceLocation], object]) -> Iterator[None]:
         sys.stderr = SingleThreadOutput(original_stderr)
         say(location)
 
+    prepare_for_ctrl_z()  # the run may be in another thread, which cannot do this
     previous_handler = watchdog.on_unresponsive
     watchdog.on_unresponsive = report
     try:

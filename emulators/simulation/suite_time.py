@@ -18,6 +18,7 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple, TypeVar
 
 from emulators.base.blame import is_caller_of_program
+from emulators.base.clock import running_time
 from emulators.base.source_locations import (
     SourceLocation,
     is_engine_file,
@@ -38,8 +39,6 @@ _SLEEP_FACTOR = 3
 """A suite that sleeps uses no CPU time. It may take this many times as long in real time."""
 _MAX_ASLEEP_CPU_SHARE = 0.03
 """Below this share of a core, a suite is asleep rather than slowed down by a busy machine."""
-_SUSPENDED_SECONDS = 5.0
-"""After so many idle seconds without a sample, the whole process was suspended, as by Ctrl-Z."""
 
 _CHECKING_PARTS = (
     "properties/dispatcher.py",
@@ -80,8 +79,8 @@ def program_time() -> float:
 
 
 def program_real_time() -> float:
-    """Return `time.monotonic()` without the time that suites have used."""
-    return time.monotonic() - suite_totals[_REAL]
+    """Return `running_time()` without the time that suites have used."""
+    return running_time() - suite_totals[_REAL]
 
 
 def calls_suite(function: _Function) -> _Function:
@@ -137,7 +136,7 @@ class SuiteTimer:
         self.overrun: SuiteTooSlow | None = None
         self._paths = tuple(paths)
         self._roles_by_file: dict[str, _Role] = {}
-        self._sampled_at = (time.process_time(), time.monotonic())
+        self._sampled_at = (time.process_time(), running_time())
         self._totals_at_start = suite_totals.tolist()
         self._overhead = [0.0, 0.0]
         """The CPU time and real time that the suite has used outside a run or in engine code."""
@@ -167,9 +166,6 @@ class SuiteTimer:
             # Measuring memory releases the GIL, so samples would land there far too often.
             return
         cpu, real = self._take_elapsed_time()
-        was_suspended = real > _SUSPENDED_SECONDS and cpu < _MAX_ASLEEP_CPU_SHARE * real
-        if was_suspended:  # as by Ctrl-Z
-            return
         call = self._find_suite_call(frame)
         callee = call.callee if call else None
 
@@ -187,7 +183,7 @@ class SuiteTimer:
         """Return the CPU time and the real time since the last sample, and start counting anew."""
         cpu_before, real_before = self._sampled_at
         cpu = time.process_time()
-        real = time.monotonic()
+        real = running_time()
         self._sampled_at = (cpu, real)
         return cpu - cpu_before, real - real_before
 

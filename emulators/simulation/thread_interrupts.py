@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import ctypes
 import sys
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from types import FrameType
 from typing import Any
 
+from emulators.base.clock import running_time
 from emulators.base.errors import Unresponsive
 
 _MAX_SECONDS_OF_CALL = 1.0
@@ -38,7 +38,7 @@ class MainThreadCaller:
     @property
     def is_busy(self) -> bool:
         """Whether a requested call is under way, so that an interrupt could get lost inside it."""
-        is_recent = time.monotonic() - self._requested_at < _MAX_SECONDS_OF_CALL
+        is_recent = running_time() - self._requested_at < _MAX_SECONDS_OF_CALL
         return self._function is not None and is_recent
 
     def request(self, function: Callable[[FrameType], object]) -> None:
@@ -49,7 +49,7 @@ class MainThreadCaller:
         if self._function is not None:
             return
         self._function = function
-        self._requested_at = time.monotonic()
+        self._requested_at = running_time()
         with suppress(MemoryError):  # some systems do not allow callbacks from C
             if self._callback is None:
                 self._callback = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)(self._call)

@@ -6,7 +6,9 @@ long, the watchdog escalates:
 
 1. It raises `Unresponsive` in the thread of the run.
 2. If the code keeps catching that, it calls `on_unresponsive` and ends the process.
-3. If not even the watchdog's thread gets to run, an alarm of `faulthandler` ends the process.
+3. If not even the watchdog's thread gets to run, the alarm of alarm.py ends the process.
+
+None of its limits counts the time for which the process is suspended: see base/clock.py.
 
 Most endless loops do not get that far. Between two checks, the watchdog glances at the run, and
 lets loop_proof.py examine a stall of a few hundredths of a second.
@@ -18,7 +20,6 @@ instead. Devices that wait forever are not a stall: deadlock.py finds those.
 
 from __future__ import annotations
 
-import faulthandler
 import os
 import sys
 import threading
@@ -30,6 +31,7 @@ from functools import partial
 from types import FrameType
 from typing import Protocol
 
+from emulators.base.clock import running_time, wait_up_to
 from emulators.base.errors import Unresponsive
 from emulators.base.source_locations import (
     SourceLocation,
@@ -37,6 +39,7 @@ from emulators.base.source_locations import (
 )
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.simulation import suite_time
+from emulators.simulation.alarm import cancel_alarm, set_alarm
 from emulators.simulation.call_stacks import (
     CallStack,
     frame_of_thread,
@@ -69,7 +72,7 @@ _MIN_PROOF_DELAY = 0.015
 _MAX_PROOF_DELAY = 1.0
 """The delay doubles with each attempt that fails, so a slow program hardly pays for them."""
 _ALARM_TIMEOUT = 15.0
-"""Real seconds without a check after which the process ends with a traceback. A call into C, such
+"""Seconds without a check after which the process ends with a traceback. A call into C, such
 as ``sum(range(10**13))``, may hold the interpreter, so that the watchdog's thread cannot run."""
 MAX_INTERRUPTS = 4
 """Interrupts that a loop may catch before it counts as one that cannot be interrupted."""
@@ -194,11 +197,6 @@ class ProgressSource(Protocol):
 
     def progress(self) -> int:
         """Return a number that grows whenever a device does something."""
-
-
-def suspend_alarm() -> None:
-    """Cancel the alarm that ends a stuck process. Call this before Ctrl-Z suspends the process."""
-    faulthandler.cancel_dump_traceback_later()
 
 
 class Watchdog:
@@ -531,12 +529,12 @@ class _WatchdogMonitor:
         """
         for _ in range(_SAMPLES_PER_CHECK):
             glances = _GLANCES_PER_SAMPLE if _endless_loops else 1
-            sample_time = time.monotonic() + _CHECK_INTERVAL / _SAMPLES_PER_CHECK
+            sample_time = running_time() + _CHECK_INTERVAL / _SAMPLES_PER_CHECK
             for number in range(1, glances + 1):
                 if stop_event.wait(_CHECK_INTERVAL / _SAMPLES_PER_CHECK / glances):
                     return False
                 # A busy program makes each wait last longer, which must not delay the checks.
-                is_sample_due = number == glances or time.monotonic() >= sample_time
+                is_sample_due = number == glances or running_time() >= sample_time
                 if is_sample_due:
                     self.sample_suite()
                 self._glance_at_innermost_run(is_after_sample=is_sample_due)
@@ -582,17 +580,16 @@ class _WatchdogMonitor:
         has_debugger = (
             sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
         )
-        may_end_process = on_unresponsive is not None and not has_debugger
-        if not may_end_process or sys.__stderr__ is None:
+        if on_unresponsive is None or has_debugger:
             self._cancel_alarm()
         else:
-            faulthandler.dump_traceback_later(_ALARM_TIMEOUT, exit=True, file=sys.__stderr__)
+            set_alarm(_ALARM_TIMEOUT)
             self._has_alarm = True
 
     def _cancel_alarm(self) -> None:
         """Cancel the timer that ends an unresponsive process, if it is set."""
         if self._has_alarm:
-            faulthandler.cancel_dump_traceback_later()
+            cancel_alarm()
             self._has_alarm = False
 
 
@@ -617,10 +614,12 @@ def _give_up(location: SourceLocation) -> None:
     """Report code that cannot be interrupted and end the process, if `on_unresponsive` is set."""
     if on_unresponsive is None:
         return
-    # The report may get stuck too, and the process has to end even then.
-    exit_timer = threading.Timer(_MAX_STALL_TIMEOUT, os._exit, args=[1])
-    exit_timer.daemon = True
-    exit_timer.start()
+
+    def exit_if_report_gets_stuck() -> None:
+        wait_up_to(_MAX_STALL_TIMEOUT, time.sleep)
+        os._exit(1)
+
+    threading.Thread(target=exit_if_report_gets_stuck, daemon=True).start()
     try:
         on_unresponsive(location)
     finally:

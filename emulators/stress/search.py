@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import sys
-import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 
+from emulators.base.clock import running_time
 from emulators.base.usage_error import UsageError
 from emulators.runs.failure_model import FailureModel
 from emulators.stress.counterexamples import StressCounterexample, shrink_failure
@@ -119,7 +119,7 @@ class _Search:
         self._pool = pool
         self._unstarted = all_series
         self._should_continue = should_continue
-        self._deadline = float("inf") if seconds is None else time.monotonic() + seconds
+        self._deadline = float("inf") if seconds is None else running_time() + seconds
         self._pending: dict[Future[SeriesResult], Series] = {}
         self._failed_in_worker: list[tuple[Series, BaseException]] = []
         self._unmerged_tallies: dict[int, StressTally] = {}  # by the offset of their series
@@ -202,7 +202,7 @@ class _Search:
         """
         if self._is_stopped:
             return
-        is_overdue = time.monotonic() >= self._deadline and self._decisive_result is None
+        is_overdue = running_time() >= self._deadline and self._decisive_result is None
         runs = self._local_runs + self._pool.checkpoint_count
         if not self._should_continue(runs) or is_overdue:
             self._is_stopped = True

@@ -20,6 +20,7 @@ from concurrent.futures import CancelledError, Future
 from functools import partial
 from typing import Any, TypeVar
 
+from emulators.base.clock import POLL_SECONDS, running_time
 from emulators.base.errors import UsageError, describe
 from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.runs.config import RunConfig
@@ -30,7 +31,6 @@ from emulators.workers.worker import JobReply, JobRequest, install_bundle
 
 NO_WORKER_TIMEOUT = 60
 """How many seconds to wait for a worker if the cluster has none."""
-_WORKER_POLL_SECONDS = 1.0
 _MAX_JOBS = 2048
 """The limit on simultaneous jobs. For each of them, a thread of this process is waiting."""
 _JOBS_PER_THREAD = 2
@@ -98,14 +98,14 @@ class ClusterPool(ThreadPool):
             f"The cluster at {self._address} has no worker; waiting {NO_WORKER_TIMEOUT} s for one",
             file=sys.stderr,
         )
-        deadline = time.monotonic() + NO_WORKER_TIMEOUT
+        deadline = running_time() + NO_WORKER_TIMEOUT
         while True:
             thread_count = self._count_threads()
             if thread_count > 0:
                 return thread_count
-            if time.monotonic() > deadline:
+            if running_time() > deadline:
                 raise self._cluster_lost_error(f"no worker is left at {self._address}")
-            time.sleep(_WORKER_POLL_SECONDS)
+            time.sleep(POLL_SECONDS)
 
     def stop(self, pending: Iterable[Future[Any]]) -> None:
         """Cancel jobs. Those that are running stop at their next checkpoint."""

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import itertools
-import time
 from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent import futures
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from functools import partial
 from typing import Any, NamedTuple, ParamSpec, TypeVar
 
+from emulators.base.clock import running_time
 from emulators.base.source_locations import SourceLocation
 
 _WAIT_SECONDS = 0.2
@@ -158,8 +158,8 @@ class ThreadPool(Pool):
             self._threads.shutdown(wait)
             return
         self._threads.shutdown(wait=False, cancel_futures=True)
-        deadline = time.monotonic() + _ABORT_TIMEOUT_SECONDS
-        while self._running_futures() and time.monotonic() < deadline:
+        deadline = running_time() + _ABORT_TIMEOUT_SECONDS
+        while self._running_futures() and running_time() < deadline:
             self._abort()  # repeatedly, because a job may go on to start another process
             futures.wait(self._running_futures(), _ABORT_INTERVAL_SECONDS)
 

@@ -35,7 +35,6 @@ from emulators.base.errors import describe
 from emulators.base.source_locations import SourceLocation
 from emulators.course.used_files import FileUse, FileUseTracker
 from emulators.processes import child_process
-from emulators.runs.signal_handlers import handle_signals, suspend_process
 from emulators.runs.stuck_code import describe_stuck_code, on_stuck_code
 from emulators.workers.file_bundle import BundlePaths, FileBundle
 from emulators.workers.pool import WorkerLost
@@ -149,11 +148,7 @@ class PoolWorker:
         """
         self._install_signal_handlers()
         self._send_report()  # tells the parent that this process has started
-        with (
-            self.resources,
-            handle_signals({"SIGTSTP": suspend_process}),
-            on_stuck_code(self._exit_because_stuck),
-        ):
+        with self.resources, on_stuck_code(self._exit_because_stuck):
             try:
                 if initializer is None:
                     initializer = pickle.load(self._orders)

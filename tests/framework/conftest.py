@@ -5,7 +5,6 @@ import os
 import signal
 import sys
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 from hypothesis import settings
@@ -28,9 +27,8 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
 def counted_time(monkeypatch):
     """Let the budget of a search pass with its work: 0.2 ms whenever it looks at the clock."""
     looks = itertools.count()
-    clock = SimpleNamespace(monotonic=lambda: next(looks) / 5000)
     for name in ("budget", "default_search", "explorer", "process_automaton", "search_strategies"):
-        monkeypatch.setattr(f"emulators.explore.{name}.time", clock)
+        monkeypatch.setattr(f"emulators.explore.{name}.running_time", lambda: next(looks) / 5000)
 
 
 @pytest.fixture

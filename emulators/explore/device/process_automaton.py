@@ -9,12 +9,12 @@ gives up with `Nondeterministic`.
 
 from __future__ import annotations
 
-import time
 from collections import OrderedDict
 from collections.abc import Iterable, Sequence
 from math import inf
 from typing import Any, NamedTuple, NoReturn
 
+from emulators.base.clock import running_time
 from emulators.Device import serves
 from emulators.explore import budget
 from emulators.explore.device.code_analysis import NotComparable
@@ -178,7 +178,7 @@ class ProcessAutomaton:
         """Raise `SearchStopped` if the search has used up its time or its work."""
         budget.raise_if_canceled()
         self.program.work_limit.spend(LOOKUP_COST)
-        if time.monotonic() > self.deadline:
+        if running_time() > self.deadline:
             raise SearchStopped("time")
 
     # -- single steps

@@ -12,13 +12,13 @@ unless the time budget ends the search.
 from __future__ import annotations
 
 import random
-import time
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
 from math import inf
 from typing import Any
 
+from emulators.base.clock import running_time
 from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope
 from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, HOLDS, UNKNOWN, VIOLATED, ExploreAnswer
@@ -220,13 +220,13 @@ class _RandomRunner:
         on to the progress callback.
         """
         deadline = budget.deadline(self._seconds_left)
-        self._seconds_left = deadline - time.monotonic()  # The overall budget may end sooner.
+        self._seconds_left = deadline - running_time()  # The overall budget may end sooner.
         try:
             with optimized_for_many_runs():
                 while self._moves_spent < total_moves and not self.is_finished:
                     self._perform_next_run(searched_state_count)
                     collect_garbage_between_runs()
-                    self._seconds_left = deadline - time.monotonic()
+                    self._seconds_left = deadline - running_time()
         except EndOfSchedule:  # the budget ran out while the devices were being constructed
             self._seconds_left = 0
         except KeyboardInterrupt:

@@ -32,6 +32,7 @@ from itertools import chain
 from pathlib import Path
 from typing import Any, NoReturn
 
+from emulators.base.clock import counting_waits
 from emulators.bootstrap.dependencies import child_main_code
 from emulators.explore.search.strategies import NO_PARENT, SearchStrategy
 from emulators.explore.search.transition_table import (
@@ -151,7 +152,7 @@ class ParallelSearch(SearchStrategy):
         self.jobs = self.options.jobs
         self.owners = assign_partitions(self.jobs)
         layout = self.system.table.layout
-        with ExitStack() as stack:
+        with counting_waits(), ExitStack() as stack:
             self.workers = [
                 stack.enter_context(_run_worker(index, self.jobs, layout))
                 for index in range(self.jobs)

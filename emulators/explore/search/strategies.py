@@ -16,12 +16,12 @@
 from __future__ import annotations
 
 import random
-import time
 from collections import deque
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field, replace
 from math import inf
 
+from emulators.base.clock import running_time
 from emulators.explore import budget
 from emulators.explore.search.stages import StageFilter
 from emulators.explore.search.state_checker import StateChecker
@@ -127,7 +127,7 @@ class SearchStrategy:
         if not at_once and steps < self._next_check_steps:
             if self._check_calls % _CALLS_BETWEEN_CLOCK_READS != 0:
                 return
-            if time.monotonic() < self._next_check_time:
+            if running_time() < self._next_check_time:
                 return
         self._schedule_next_check(steps)
         self._report_progress(self.result.states, self.result.depth, frontier)
@@ -140,12 +140,12 @@ class SearchStrategy:
             # Check exactly at the limit on states, and at every step beyond it.
             next_steps = min(next_steps, max(steps + 1, self.options.states))
         self._next_check_steps = next_steps
-        self._next_check_time = time.monotonic() + _SECONDS_BETWEEN_CHECKS
+        self._next_check_time = running_time() + _SECONDS_BETWEEN_CHECKS
 
     def _raise_if_limit_reached(self) -> None:
         """Raise `SearchStopped` if the search has run out of time, states or memory."""
         states = self.result.states
-        if time.monotonic() > self._deadline:
+        if running_time() > self._deadline:
             raise SearchStopped("time")
         if self.options.states is not None and states >= self.options.states:
             raise SearchStopped("states")

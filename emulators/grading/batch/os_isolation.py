@@ -10,13 +10,13 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from pathlib import Path
 
+from emulators.base.clock import run_up_to
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, find_installed_spec
 from emulators.course.catalog import Course
@@ -94,10 +94,10 @@ def _runs_successfully(command: list[str]) -> bool:
     if shutil.which(command[0]) is None:
         return False
     try:
-        result = subprocess.run(command, capture_output=True, timeout=_PROBE_TIMEOUT, check=False)
-    except (OSError, subprocess.TimeoutExpired):
+        result = run_up_to(_PROBE_TIMEOUT, command)
+    except OSError:
         return False
-    return result.returncode == 0
+    return result is not None and result.returncode == 0
 
 
 def describe_weak_isolation(wall: str, switch: Path = _APPARMOR_SWITCH) -> str:

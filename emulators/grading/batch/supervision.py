@@ -8,12 +8,12 @@ import re
 import signal
 import subprocess
 import threading
-import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from io import FileIO
 from pathlib import Path
 
+from emulators.base.clock import running_time, wait_up_to
 from emulators.base.phrases import replace_unprintable
 from emulators.grading.batch import suite_time_file, worker
 from emulators.grading.batch.sandbox import MEGABYTE, ProcessLimits
@@ -33,7 +33,7 @@ _CRASH_STATUSES = frozenset({-11, 139, -6, 134, 0xC0000005, 0xC00000FD, 0xC00004
 """SIGSEGV and SIGABRT, and an access violation, a stack overflow or an abort on Windows."""
 _UNSHARE_KILLED_PREFIX = "unshare: sigprocmask"
 """What `unshare` prints if its child was killed, and it cannot kill itself in the same way."""
-_FAULTHANDLER_PREFIX = "Timeout"
+_FAULTHANDLER_PREFIXES = ("Timeout", "Thread 0x", "Current thread 0x")
 """How `faulthandler` begins the stacks of a process that hangs, innermost frames first."""
 
 _PROGRESS_LINE = re.compile(rb'\["\w+","testing",\[(?P<count>\d{1,6}),"(?P<case>.*)"\]\]\n')
@@ -95,15 +95,20 @@ def _start_up(process: subprocess.Popen[bytes], request: bytes) -> bytes:
     """Send a worker its request, and return its first line. It is killed if that takes too long."""
     assert process.stdin is not None
     assert process.stdout is not None
-    timer = threading.Timer(_STARTUP_TIMEOUT, _kill, args=[process])
-    timer.start()
+    has_started = threading.Event()
+
+    def kill_if_late() -> None:
+        if not wait_up_to(_STARTUP_TIMEOUT, has_started.wait):
+            _kill(process)
+
+    threading.Thread(target=kill_if_late, name="start-up", daemon=True).start()
     try:
         with contextlib.suppress(OSError):  # The worker may have died already.
             process.stdin.write(request)
             process.stdin.close()
         return process.stdout.readline(_MAX_READ_BYTES)
     finally:
-        timer.cancel()
+        has_started.set()
 
 
 def _read_remaining_output(
@@ -159,7 +164,8 @@ class _LimitMonitor:
     """A context manager that runs a thread which kills a worker as soon as it exceeds a limit.
 
     Only Linux can enforce the CPU time and the memory by itself. The time that the suite has used
-    is not charged to the worker. `exceeded_limit` and `was_starved` are as in `WorkerExit`.
+    is not charged to the worker, nor is a pause of this process. The worker's own pauses are, so it
+    gains nothing by stopping itself. `exceeded_limit` and `was_starved` are as in `WorkerExit`.
     """
 
     def __init__(
@@ -184,7 +190,7 @@ class _LimitMonitor:
 
     def _watch(self) -> None:
         """Poll what the worker uses, until it exceeds a limit or the `with` block ends."""
-        start_time = time.monotonic()
+        start_time = running_time()
         tree = ProcessTree(self._process.pid)
         cpu_at_half_time = 0.0
         while not self._stop.wait(_POLL_INTERVAL):
@@ -193,7 +199,7 @@ class _LimitMonitor:
                 suite_times = suite_time_file.read(self._suite_time)
                 self.suite_cpu_seconds, self._suite_real_seconds = suite_times
             cpu_seconds = usage.cpu_seconds - self.suite_cpu_seconds
-            real_seconds = time.monotonic() - start_time - self._suite_real_seconds
+            real_seconds = running_time() - start_time - self._suite_real_seconds
             if real_seconds < self._limits.wall / 2:
                 cpu_at_half_time = cpu_seconds
 
@@ -285,7 +291,7 @@ class WorkerExit:
             return f"it was killed by the system: more than {limits.cpu} s of CPU time?"
         if self.status in _CRASH_STATUSES:
             return "the interpreter crashed (recursion too deep, or too little memory?)"
-        if error_lines[0].startswith(_FAULTHANDLER_PREFIX):
+        if error_lines[0].startswith(_FAULTHANDLER_PREFIXES):
             student_frames = [line.strip() for line in error_lines if "submission" in line]
             location = student_frames[0] if student_frames else ""
             return f"a call does not return and cannot be interrupted: {location}"
@@ -303,7 +309,7 @@ def _find_stuck_suite(error_lines: list[str]) -> str:
     last_line = error_lines[-1]
     if last_line.startswith(worker.STUCK_PREFIX):
         locations = [last_line.removeprefix(worker.STUCK_PREFIX)]
-    elif error_lines[0].startswith(_FAULTHANDLER_PREFIX):
+    elif error_lines[0].startswith(_FAULTHANDLER_PREFIXES):
         locations = [line.strip() for line in error_lines]
     else:
         return ""

@@ -26,6 +26,7 @@ from typing import Any, BinaryIO, NoReturn, TypeVar
 
 import msgspec
 
+from emulators.base.clock import wait_up_to
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import declaration_folders
@@ -261,6 +262,7 @@ def _run_student_code(
     Return its result, or None if it raises or does not return within `timeout` seconds.
     """
     results: list[_Result | None] = []
+    finished = threading.Event()
 
     def call() -> None:
         gc.enable()
@@ -272,13 +274,21 @@ def _run_student_code(
         finally:
             gc.disable()  # The student's finalizers and callbacks must not run in the main thread.
             confinement.classify_refusals()
+            finished.set()
 
     threading.stack_size(_THREAD_STACK_BYTES)
     thread = threading.Thread(target=call, daemon=True)
-    thread.start()
-    thread.join(timeout)
-    if thread.is_alive():
-        return None
+    if timeout is None:
+        thread.start()
+    else:
+        # This thread must not poll, or a garbage collection could run student code in it.
+        timer = threading.Thread(target=wait_up_to, args=[timeout, finished.wait], daemon=True)
+        timer.start()
+        thread.start()
+        timer.join()
+        if not finished.is_set():
+            return None
+    thread.join()
     # Student code can reach the list, so ignore what it has added during the call. This is only a
     # hurdle, since its finalizers run later; docs/reference/sandbox.md states the limits.
     return results[-1] if results else None

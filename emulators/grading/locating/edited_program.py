@@ -18,6 +18,7 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any
 
+from emulators.base.clock import running_time
 from emulators.grading.locating.edits import Edit, Part
 from emulators.grading.locating.syntax import build_call, copy_with
 from emulators.inspection.source import parse_source, read_source
@@ -47,7 +48,7 @@ class RunMeter:
 
     def __init__(self, deadline: float) -> None:
         self.deadline = deadline
-        """The value of `time.monotonic` after which nothing may run."""
+        """The value of `running_time` after which nothing may run."""
         self.has_aborted = False
         self.lines_by_run: list[set[int]] = []
         self._run_limit = inf
@@ -57,7 +58,7 @@ class RunMeter:
     @property
     def is_past_deadline(self) -> bool:
         """Whether the time for the whole search is over."""
-        return time.monotonic() > self.deadline
+        return running_time() > self.deadline
 
     @property
     def run_seconds(self) -> float:
@@ -88,7 +89,7 @@ class RunMeter:
 
     def _check_time(self) -> None:
         """Abort the run if it is out of time. This is the hot path of every loop and function."""
-        now = time.monotonic()
+        now = running_time()
         if now < self._next_check:
             return
         if self.has_aborted or now > self.deadline or self.run_seconds > self._run_limit:

@@ -40,8 +40,8 @@ _DEFERRING_FUNCTIONS = ("atexit.register", "weakref.finalize.__init__")
 """These arrange a later call, say of `os.remove`, that would have no edited code on its stack."""
 _INSPECTING_FUNCTIONS = ("os.path.exists", "os.path.isdir", "os.path.isfile", "pathlib.Path.stat")
 """These raise no audit event, but have to see the copies of the user's files."""
-_ENGINE_EVENTS = ("os.kill", "signal.", "ctypes.", "gc.", "sys.", "_thread.")
-"""What the engine may do in the middle of a program, as when it handles Ctrl-Z."""
+_ENGINE_EVENTS = ("signal.", "ctypes.", "gc.", "sys.", "_thread.")
+"""What the engine may do in the middle of a program, as when it starts the watchdog."""
 
 _scratch: ScratchFolder | None = None
 

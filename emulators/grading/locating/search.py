@@ -7,12 +7,12 @@ corrected program takes. `edit_checker` decides what it means that all cases pas
 from __future__ import annotations
 
 import heapq
-import time
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from math import inf
 from typing import NamedTuple
 
+from emulators.base.clock import running_time
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import display_path
 from emulators.bootstrap.progress import Progress
@@ -84,7 +84,7 @@ class _LineSearch:
         submission = grader.submission
         self._grader = grader
         self._budget = budget
-        self._meter = RunMeter(deadline=time.monotonic() + budget)
+        self._meter = RunMeter(deadline=running_time() + budget)
         self._program = EditableProgram(submission.file, self._meter)
         self._runner = TrialRunner(grader, self._program, self._meter, scratch)
         self._scratch = scratch

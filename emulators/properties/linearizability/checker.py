@@ -6,13 +6,13 @@ searched separately. They take turns, so that one hard key cannot hide a conflic
 
 from __future__ import annotations
 
-import time
 from bisect import bisect_left
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import TypeVar
 
 from emulators.base.cannot_tell import CannotTell
+from emulators.base.clock import running_time
 from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
 from emulators.properties.linearizability.history import Operation, renumber
 from emulators.properties.linearizability.search import (
@@ -82,7 +82,7 @@ def linearize(
     histories = _group_by_key(operations)
     searches = {key: make_search(history, specification) for key, history in histories.items()}
     orders: dict[Hashable, tuple[Operation, ...]] = {}
-    deadline = time.monotonic() + patience
+    deadline = running_time() + patience
     while searches:
         keys = list(searches)
         for key in keys:  # The keys take turns, so a hard one cannot hide a conflict.
@@ -97,7 +97,7 @@ def linearize(
                 )
                 return Linearization(conflict=restore_positions(conflict))
             orders[key] = restore_positions(search.order())
-        if searches and time.monotonic() > deadline:
+        if searches and running_time() > deadline:
             count = len(histories[keys[-1]])
             raise CannotTell(
                 f"{patience:.2g} s was not enough to try the orders of {count} operations",
@@ -128,12 +128,12 @@ def _find_conflict(
     keys whose search has not finished, because one of them may fail earlier. After `timeout`
     seconds, the best conflict so far is returned.
     """
-    deadline = time.monotonic() + timeout
+    deadline = running_time() + timeout
 
     def fails(operations: Sequence[Operation]) -> bool:
         """Return whether the search proves before the deadline that there is no valid order."""
         search = make_search(operations, specification)
-        while time.monotonic() < deadline:
+        while running_time() < deadline:
             has_order = search.advance(STEPS_PER_TURN)
             if has_order is not None:
                 return not has_order
@@ -211,12 +211,12 @@ def _minimize(
     """Return a small sublist of `items` for which `fails` is still true.
 
     This is delta debugging: it tries to remove ever smaller chunks. After `deadline`, a value of
-    `time.monotonic`, nothing more is removed.
+    `running_time`, nothing more is removed.
     """
     chunk_size = max(1, len(items) // 2)
     while True:
         start = 0
-        while start < len(items) and time.monotonic() < deadline:
+        while start < len(items) and running_time() < deadline:
             candidate = items[:start] + items[start + chunk_size :]
             if fails(candidate):
                 items = candidate

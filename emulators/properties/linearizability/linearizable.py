@@ -7,11 +7,11 @@ history is checked only once, at the end of the run.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Hashable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.cannot_tell import CannotTell
+from emulators.base.clock import running_time
 from emulators.events.model import AnyEvent, RawEvent
 from emulators.properties import subjects
 from emulators.properties.guard import PropertyGuard
@@ -146,13 +146,13 @@ class Linearizable(Property):
             self._early_seconds_left = 0  # Stop for good, even if refusals shorten the history.
         if self._early_seconds_left <= 0 or self.violation:
             return
-        start = time.monotonic()
+        start = running_time()
         try:
             if not is_known_order_valid():
                 self._remember_orders(self._check_history(self._early_seconds_left))
         except CannotTell:
             self._early_seconds_left = 0  # `end` tries again with more time, and reports failure.
-        self._early_seconds_left -= time.monotonic() - start
+        self._early_seconds_left -= running_time() - start
 
     def _extend_known_order(self, answered: Operation) -> bool:
         """Append an operation to the known order of its key, and return whether its result fits.

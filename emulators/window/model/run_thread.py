@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import threading
-import time
 from collections import deque
 from collections.abc import Callable
 from dataclasses import replace
@@ -18,6 +17,7 @@ from typing import Any, NamedTuple
 
 from PyQt6.QtCore import QObject
 
+from emulators.base.clock import running_time
 from emulators.base.device_names import with_names
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
@@ -179,8 +179,8 @@ class RunThread(QObject):
             self._controller.is_closing = True
             self._requests.clear()
             self._condition.notify()
-        deadline = time.monotonic() + patience
-        while self._thread.is_alive() and time.monotonic() < deadline:
+        deadline = running_time() + patience
+        while self._thread.is_alive() and running_time() < deadline:
             self.interrupt()
             self._thread.join(_INTERRUPT_INTERVAL)
         return not self._thread.is_alive()
@@ -233,7 +233,7 @@ class RunThread(QObject):
             old_position = controller.stepper.position
             handler(*request.arguments)
             if controller.goal is not None and controller.stepper.position != old_position:
-                self._next_slice_due = time.monotonic() + _READING_SECONDS
+                self._next_slice_due = running_time() + _READING_SECONDS
         else:
             handler(*request.arguments)
             if request.name == "run":  # Do not wait out the pause of a previous, slower speed.
@@ -278,13 +278,13 @@ class RunThread(QObject):
                 if goal is None or not self._is_snapshot_shown or self._is_play_held():
                     self._condition.wait()
                     continue
-                delay = self._next_slice_due - time.monotonic()
+                delay = self._next_slice_due - running_time()
                 is_paced = goal.speed > 0 and goal.search is None  # A search is never slowed down.
                 if is_paced and delay > 0:
                     self._condition.wait(delay)
                     continue
                 interval = max(1 / goal.speed, SLICE_SECONDS) if goal.speed else 0
-                self._next_slice_due = time.monotonic() + interval
+                self._next_slice_due = running_time() + interval
                 return ThreadRequest("advance")
         return None
 

@@ -1,9 +1,19 @@
 """The clock that leaves out the time for which the process was suspended."""
 
+import sys
+import time
+
 import pytest
 
 from emulators.base import clock
-from emulators.base.clock import MAX_IDLE_SECONDS, POLL_SECONDS, running_time, wait_up_to
+from emulators.base.clock import (
+    MAX_IDLE_SECONDS,
+    POLL_SECONDS,
+    counting_waits,
+    run_up_to,
+    running_time,
+    wait_up_to,
+)
 
 
 class Machine:
@@ -24,7 +34,7 @@ class Machine:
 @pytest.fixture
 def machine(monkeypatch):
     machine = Machine()
-    monkeypatch.setattr(clock, "monotonic", lambda: machine.real_time)
+    monkeypatch.setattr(clock, "perf_counter", lambda: machine.real_time)
     monkeypatch.setattr(clock, "process_time", lambda: machine.cpu_time)
     monkeypatch.setattr(clock, "_last_reading", clock._Reading(1000.0, 10.0, 0.0))
     return machine
@@ -79,3 +89,20 @@ def test_a_wait_goes_on_after_a_pause(machine):
         return not delays
 
     assert wait_up_to(1, wait)
+
+
+@pytest.mark.slow
+def test_one_long_wait_counts_if_it_is_announced():
+    start = running_time()
+    with counting_waits():
+        time.sleep(3 * MAX_IDLE_SECONDS)
+    assert running_time() - start > 2 * MAX_IDLE_SECONDS
+
+
+def test_a_command_that_ends_in_time_gives_its_status_and_its_errors():
+    result = run_up_to(60, [sys.executable, "-S", "-c", "raise SystemExit('no display')"])
+    assert (result.returncode, result.stderr) == (1, "no display\n")
+
+
+def test_a_command_that_takes_too_long_is_ended():
+    assert run_up_to(0.05, [sys.executable, "-S", "-c", "import time; time.sleep(600)"]) is None

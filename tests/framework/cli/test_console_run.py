@@ -14,11 +14,9 @@ import pytest
 
 from emulators.cli.main import main
 from emulators.cli.terminal.folded_output import FoldedOutput
-from emulators.simulation import watchdog
 from tests.framework.command_line import FAILURES, PING, ROOT, command, process, write_exercise
 
 EXERCISE = """
-import signal
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 
@@ -47,10 +45,6 @@ class Chatter(Ring):
 class Speaker(Device):
     def run(self):
         print('→ \\\\ud800')
-
-class Stopper(Device):
-    def run(self):
-        signal.raise_signal(signal.SIGTSTP)
 """
 ALL_RECEIVED = "\n".join(f"Device {n}: received something: True" for n in range(3))
 
@@ -273,15 +267,6 @@ def test_ctrl_c_prints_what_there_is_so_far_and_the_run_replays_to_there(
 @needs_signals
 def test_ctrl_c_prints_json_so_far(endless):
     assert json.loads(interrupted(*endless, "Ring", "--json")[0])["ended"] == "interrupted"
-
-
-@needs_signals
-def test_ctrl_z_stops_the_run_and_its_watchdog(endless, monkeypatch):
-    calls: list[Any] = []
-    monkeypatch.setattr(watchdog, "suspend_alarm", lambda: calls.append("the watchdog is held"))
-    monkeypatch.setattr(os, "kill", lambda process, number: calls.append(number))
-    assert command(*endless, "Stopper", "--devices", 2).status == 0
-    assert calls == ["the watchdog is held", signal.SIGSTOP] * 2
 
 
 # -- the program as a whole

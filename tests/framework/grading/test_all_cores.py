@@ -153,8 +153,9 @@ def at_work(folder):
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
     command = [sys.executable, *grade(folder, last=until_go(folder))]
     environment = {**os.environ, "PYTHONUNBUFFERED": ""}
+    # A job of a shell is a process group. In a session of its own, it would ignore Ctrl-Z.
     with subprocess.Popen(
-        command, cwd=ROOT, env=environment, start_new_session=True, **pipes
+        command, cwd=ROOT, env=environment, preexec_fn=os.setpgrp, **pipes
     ) as child:
         try:
             next(line for line in child.stdout if "Anyway." in line)

@@ -4,10 +4,10 @@ import csv
 import inspect
 import shutil
 import time
-from types import SimpleNamespace
 
 import pytest
 
+from emulators.base import clock
 from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.execution import resource_limits
@@ -216,10 +216,8 @@ def test_a_suite_that_sleeps_forever_is_a_suite_error(tmp_path, monkeypatch):
 
 def test_a_suite_is_not_blamed_for_the_time_that_the_process_was_suspended(monkeypatch):
     timer = suite_time.SuiteTimer([__file__])
-    an_hour_later = SimpleNamespace(
-        monotonic=lambda: time.monotonic() + 3600, process_time=time.process_time
-    )
-    monkeypatch.setattr(suite_time, "time", an_hour_later)
+    monkeypatch.setattr(clock, "_last_reading", clock._last_reading)  # restores it afterward
+    monkeypatch.setattr(clock, "perf_counter", lambda: time.perf_counter() + 3600)
     timer.sample(inspect.currentframe(), is_in_run=False)
     timer.sample(inspect.currentframe(), is_in_run=False)
     assert timer.is_suite_running

@@ -11,7 +11,7 @@ from emulators.properties.property import Property
 @pytest.fixture
 def clocks(monkeypatch):
     now = SimpleNamespace(real=0.0, worked=0.0)
-    monkeypatch.setattr("emulators.properties.budget.perf_counter", lambda: now.real)
+    monkeypatch.setattr("emulators.properties.budget.running_time", lambda: now.real)
     monkeypatch.setattr("emulators.properties.budget.process_time", lambda: now.worked)
     return now
 

@@ -4,6 +4,7 @@ import io
 import json
 import os
 import re
+import signal
 import sys
 import threading
 import time
@@ -211,7 +212,7 @@ def test_a_stream_that_stuck_code_may_be_printing_to_is_never_freed():
 @pytest.mark.slow
 def test_a_call_that_never_lets_python_go_on_ends_with_a_trace_of_its_line():
     done = hopeless("LoopsInC", _ALARM_TIMEOUT=0.5)
-    assert done.returncode == 1
+    assert done.returncode == (-signal.SIGPROF if sys.platform == "linux" else 1)
     line = line_of("LoopsInC", "sum(range")
     assert re.search(rf'File ".*demo\.py", line {line} in go_wrong', done.stderr)
 
