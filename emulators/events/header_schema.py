@@ -46,6 +46,16 @@ class _Incarnation(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
     stable_storage_hex: Annotated[str, msgspec.Meta(pattern=r"\A(?:[0-9a-f]{2})*\Z")] = ""
 
 
+StopReason = Literal["ended", "standstill", "limit", "fault_pending", "interrupted"]
+"""Why the processes of a run were stopped. What that means for the verdict is up to the replay.
+
+- ``ended``: no device was running, or only servers, which had had their time.
+- ``standstill``: no device could move, and no message was in transit.
+- ``limit``: the time or the messages were used up.
+- ``fault_pending``: the same, while a crash or a restart was still to come.
+- ``interrupted``: the run was cut off for a reason that has nothing to do with it.
+"""
+
 EventKey = tuple[str, int, int | None, int | None]
 """The kind, time and device of an event, and the serial number of its message if it has one."""
 
@@ -85,6 +95,7 @@ class _Options(msgspec.Struct):
     attack: dict[str, Any] | msgspec.UnsetType = msgspec.UNSET
     lives: list[_Incarnation] | msgspec.UnsetType = msgspec.UNSET
     end: _Count | msgspec.UnsetType = msgspec.UNSET
+    stopped: StopReason | msgspec.UnsetType = msgspec.UNSET
     follow: bool = False
     random_hashes: bool = False
     first_release: bool = False

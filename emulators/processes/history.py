@@ -19,6 +19,7 @@ import msgspec
 from emulators.base.time_units import seconds
 from emulators.events.causality import CLOCKED_KINDS
 from emulators.events.envelopes import SENDER, SERIAL
+from emulators.events.header_schema import StopReason
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.events.recording import RecordingLine, encode_lines, event_to_line
 from emulators.kernel.decisions import Decision
@@ -34,8 +35,9 @@ class RecordKind(IntEnum):
     FLIGHT = 3  # time, message number: a latency, which only the receiver's history reveals
     EVENT = 4  # time, line of the recording, message ID or None, vector clock
     ARRIVAL = 5  # sender, message number, time
-    BEGAN = 6  # time, stable storage: the device has been constructed, and begins to run
+    BEGAN = 6  # time, stable storage: the device has been constructed
     DRAWN = 7  # time, value as bytes: a decision that is too large for a MessagePack integer
+    STOPPED = 8  # time: when the device last ran, which need not have left an entry
 
 
 MessageId = tuple[int, int]
@@ -78,8 +80,12 @@ class DeviceHistory(Observer):
     # -- decisions
 
     def log_start(self, time: int, kept: bytes = b"") -> None:
-        """Record that the device begins. `kept` is its stable storage from before a crash."""
+        """Record that the device is constructed. `kept` is its storage from before a crash."""
         self._records.append((RecordKind.BEGAN, time, kept))
+
+    def log_stop(self, last_active_time: int) -> None:
+        """Record that the device has been stopped, and when it last ran."""
+        self._records.append((RecordKind.STOPPED, last_active_time))
 
     def log_decision(self, time: int, value: Decision) -> None:
         """Record a decision, such as a random number."""
@@ -174,6 +180,9 @@ class Incarnation:
     start_time: int = 0
     constructor_entry_count: int = 0
     """How many of the entries come from the constructor of the device."""
+    constructor_failed: bool = False
+    last_active_time: int = 0
+    """When the device last ran, if it was stopped in an orderly way."""
     kill_time: int | None = None
     stable_storage: bytes = b""
     """The stable storage with which the device began."""
@@ -211,29 +220,36 @@ class GlobalHistory:
         `kills` lists the crashes as (device, incarnation number, time).
         """
         self._number_of_devices = number_of_devices
-        incarnations = [
-            _read_incarnation(device, number, pieces)
-            for (device, number), pieces in sorted(histories.items())
-        ]
-        for device, number, time in kills:
-            for incarnation in incarnations:
-                if incarnation.device == device and incarnation.number == number:
-                    incarnation.kill_time = self._choose_kill_time(incarnation, time)
+        kill_times = {(device, number): time for device, number, time in kills}
+        incarnations = []
+        for device, number in sorted(histories.keys() | kill_times.keys()):
+            pieces = histories.get((device, number), [])
+            if number != 0 and not pieces:
+                continue  # The process was killed again while it started, so the device stays down.
+            incarnation = _read_incarnation(device, number, pieces)
+            if (device, number) in kill_times:
+                kill_time = kill_times[device, number]
+                incarnation.kill_time = self._choose_kill_time(incarnation, kill_time)
+            incarnations.append(incarnation)
         self.incarnations = sorted(incarnations, key=attrgetter("number", "start_time", "device"))
         self._fill_in_latencies()
         self.entries = self._merge_entries()
-        last_time = max((entry.time for entry in self.entries), default=0)
+        last_time = max(
+            number_of_devices,  # when the first device starts
+            self.entries[-1].time if self.entries else 0,
+            *(incarnation.last_active_time for incarnation in incarnations),
+        )
         # The devices take turns in owning the ticks, so this gives each device one more tick.
         self.end_time = last_time + number_of_devices
 
     def _choose_kill_time(self, incarnation: Incarnation, observed_time: int) -> int:
         """Return the time in ticks at which the crash of an incarnation is recorded.
 
-        The result is `observed_time`, when the supervisor noticed the crash, or a little later. It
-        is always later than all the entries of the incarnation.
+        The result is `observed_time`, when the supervisor caused or noticed the crash, or a little
+        later. It is always later than the start and all the entries of the incarnation.
         """
         last_time = max((entry.time for entry in incarnation.entries), default=0)
-        time = max(observed_time, last_time + 1)
+        time = max(observed_time, incarnation.start_time + 1, last_time + 1)
         # Round up to a tick of this device: its ticks equal its index modulo the number of devices.
         return time + (incarnation.device - time) % self._number_of_devices
 
@@ -260,7 +276,6 @@ class GlobalHistory:
         entries = [entry for incarnation in self.incarnations for entry in incarnation.entries]
         entries.extend(self._make_crash_and_restart_entries())
         entries.sort(key=attrgetter("time", "device", "incarnation", "position"))
-        entries = self._truncate_after_last_device(entries)
         return list(_without_repeated_todos(entries))
 
     def _make_crash_and_restart_entries(self) -> Iterator[HistoryEntry]:
@@ -275,33 +290,19 @@ class GlobalHistory:
                 position: float = len(incarnation.entries)  # after all others
                 line = RecordingLine("crash", time, device)
                 yield HistoryEntry(time, device, incarnation.number, position, line=line)
-            was_restarted = incarnation.number != 0
-            if was_restarted:
+            if incarnation.number != 0 and not incarnation.constructor_failed:
                 time = incarnation.start_time
                 # Between the last entry of the constructor and the first one of `run`.
                 position = incarnation.constructor_entry_count - 0.5
                 line = RecordingLine("restart", time, device)
                 yield HistoryEntry(time, device, incarnation.number, position, line=line)
 
-    def _truncate_after_last_device(self, entries: list[HistoryEntry]) -> list[HistoryEntry]:
-        """Drop the entries that leftover threads added after the last device had ended.
+    # -- the recording
 
-        The run is over at the first entry after which no device is running, and none will restart.
-        """
-        running = {incarnation.device for incarnation in self.incarnations}
-        for position, entry in enumerate(entries):
-            if entry.event_kind in ("end", "crash"):
-                running.discard(entry.device)
-            elif entry.event_kind == "restart":
-                running.add(entry.device)
-            if running:
-                continue
-            restart_follows = any(later.event_kind == "restart" for later in entries[position:])
-            if not restart_follows:
-                return entries[: position + 1]
-        return entries
-
-    # -- the lines of a recording
+    def header_options(self, stopped: StopReason) -> dict[str, Any]:
+        """Return the options that make a header that of this run's recording."""
+        lives = [incarnation.as_list() for incarnation in self.incarnations]
+        return {"lives": lives, "end": self.end_time, "stopped": stopped}
 
     def recording_lines(self, ended: str) -> Iterator[RecordingLine]:
         """Yield the lines of the recording after its header. `ended` says why the run ended.
@@ -404,11 +405,15 @@ def _read_incarnation(device: int, number: int, pieces: list[bytes]) -> Incarnat
     """
     incarnation = Incarnation(device, number)
     open_decisions: dict[int, HistoryEntry] = {}
+    has_begun = False
     for piece in pieces:
         for kind, *values in msgspec.msgpack.decode(piece):
             if kind == RecordKind.BEGAN:  # the device's constructor has returned
+                has_begun = True
                 incarnation.start_time, incarnation.stable_storage = values
                 incarnation.constructor_entry_count = len(incarnation.entries)
+            elif kind == RecordKind.STOPPED:
+                incarnation.last_active_time, *_ = values
             elif kind == RecordKind.FILLED:  # a wait has ended, so its length is now known
                 decision_number, duration, *_ = values
                 open_decisions[decision_number].decision = duration
@@ -420,6 +425,10 @@ def _read_incarnation(device: int, number: int, pieces: list[bytes]) -> Incarnat
                 entry = HistoryEntry(time, device, number, position=len(incarnation.entries))
                 incarnation.entries.append(entry)
                 _fill_entry(entry, kind, details, open_decisions)
+    if not has_begun and incarnation.entries:  # The constructor has failed, or was cut off.
+        incarnation.start_time = incarnation.entries[0].time
+        incarnation.constructor_entry_count = len(incarnation.entries)
+        incarnation.constructor_failed = incarnation.entries[-1].event_kind == "fail"
     return incarnation
 
 

@@ -124,8 +124,7 @@ def _read_journal_entries(file: BinaryIO) -> Iterator[Any]:
 def _merge_journal(header: RecordingHeader, entries: list[Any]) -> GlobalHistory:
     """Merge the entries of a journal into one history, and return it.
 
-    Also change `header` in place into the header of a recording, which lists the incarnations of
-    the devices under ``lives`` and the end time under ``end``.
+    Also change `header` in place into the header of a recording.
     """
     _check_device_count(header)
     histories: dict[tuple[int, int], list[bytes]] = {}
@@ -138,8 +137,7 @@ def _merge_journal(header: RecordingHeader, entries: list[Any]) -> GlobalHistory
     history = GlobalHistory(histories, header.devices, kills)
     history.truncate_at_missing_send()
     del header.options[_JOURNAL_OPTION]
-    header.options["lives"] = [incarnation.as_list() for incarnation in history.incarnations]
-    header.options["end"] = history.end_time
+    header.options |= history.header_options(stopped="interrupted")
     return history
 
 

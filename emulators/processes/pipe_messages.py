@@ -13,6 +13,7 @@ from typing import IO, Any
 import msgspec
 
 from emulators.base.errors import Failure
+from emulators.base.source_locations import SourceLocation
 
 _LENGTH_BYTES = 4
 """The size of the length prefix before each message."""
@@ -59,7 +60,7 @@ class DeviceJob(msgspec.Struct, tag="job"):
 
 
 class ConnectOrder(msgspec.Struct, tag="go"):
-    """Order to connect to the other devices and construct the device."""
+    """Order to connect to some devices. After the first such order, the device is constructed."""
 
     addresses: dict[int, str]
 
@@ -170,6 +171,8 @@ class StoppedReport(msgspec.Struct, tag="stopped"):
     statistics: dict[str, Any]
     dropped: dict[str, int]
     """The number of frames that the transport dropped, by reason."""
+    unfinished: dict[int, SourceLocation | None]
+    """The device and its line, if it should have ended but has not. See `Simulation.standing`."""
 
 
 class NoteReport(msgspec.Struct, tag="note"):
@@ -189,8 +192,6 @@ class Pong(msgspec.Struct, tag="pong"):
     statistics: dict[str, Any]
     idle: bool
     """Whether only a message can wake the device."""
-    status: str
-    """What an idle device waits for, and where. Empty if the device has ended."""
     timestamp: float = 0.0
     """When the process answered, in seconds."""
 

@@ -69,6 +69,8 @@ class RealTimeScheduler(Scheduler):
         self.start_time = time.perf_counter()
         self.clock_offset = 0
         """The ticks by which the clock has been set forward to keep up with other devices."""
+        self.last_active_time = 0
+        """Once `run` has returned, the time at which a task or timer last ran."""
         self.waiting = False
         self.waits_forever = False
         self.wait: Callable[[float | None], object] = lambda seconds: None
@@ -239,6 +241,7 @@ class RealTimeScheduler(Scheduler):
                 self.current = item
                 item.resume()
         self.current = None
+        self.last_active_time = self.now
         self.now = max(self.now, self.clock())  # the time at which the run ended
         return False
 

@@ -55,6 +55,8 @@ class ProcessSetup:
     transport: FrameTransport
     """Reaches the devices in other processes."""
     seed: int
+    address_updates: list[dict[int, str]] = field(default_factory=list, kw_only=True)
+    """The new addresses of restarted devices. Another thread adds them."""
     incarnation: int = 0
     """How often the device has been restarted."""
     start_time: float | None = None
@@ -99,6 +101,11 @@ class ProcessSetup:
             scheduler=scheduler,
             **options,
         )
+        if self.history is not None:
+            if not simulation.ports[self.index].ended:  # its constructor has not failed
+                self.history.log_start(scheduler.now, self.stable_storage)
+            # The process may be killed before it begins, but a replay still constructs its device.
+            self.history.publish()
         assert isinstance(simulation.timing, RealTiming)
         return simulation.timing
 
@@ -143,8 +150,6 @@ class RealTiming(ProcessTiming):
         """Start the device. If it is being restarted, restore its stable storage first."""
         setup = self._setup
         codec = self.codecs[self.index]
-        if self.history is not None:
-            self.history.log_start(self.scheduler.now, setup.stable_storage)
         device = self.simulation.ports[self.index].device
         restore_stable_storage(device, codec, setup.stable_storage)
         if setup.save_stable is not None:
@@ -186,22 +191,9 @@ class RealTiming(ProcessTiming):
         """Describe the present time for a failure report."""
         return f"at {seconds(self.scheduler.now):.4f} seconds"
 
-    def wait_status(self) -> tuple[bool, str]:
-        """Return (is_idle, status), from which the supervisor detects and describes a deadlock.
-
-        `is_idle` is true if only a message can wake the device. `status` says what it waits for and
-        where, and is empty if the device is busy or has ended. Any thread may call this.
-        """
-        port = self.simulation.ports[self.index]
-        is_idle = self.scheduler.waits_forever
-        main_task = port.main_task
-        if not is_idle or main_task is None or port.ended:
-            return is_idle, ""
-        location = self.simulation.waiting_location(port)
-        status = f"waits for {main_task.wait_reason or 'the next round'}"
-        if location:
-            status += f" at {location}"
-        return is_idle, status
+    def wait_status(self) -> bool:
+        """Return whether the device can do nothing until it gets a message, in any thread."""
+        return self.scheduler.waits_forever or self.simulation.closed
 
     def collect_statistics(self) -> dict[str, Any]:
         """Return the statistics of this device, such as the number of messages sent."""
@@ -256,6 +248,8 @@ class RealTiming(ProcessTiming):
             return
         # A tuple with the fields of a `MessageFrame` is encoded in the same way as one.
         frame = _encode_frame((number, sent, delay, msgspec.Raw(self.outgoing_bytes), clock))
+        while self._setup.address_updates:
+            self.transport.connect(self._setup.address_updates.pop(0))
         self.scheduler.waiting = True  # sending may block until the receiver reads
         self.transport.send(target.index, frame)
         self.scheduler.waiting = False

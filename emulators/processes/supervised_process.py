@@ -42,6 +42,10 @@ class ChildProcess:
     stable_storage: bytes = b""
     address: str = ""
     """Where the device receives messages. Empty until the exercise is loaded."""
+    is_connected: bool = False
+    """Whether the process has been sent the addresses of the others."""
+    announcing_ping: int | None = None
+    """After a restart, the number of the ping that followed the new address to the others."""
     refusal: str = ""
     """Why the process could not load the exercise."""
     built: bool = False
@@ -99,6 +103,10 @@ class ChildProcess:
                 self.pongs = self.pongs[-2:]  # `is_quiescent` compares the last two
                 if report.statistics:
                     self.statistics = report.statistics
+
+    def has_answered(self, ping_number: int) -> bool:
+        """Return whether the process has answered a ping, and so has read all orders before it."""
+        return any(pong.number >= ping_number for pong in self.pongs)
 
     def is_quiescent(self, number: int, seconds: float) -> bool:
         """Return whether the device waits for a message, and did nothing between two pings.

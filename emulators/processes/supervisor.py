@@ -3,10 +3,14 @@
 The supervisor talks to each process over pipes. One thread per process reads its reports into a
 queue. All decisions are made in the caller's thread, which waits for the next report or for the
 next planned crash or restart.
+
+It decides when to stop, but not what that means. In particular, it only notices that no device can
+move. Whether that is a deadlock is found when the run is replayed in the simulator.
 """
 
 from __future__ import annotations
 
+import bisect
 import contextlib
 import math
 import queue
@@ -16,7 +20,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from operator import attrgetter
 from typing import Any, NamedTuple
@@ -53,9 +57,6 @@ _SILENCE_TIMEOUT = 3.0
 """How long a process may be silent before it counts as missing."""
 _MAX_REPORT_WAIT = 1.0
 """How long a single wait for a report lasts at most."""
-
-_MAX_DEADLOCK_DETAILS = 20
-"""The number of waiting devices that the report of a deadlock lists."""
 
 # -- the faults of a scenario
 
@@ -130,16 +131,6 @@ class _PlanStep(NamedTuple):
     is_restart: bool
 
 
-def _make_plan(crashes: Iterable[PlannedCrash]) -> list[_PlanStep]:
-    """Return the kills and restarts of some planned crashes, ordered by time."""
-    steps = []
-    for crash in crashes:
-        steps.append(_PlanStep(crash.time, crash, is_restart=False))
-        if crash.recovery_time is not None:
-            steps.append(_PlanStep(crash.recovery_time, crash, is_restart=True))
-    return sorted(steps, key=attrgetter("time"))
-
-
 # -- the supervisor
 
 
@@ -178,7 +169,8 @@ class Supervisor:
         self.todos: list[str] = []
         self.notes: list[str] = []
         self.stopped_by = ""
-        """What stopped the run early, such as "time" or "messages". Empty if nothing has."""
+        """What stopped the run early, such as "time" or "standstill". Empty if nothing has."""
+        self.has_begun = False
         self.elapsed = 0.0
         self.histories: dict[tuple[int, int], list[bytes]] = {}
         """The recorded pieces of history, by (device, incarnation)."""
@@ -192,12 +184,12 @@ class Supervisor:
         self._on_log = logged
         self._add_to_journal = noted
         self._indices = indices
-        self._crash_plan = _make_plan(planned)
+        kills = (_PlanStep(crash.time, crash, is_restart=False) for crash in planned)
+        self._crash_plan = sorted(kills, key=attrgetter("time"))
         self._max_time = most_time
         self._max_messages = most_messages
         self._reports: ReportQueue = queue.SimpleQueue()
         self._start_time = 0.0  # on the performance counter
-        self._has_begun = False
         self._deadline = math.inf
         self._deadline_reason = "time"
         self._only_servers_since = 0.0
@@ -210,6 +202,12 @@ class Supervisor:
     def _has_remote_devices(self) -> bool:
         """Whether the run spans several machines, in which case each one runs a single device."""
         return len(self._indices) == 1
+
+    @property
+    def expects_fault(self) -> bool:
+        """Whether a planned crash or restart is still to come, or a restart is under way."""
+        is_restarting = any(not child.built for child in self._living_children())
+        return bool(self._crash_plan) or is_restarting
 
     def _living_children(self) -> list[ChildProcess]:
         return [child for child in self.children.values() if not child.has_exited]
@@ -236,13 +234,15 @@ class Supervisor:
         Nothing runs if a process is lost, or a device cannot be built, before the run begins.
         """
         if not self.failures:
-            self._send_addresses(self._indices)
+            for child in self.children.values():
+                self._connect(child)
             self._wait_for_all(lambda child: child.built, "building its device")
         if self.failures:
             return
         self._start_time = time.perf_counter()
-        self._has_begun = True
+        self.has_begun = True
         try:
+            self._carry_out_crash_plan(now=0)  # a device that crashes at time 0 never runs
             self._order_all(pipes.BeginOrder(self._start_time))
             self._watch()
         finally:
@@ -260,13 +260,35 @@ class Supervisor:
             job.stable_storage = stable_storage
         child.orders.write(job)
 
-    def _send_addresses(self, new_devices: Collection[int]) -> None:
-        """Send all addresses to the new devices, and the new addresses to the other devices."""
-        all_addresses = {index: child.address for index, child in self.children.items()}
-        new_addresses = {index: all_addresses[index] for index in new_devices}
-        for index, child in self.children.items():
-            addresses = all_addresses if index in new_addresses else new_addresses
-            child.orders.write(pipes.ConnectOrder(addresses))
+    def _connect(self, child: ChildProcess) -> None:
+        """Send a process all known addresses, upon which it constructs its device."""
+        ready = (other for other in self.children.values() if other.address)
+        addresses = {other.index: other.address for other in ready}
+        child.orders.write(pipes.ConnectOrder(addresses))
+        child.is_connected = True
+
+    def _announce_restart(self, child: ChildProcess) -> None:
+        """Send the address of a restarted device to the others, and a ping to confirm it."""
+        for other in self.children.values():
+            if other.is_connected:
+                other.orders.write(pipes.ConnectOrder({child.index: child.address}))
+        self._ping_all(self.now())
+        child.announcing_ping = self._ping_count
+
+    def _connect_restarted_devices(self) -> None:
+        """Let each restarted device go on once the others know its address.
+
+        If it went on any earlier, the replies to its first messages could go to its old address.
+        """
+        living = self._living_children()
+        for child in living:
+            if child.is_connected or child.announcing_ping is None:
+                continue
+            if all(
+                other.has_answered(child.announcing_ping) or other.index in self._missing_since
+                for other in living
+            ):
+                self._connect(child)
 
     def _order_all(self, order: pipes.SupervisorOrder) -> None:
         """Send an order to every process."""
@@ -308,10 +330,10 @@ class Supervisor:
         while not self._is_over():
             now = self.now()
             self._carry_out_crash_plan(now)
+            self._connect_restarted_devices()
             if now >= self._next_ping_time:
-                # Idle servers are not mistaken for a deadlock: `_is_over` has ended such a run.
-                if self._is_deadlocked():
-                    self._report_deadlock()
+                if self._is_at_standstill():
+                    self.stopped_by = "standstill"
                     return
                 self._ping_all(now)
             wake_time = min(self._deadline, self._next_ping_time)
@@ -356,7 +378,7 @@ class Supervisor:
         """Return whether only servers are left, and the run need not wait for them any longer.
 
         A server is a device that need not end by itself. Once only servers are left, the run
-        continues until they are all idle, or for the longest of their `lingers` times.
+        continues for at most the longest of their `lingers` times.
 
         As a side effect, this resets `_only_servers_since`, the start of that wait, as long as
         other devices are running or could still give the servers work.
@@ -370,7 +392,7 @@ class Supervisor:
             self._only_servers_since = self.now()
             return False
         seconds_lingered = self.now() - self._only_servers_since
-        return seconds_lingered >= max(linger_times) or self._is_deadlocked()
+        return seconds_lingered >= max(linger_times)
 
     def _ping_all(self, now: float) -> None:
         """Ping every process, and mark those as missing that have been silent for too long."""
@@ -382,7 +404,7 @@ class Supervisor:
             if silence > _SILENCE_TIMEOUT and child.index not in self._missing_since:
                 self._missing_since[child.index] = now - silence
 
-    def _is_deadlocked(self) -> bool:
+    def _is_at_standstill(self) -> bool:
         """Return whether all devices wait for a message while no message is in transit.
 
         No message is in transit if no device did anything between two pings, because any message
@@ -396,40 +418,30 @@ class Supervisor:
             child.is_quiescent(self._ping_count, min_gap) for child in self._living_children()
         )
 
-    def _report_deadlock(self) -> None:
-        """Add a failure that lists what each device is waiting for."""
-        details = []
-        for child in self.children.values():
-            status = child.pongs[-1].status
-            if status:
-                details.append(f"device {child.index} {status}")
-        if len(details) > _MAX_DEADLOCK_DETAILS:
-            details = [*details[:_MAX_DEADLOCK_DETAILS], "…"]
-        self.failures.append(
-            Failure(
-                device=None,
-                when=f"after {self.now():.1f} seconds",
-                problem="all devices wait forever (deadlock)",
-                details=details,
-                hint=(
-                    "find the device that should have sent or released what the others are "
-                    "waiting for"
-                ),
-            )
-        )
-
     def _crash(self, crash: PlannedCrash) -> None:
-        """Kill the process of a device as planned, unless it has exited already."""
+        """Kill the process of a device, and plan its restart.
+
+        As in the simulator, neither happens to a device that has ended or is down already.
+        """
         child = self.children[crash.index]
-        if not child.has_exited:
-            child.kill()
-            _print_fault("crash", crash.index)
+        if child.ended or child.killed or child.has_exited:
+            return
+        child.kill()
+        self._record_crash(child)
+        _print_fault("crash", crash.index)
+        if crash.recovery_time is not None:
+            restart = _PlanStep(crash.recovery_time, crash, is_restart=True)
+            # A restart goes before a crash at the same time, which would otherwise have no effect.
+            bisect.insort_left(self._crash_plan, restart, key=attrgetter("time"))
+
+    def _record_crash(self, child: ChildProcess) -> None:
+        crash_time = ticks(self.now())
+        self.crashes.append((child.index, child.incarnation, crash_time))
+        self._add_to_journal(child.index, child.incarnation, crash_time)
 
     def _restart(self, crash: PlannedCrash) -> None:
         """Start a new process for a device that was killed as planned."""
         child = self.children[crash.index]
-        if not child.killed:
-            return
         while not child.has_exited:  # it may have been killed only just now
             self._handle_next_report(_MAX_REPORT_WAIT)
         self.replaced_children.append(child)
@@ -489,7 +501,7 @@ class Supervisor:
         is_restarted = child.incarnation > 0
         match report:
             case pipes.ReadyReport() if is_restarted:
-                self._send_addresses([child.index])
+                self._announce_restart(child)
             case pipes.BuiltReport() if is_restarted:
                 child.orders.write(pipes.BeginOrder(self._start_time))
             case pipes.RendezvousReport() if self._has_remote_devices:
@@ -538,18 +550,17 @@ class Supervisor:
         """
         child.has_exited = True
         child.close()
-        run_is_under_way = self._has_begun and not self._is_stopping
-        if run_is_under_way and child.stop_report is None:
-            crash_time = ticks(self.now())
-            self.crashes.append((child.index, child.incarnation, crash_time))
-            self._add_to_journal(child.index, child.incarnation, crash_time)
+        self._missing_since.pop(child.index, None)
+        run_is_under_way = self.has_begun and not self._is_stopping
+        if run_is_under_way and child.stop_report is None and not child.killed:
+            self._record_crash(child)
         was_expected = child.has_printed_result or child.refusal or child.killed or child.failed
         if not was_expected:
             self._report_loss(child, child.describe_exit())
 
     def _report_loss(self, child: ChildProcess, reason: str) -> None:
         """Add a failure for a process that is gone. It is fatal only if the run has not begun."""
-        if self._has_begun:
+        if self.has_begun:
             failure = Failure(
                 device=child.index,
                 when=f"after {self.now():.1f} seconds",
@@ -572,7 +583,7 @@ class Supervisor:
     def stop(self, reason: str) -> None:
         """Stop all devices and collect their statistics. Kill the processes that do not answer.
 
-        `reason` is ``ended``, ``interrupted``, or the limit that was reached.
+        `reason` is ``ended``, ``interrupted``, ``standstill``, or the limit that was reached.
         """
         for index, since in self._missing_since.items():
             self.notes.append(f"Device {index} has not answered since {since:.1f} s")
@@ -611,14 +622,14 @@ class Supervisor:
             )
         )
 
-    def print_results(self) -> None:
-        """Let the devices print their results one after another, in the order of their indices.
+    def print_results(self, indices: Iterable[int] | None = None) -> None:
+        """Let some devices, or by default all, print their results one after another.
 
         A process that takes too long to print is killed.
         """
-        for index in self._indices:
+        for index in self._indices if indices is None else indices:
             child = self.children[index]
-            if not self._has_begun and not child.built:
+            if not self.has_begun and not child.built:
                 continue  # its device was never constructed
             if child.has_exited:
                 _print_line(f"Device {index}: no result, its process is gone")

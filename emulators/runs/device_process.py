@@ -187,6 +187,7 @@ class DeviceProcess:
             index=job.index,
             transport=transport,
             seed=job.seed,
+            address_updates=self._address_updates,
             incarnation=job.incarnation,
             start_time=job.start_time,
             history=history,
@@ -196,7 +197,7 @@ class DeviceProcess:
             faults=network,
             rendezvous=self._rendezvous,
             on_end=self._report_end,
-            before_waiting=lambda: self._before_waiting(history, transport),
+            before_waiting=lambda: self._before_waiting(history),
         )
         return setup.build(
             job.devices,
@@ -209,19 +210,18 @@ class DeviceProcess:
 
     # -- running
 
-    def _before_waiting(self, history: DeviceHistory | None, transport: FrameTransport) -> None:
-        """Catch up whenever the device waits: send output and history, and use new addresses."""
+    def _before_waiting(self, history: DeviceHistory | None) -> None:
+        """Send the output and the history that have piled up since the device last waited."""
         if ForwardedOutput.has_pending_text:
             _flush_output()
         if history is not None:
             history.publish()
-        while self._address_updates:
-            transport.connect(self._address_updates.pop(0))
 
     def _finish(self, timing: RealTiming, transport: FrameTransport) -> None:
         """Send all that is pending, report the statistics, and print the result when ordered to."""
         _flush_output()
         if timing.history is not None:
+            timing.history.log_stop(timing.scheduler.last_active_time)
             timing.history.publish()
         timing.say_goodbye()
         transport.flush(_FLUSH_SECONDS)
@@ -232,6 +232,7 @@ class DeviceProcess:
                 reason=timing.simulation.stopped_by,
                 statistics=timing.collect_statistics(),
                 dropped=transport.dropped,
+                unfinished=timing.simulation.standing,
             )
         )
         if self._wait_for_order(pipes.PrintResultOrder) is not None:
@@ -254,30 +255,32 @@ class DeviceProcess:
 
         Urgent orders are handled at once, and the others are queued for `_wait_for_order`.
         """
+        is_connected = False
         while True:
             order = self._read_order(pipes.SupervisorOrder)
             if isinstance(order, pipes.Ping):
                 self._reports.write(self._answer_ping(order.number))
             elif isinstance(order, pipes.StopOrder):
                 self._stop(order.reason)
-            elif isinstance(order, pipes.ConnectOrder) and self._timing is not None:
+            elif isinstance(order, pipes.ConnectOrder) and is_connected:
                 self._address_updates.append(order.addresses)  # another device has restarted
             else:
+                is_connected = is_connected or isinstance(order, pipes.ConnectOrder)
                 with self._order_arrived:
                     self._pending_orders.append(order)
                     self._order_arrived.notify()
 
     def _answer_ping(self, number: int) -> pipes.Pong:
         """Return the answer to a ping: the statistics so far, and whether the device is idle."""
-        empty_answer = pipes.Pong(number, statistics={}, idle=False, status="")
+        empty_answer = pipes.Pong(number, statistics={}, idle=False)
         if self._timing is None:  # the device has not been built yet
             return empty_answer
+        is_idle = self._timing.wait_status()
         try:
-            is_idle, waiting_for = self._timing.wait_status()
             statistics = self._timing.collect_statistics()
         except RuntimeError:  # the main thread changed the counters while they were being read
             return empty_answer
-        return pipes.Pong(number, statistics, is_idle, waiting_for, time.monotonic())
+        return pipes.Pong(number, statistics, is_idle, time.monotonic())
 
     def _wait_for_order(self, order_type: type) -> Any:
         """Wait for an order of this type and return it, or return None once the run is stopped."""

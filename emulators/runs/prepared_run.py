@@ -229,7 +229,9 @@ class Run:
         if stopped_by == "rounds":
             return f"limit: {limits.rounds} rounds"
         if stopped_by == "time":
-            return f"limit: {limits.time or 0:g} virtual seconds"
+            real_run = self.config.real_run
+            is_real_time = real_run is not None and real_run.stopped is not None
+            return f"limit: {limits.time or 0:g} {'seconds' if is_real_time else 'virtual seconds'}"
         if stopped_by == "messages":
             return f"limit: {limits.messages} messages"
         return "done"

@@ -71,6 +71,8 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
     limits = config.limits
     options.update(rounds=limits.rounds, time=limits.time, messages=limits.messages)
     options.update(_network_options(config))
+    if config.real_run is not None and config.real_run.stopped is not None:
+        options["stopped"] = config.real_run.stopped
     if config.plan is not None:
         options["plan"] = config.plan.to_json()
     if config.attack is not None:
@@ -229,6 +231,9 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
     if header.type == "stepping":
         # Old stepped recordings say `true` although they ignored the order, so only this counts.
         declared_options["fifo"] = options.get("fifo") == _FIFO_KEPT
+    real_run = None
+    if "lives" in options:  # the incarnations of the devices in a run in real processes
+        real_run = RealRunSchedule(options["lives"], options["end"], options.get("stopped"))
     return RunConfig(
         lecture=header.lecture,
         algorithm=header.algorithm,
@@ -250,7 +255,6 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         attack=Attack.parse(options["attack"]) if "attack" in options else None,
-        # Only a run in real processes has "lives", the incarnations of its devices.
-        real_run=RealRunSchedule(options["lives"], options["end"]) if "lives" in options else None,
+        real_run=real_run,
         **declared_options,
     )

@@ -74,6 +74,8 @@ class Replay(Observer):
         self._finish_line: RecordingLine | None = None
         self._divergence: ReplayDivergence | None = None
         self._is_over = False
+        self._adds_conclusions = "stopped" in recorded.header.options
+        """Whether the recording is of real processes, whose replay adds what they cannot know."""
         self._other_hashes = describe_other_hashes(recorded)
 
     def decision_source(self) -> DecisionSource:
@@ -99,10 +101,17 @@ class Replay(Observer):
         self._decisions.extend(line.c or ())
         if line.e == "finish":
             self._finish_line = line
-        else:
+        elif not self._is_conclusion(line):
             line.c = None  # it will be compared with a line of this run, which has no decisions
             self._expected_events.append(line)
         return True
+
+    def _is_conclusion(self, line: RecordingLine) -> bool:
+        """Return whether an event follows from what real processes did, and so is not compared.
+
+        That is true of lost messages, and of events of the whole run, such as a deadlock.
+        """
+        return self._adds_conclusions and (line.d is None or line.e == "lose")
 
     def _peek_event(self) -> RecordingLine | None:
         """Return the next recorded event without consuming it, or None at the end."""
@@ -121,7 +130,9 @@ class Replay(Observer):
         return self._decisions.popleft()
 
     def expects(self, kind: str) -> bool:
-        """Return whether the next recorded event is of this kind."""
+        """Return whether the next recorded event is of this kind, or need not be recorded."""
+        if self._is_conclusion(RecordingLine(kind, 0)):
+            return True
         expected = self._peek_event()
         return expected is not None and expected.e == kind  # `e` is the file's key for the kind
 
@@ -137,6 +148,8 @@ class Replay(Observer):
         if self._is_over:  # events while the results are printed are not in any recording
             return
         actual = event_to_line(event)
+        if self._is_conclusion(actual):
+            return
         while not self._expected_events:  # `_peek_event`, inlined because this is the hot path
             if not self._read_line():
                 self.raise_divergence(_END_OF_RECORDING, describe_recorded_event(actual))

@@ -1,8 +1,8 @@
 """Runs each device in an operating-system process of its own.
 
 A `Supervisor` starts the processes (see `device_process`) and collects their histories. No process
-sees the whole run, so properties cannot be checked while it goes on. Instead, the histories are
-merged into a recording afterward, and the properties are checked on its replay in the simulator.
+sees the whole run, so it cannot be checked while it goes on. Instead, the histories are merged into
+a recording afterward, and the run takes its verdict from the replay of that in the simulator.
 """
 
 from __future__ import annotations
@@ -13,18 +13,20 @@ import signal
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 from pathlib import Path
 from types import ModuleType
 from typing import Any, BinaryIO
 
 from emulators.base import input_limits
 from emulators.base.device_names import Names
-from emulators.base.errors import Failure, UsageError
+from emulators.base.errors import DEADLOCK_PROBLEM, Failure, UsageError
 from emulators.base.files import AtomicWriter, temporary_folder
 from emulators.base.time_units import DEFAULT_LATENCY, ticks
 from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.Device import Device
+from emulators.events.header_schema import StopReason
 from emulators.events.log_files import LogFileWriter
 from emulators.events.recorder import deleted_file_error, write_recording
 from emulators.events.recording import RecordingHeader
@@ -53,6 +55,7 @@ from emulators.runs.schedule import RealRunSchedule
 from emulators.runs.validation import validate_config
 from emulators.scenarios.latency import Latency
 from emulators.scenarios.network import Network
+from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.output_capture import suppress_output
 
 _NOT_REPEATED = "the simulator could not repeat this run"
@@ -95,6 +98,20 @@ class RealRunStatistics(Statistics):
         self.dropped.update(dropped)
         self._sent_by_type.update(counted["by_type"])
 
+    def adopt_counts(self, replayed: Statistics) -> None:
+        """Take the counts of a replay, which include what a process did just before its crash."""
+        self.sent = replayed.sent
+        self.received = replayed.received
+        self.undeliverable = replayed.undeliverable
+        self.lost = replayed.lost
+        self.duplicated = replayed.duplicated
+        self.crashes = replayed.crashes
+        self.restarts = replayed.restarts
+        self.bytes = replayed.bytes
+        self.sent_by = replayed.sent_by
+        self.received_by = replayed.received_by
+        self._sent_by_type = Counter(replayed.by_type())
+
     def by_type(self) -> dict[str, int]:
         """Return the number of messages sent, by class name."""
         return dict(sorted(self._sent_by_type.items()))
@@ -122,14 +139,28 @@ class LocalDevice:
     index: int
 
 
+@dataclass
+class _NotReplayed:
+    """What a result needs of a `Simulation`, for a run that the simulator has not repeated."""
+
+    properties: list[PropertyGuard] = field(default_factory=list)
+    warnings: list[Failure] = field(default_factory=list)
+    standstill: bool = False
+    liars: set[int] = field(default_factory=set)
+    observers: list[object] = field(default_factory=list)
+    devices: list[Device] = field(default_factory=list)
+    device_names: Names = field(default_factory=dict)
+
+
 class RealRun:
     """A run in real processes, which also holds its results afterward.
 
-    It takes the place of the `Simulation` in a `Result`, so it has the same attributes as far as
-    printing a result needs them. If the run went wrong and its replay in the simulator shows the
-    same, `replay_config` is the configuration of that replay.
+    It takes the place of the `Simulation` in a `Result`. It has what only the processes know: the
+    real time, their failures and the results that they print. Every other attribute is that of the
+    run's replay, so the two have the same verdict.
 
-    `here` is the device of this machine in a run on several machines, and otherwise None.
+    If the run went wrong and its replay shows the same, `replay_config` is the configuration of
+    that replay.
     """
 
     def __init__(
@@ -143,23 +174,16 @@ class RealRun:
         """`here` is this machine's device in a run on several machines, and otherwise None."""
         self.config = config
         self.replay_config: RunConfig | None = None
-        self.device_names: Names = {}
-        """The names from the replay, if the run went wrong. The real devices cannot be asked."""
-        self._has_checks = _has_checks(config, here)
+        self._stopped: StopReason = "interrupted"
+        self._replay: Result | None = None
+        self._simulation: Simulation | _NotReplayed = _NotReplayed()
         self._local_device = here
         self._quiet = quiet
         self._recording = record
         self._logs = logs
 
-        # These mirror the attributes of `Simulation`.
         self.seed = config.seed or 0
         self.limits = config.limits
-        self.properties: list[PropertyGuard] = []
-        self.warnings: list[Failure] = []
-        self.standstill = False
-        self.liars: set[int] = set()
-        self.observers: list[object] = []
-        self.devices: list[Device] = []
         self.statistics = RealRunStatistics(config.devices, alone=here is not None)
 
         self._network = check_scenario_for_processes(_requested_network(config))
@@ -182,6 +206,9 @@ class RealRun:
             most_time=self.limits.time,
             most_messages=self.limits.messages,
         )
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._simulation, name)
 
     def _open_journal(self) -> HistoryJournal | None:
         """Return a journal that saves the histories as they arrive, in case the run is killed.
@@ -207,19 +234,21 @@ class RealRun:
     @property
     def todos(self) -> list[str]:
         """The parts of the exercise that are not implemented yet."""
-        return self.supervisor.todos
+        return self.supervisor.todos if self._replay is None else self._replay.todos
 
     @property
     def stopped_by(self) -> str:
         """The limit that stopped the run, such as ``time``, or an empty string."""
-        return self.supervisor.stopped_by
+        if self._replay is not None:
+            return self._replay.emulator.stopped_by
+        return "" if self.supervisor.stopped_by == "standstill" else self.supervisor.stopped_by
 
     @property
     def all_terminated(self) -> bool:
         """Whether every device except the servers has ended, and none has failed."""
-        # `lingers` is how long a server keeps running after the clients. For a client it is None.
-        clients = (child for child in self.supervisor.children.values() if child.lingers is None)
-        return all(child.ended for child in clients) and not self.failures
+        if self._replay is not None:
+            return self._replay.emulator.all_terminated and not self.failures
+        return not self.supervisor.stopped_by and not self.failures
 
     # -- running
 
@@ -244,7 +273,7 @@ class RealRun:
             network=self._network.plain(),
             reports_storage=index in self._restarting_with_storage,
             quiet=self._quiet,
-            is_recorded=self._recording is not None or self._has_checks,
+            is_recorded=self._recording is not None or self._local_device is None,
             color=supports_color(sys.stdout),
             max_messages=self.limits.messages,
             rendezvous=self._rendezvous_options(),
@@ -266,22 +295,29 @@ class RealRun:
         """Run to the end, a limit or Ctrl-C, then record and check the run. Return its result."""
         interrupted = self._run_processes()
         self._collect_statistics()
-        ended = self._describe_end(interrupted)
-        outcome = ended.partition(":")[0]  # "limit: 10 seconds" is recorded as "limit"
-
-        write_error = self._save_recording(outcome)
+        try:
+            if not interrupted and self._needs_replay():
+                self._replay_in_simulator()
+        finally:
+            ended = self._describe_end(interrupted)
+            outcome, _, _ = ended.partition(":")  # "limit: 10 seconds" is recorded as "limit"
+            write_error = self._save_recording(outcome)
         if not write_error and self._logs is not None:
             write_error = self._logs.write_error
         if write_error:
             problem = f"it could not be recorded to its end: {write_error}"
-            when = f"after {self.supervisor.elapsed:.1f} seconds"
-            self.failures.append(Failure(device=None, when=when, problem=problem))
-        elif self._has_checks and not interrupted:
-            self._check_properties(outcome)
+            self.failures.append(self._run_failure(problem))
 
+        config = self.config
+        if self._replay is not None:
+            config = replace(config, real_run=self._replay.config.real_run)
         emulator: Any = self  # a `RealRun` has what a result needs of a `Simulation`
         empty_module = ModuleType("exercise")  # the real modules were in the devices' processes
-        return Result(self.config, emulator, empty_module, ended)
+        return Result(config, emulator, empty_module, self._describe_end(interrupted))
+
+    def _run_failure(self, problem: str) -> Failure:
+        when = f"after {self.supervisor.elapsed:.1f} seconds"
+        return Failure(device=None, when=when, problem=problem)
 
     def _run_processes(self) -> bool:
         """Let the devices run, then stop them. Return whether Ctrl-C interrupted the run."""
@@ -291,11 +327,19 @@ class RealRun:
                 self.supervisor.run()
             except KeyboardInterrupt:
                 interrupted = True
-            if interrupted:
-                self.supervisor.stop("interrupted")
-            else:
-                self.supervisor.stop(self.stopped_by or "ended")
+            stopped_by = "interrupted" if interrupted else self.supervisor.stopped_by
+            self._stopped = self._find_stop_reason(stopped_by)
+            self.supervisor.stop(stopped_by or "ended")
         return interrupted
+
+    def _find_stop_reason(self, stopped_by: str) -> StopReason:
+        if stopped_by == "interrupted" or not self.supervisor.has_begun:
+            return "interrupted"
+        if not stopped_by:
+            return "ended"
+        if stopped_by == "standstill":
+            return "standstill"
+        return "fault_pending" if self.supervisor.expects_fault else "limit"
 
     def _collect_statistics(self) -> None:
         """Sum up the statistics of all processes, including those that a restart has replaced."""
@@ -350,99 +394,107 @@ class RealRun:
         write_history_part(file, HistoryPart(index, self._provisional_header(), outcome, records))
 
     def _write_merged_histories(self, file: BinaryIO, outcome: str) -> None:
-        """Merge the histories of all devices into one recording, and note any flaws in it."""
+        header = self._provisional_header()
+        header.options |= self._history.header_options(self._stopped)
+        write_recording(file, header, self._history.recording_lines(outcome))
+
+    @cached_property
+    def _history(self) -> GlobalHistory:
+        """The histories of all devices, merged. The supervisor's notes name any flaws in it."""
         supervisor = self.supervisor
         history = GlobalHistory(supervisor.histories, self.config.devices, supervisor.crashes)
         if missing_send := history.truncate_at_missing_send():
             supervisor.notes.append(f"The recording ends at {missing_send}")
-        incarnations = [incarnation.as_list() for incarnation in history.incarnations]
-        schedule = RealRunSchedule(incarnations, history.end_time)
-        header = build_header(replace(self.config, real_run=schedule))
-        write_recording(file, header, history.recording_lines(outcome))
         if problem := history.find_inconsistency():
             supervisor.notes.append(f"The recording is out of order: {problem}")
+        return history
 
-    # -- checking
+    # -- the replay
 
-    def _check_properties(self, outcome: str) -> None:
-        """Check the properties on the run's recording, or on a temporary one if it has none."""
+    def _needs_replay(self) -> bool:
+        """Return whether the simulator has something to check or to decide, and can do so."""
+        if self._local_device is not None:  # the other histories are on other machines
+            return False
+        return self._stopped != "ended" or self.config.checks != (NO_CHECKS,)
+
+    def _replay_in_simulator(self) -> None:
+        """Replay the run and adopt the replay's verdict, or else say why it cannot be checked."""
         try:
-            if self._recording is not None:
-                self._check_by_replay(self._recording.path)
-            else:
-                with temporary_folder() as folder:
-                    path = folder / "run.jsonl"
-                    with path.open("wb") as file:
-                        self._write_histories(file, outcome)
-                    self._check_by_replay(path)
+            with temporary_folder() as folder:
+                path = folder / "run.jsonl"
+                with path.open("wb") as file:
+                    self._write_merged_histories(file, outcome="limit")
+                replay = self._replay_recording(path)
         except (UsageError, ReplayDiverged, OSError) as error:
-            if not self.config.uses_default_checks:
+            if _has_chosen_checks(self.config):
                 raise
             # Checks that nobody asked for must not turn a finished run into an error.
-            self._mark_promises_uncheckable(f"{_NOT_REPEATED}: {error}")
+            self._give_up_replay(f"{_NOT_REPEATED}: {error}")
+            return
+        if replay.ended == "interrupted":
+            self._give_up_replay("the check was interrupted", replay)
+        elif replay.departure:
+            self._give_up_replay(_NOT_REPEATED, replay)
 
-    def _check_by_replay(self, path: Path) -> None:
-        """Replay a recording of this run in the simulator, and adopt the replay's properties.
-
-        If the run went wrong and the replay reproduces that, also set `replay_config`. If the
-        replay diverges from the recording, the verdicts become "cannot tell".
-        """
+    def _replay_recording(self, path: Path) -> Result:
+        """Replay a recording of this run. If that works to the end, adopt what it has found."""
         with contextlib.closing(Recorded(path)) as recorded, suppress_output():
             recorded_config = config_of(recorded.header, self.config.exercises)
             config = replace(recorded_config, checks=self.config.checks)
             with prepared_in_simulator(config, quiet=True, replay=recorded) as run:
                 replay = run.go()
-            went_wrong = replay.violations or self.failures
-            if went_wrong and self._is_reproduced_by(replay):
+            if replay.departure or replay.ended == "interrupted":
+                return replay
+
+            self._replay = replay
+            self._simulation = replay.emulator
+            self.device_names = replay.device_names
+            self.statistics.adopt_counts(replay.statistics)
+            self.failures.extend(
+                failure for failure in replay.failures if failure.problem == DEADLOCK_PROBLEM
+            )
+            # The replay has no failure for a process that has died, so it cannot explain one.
+            devices_in_replay = [failure.device for failure in replay.failures]
+            failed_devices = {failure.device for failure in self.failures}
+            if failed_devices == set(devices_in_replay) and (replay.violations or self.failures):
                 self.replay_config = with_recorded_decisions(replay.config, recorded)
-                self._sort_failures_like(replay)
-                self.device_names = replay.device_names
-        self.properties = replay.emulator.properties
-        self.observers = list(replay.emulator.observers)
+                # The reports of the processes have arrived in an arbitrary order.
+                self.failures.sort(key=lambda failure: devices_in_replay.index(failure.device))
+        return replay
 
-        has_diverged = bool(replay.departure)
-        if not has_diverged:
-            return
-        if self.config.uses_default_checks:
-            self._mark_promises_uncheckable(_NOT_REPEATED)
-            return
-        for guard in self.properties:
-            guard.mark_inconclusive(_NOT_REPEATED, hint="--type async")
-        self.supervisor.notes.append(
-            f"The run that was checked differs from the real one: {replay.departure}"
-        )
+    def _give_up_replay(self, reason: str, replay: Result | None = None) -> None:
+        """Make the verdict of each property "cannot tell", and report devices that are stuck."""
+        if replay is not None and _has_chosen_checks(self.config):
+            guards = replay.emulator.properties
+            for guard in guards:
+                guard.mark_inconclusive(reason, hint="--type async")
+            self._simulation = _NotReplayed(guards, observers=list(replay.emulator.observers))
+            if replay.departure:
+                self.supervisor.notes.append(
+                    f"The run that was checked differs from the real one: {replay.departure}"
+                )
+        elif self.config.uses_default_checks:
+            names = self.config.promises
+            guards = [uncheckable_property(name, reason, hint="--type async") for name in names]
+            self._simulation = _NotReplayed(guards)
 
-    def _is_reproduced_by(self, replay: Result) -> bool:
-        """Return whether a replay has repeated this run, with the same devices failing.
-
-        A replay can differ because the simulator does not repeat the death of a process.
-        """
-        if replay.departure or replay.ended == "interrupted":
-            return False
-        failed_here = {failure.device for failure in self.failures}
-        failed_in_replay = {failure.device for failure in replay.failures}
-        return failed_here == failed_in_replay
-
-    def _sort_failures_like(self, replay: Result) -> None:
-        """Sort the failures into the order that they have in a replay.
-
-        Until then, they are in the order in which their reports arrived, which is arbitrary.
-        """
-        # `index` finds the first occurrence, so devices that did not fail in the replay come last.
-        device_order = [failure.device for failure in replay.failures + self.failures]
-        self.failures.sort(key=lambda failure: device_order.index(failure.device))
-
-    def _mark_promises_uncheckable(self, reason: str) -> None:
-        """Replace the properties by placeholders that say why no promise could be checked."""
-        self.properties = [
-            uncheckable_property(name, reason, hint="--type async") for name in self.config.promises
-        ]
+        if self._stopped == "standstill":
+            # Each process has asked its own simulation whether its device should have ended.
+            details = [
+                f"device {index} waits" + (f" at {location}" if location else "")
+                for child in self.supervisor.children.values()
+                if child.stop_report is not None
+                for index, location in child.stop_report.unfinished.items()
+            ]
+            if details:
+                self.failures.append(replace(self._run_failure(DEADLOCK_PROBLEM), details=details))
 
     # -- after the run
 
-    def print_result(self) -> None:
-        """Let every device print its result, in index order."""
-        self.supervisor.print_results()
+    def print_result(self, devices: Iterable[Device] | None = None) -> None:
+        """Let the processes of some `devices` of the replay print their results, or all of them."""
+        indices = None if devices is None else [device._id for device in devices]
+        self.supervisor.print_results(indices)
 
     def print_statistics(self) -> None:
         """Print the statistics, and the supervisor's notes, such as which devices were missing."""
@@ -477,7 +529,7 @@ def prepared_in_processes(
         _require_zeromq()
     if config.seed is None:
         config = replace(config, seed=_choose_seed(here))
-    if _has_checks(config, here) and not config.uses_default_checks:
+    if _has_chosen_checks(config):
         # Load the run once in the simulator, to report a bad property now and not after the run.
         with suppress_output():
             simulated_config = replace(config, type="async")
@@ -500,14 +552,9 @@ def _ignore(*arguments: object) -> None:
     """Do nothing. This is the callback for reports that nobody needs."""
 
 
-def _has_checks(config: RunConfig, local_device: LocalDevice | None) -> bool:
-    """Return whether a run has properties to check.
-
-    The default checks are skipped in a run on several machines, where this one has a single device.
-    """
-    if config.uses_default_checks:
-        return local_device is None and bool(config.promises)
-    return bool(config.checks) and config.checks != (NO_CHECKS,)
+def _has_chosen_checks(config: RunConfig) -> bool:
+    """Return whether the user has named properties to check."""
+    return bool(config.checks) and config.checks != (NO_CHECKS,) and not config.uses_default_checks
 
 
 @contextlib.contextmanager

@@ -18,6 +18,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
 
 if TYPE_CHECKING:
+    from emulators.events.header_schema import StopReason
     from emulators.scenarios.attack import Attack, AttackStep
     from emulators.scenarios.schedule_options import ScheduleOptions
 
@@ -107,12 +108,15 @@ class RealRunSchedule:
     """When each device started and crashed, in the form that a recording's header stores."""
     end: int
     """The time at which the run ended, in ticks."""
+    stopped: StopReason | None = None
+    """Why its processes were stopped, or None in a recording of an earlier release."""
 
     def emulator_factory(self, network_type: str) -> EmulatorFactory:
         """Return the constructor of an emulator that repeats the real run."""
         from emulators.processes.replay_in_simulator import make_replay_emulator
 
-        return partial(make_replay_emulator, in_steps=network_type == "stepping")
+        in_steps = network_type == "stepping"
+        return partial(make_replay_emulator, in_steps=in_steps, stopped=self.stopped)
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a scheduler whose virtual time repeats the real one."""

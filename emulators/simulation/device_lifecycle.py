@@ -327,11 +327,12 @@ class DeviceLifecycle:
         """Undo every `expect_restart`, because none of the restarts will happen."""
         self._pending_restarts = 0
 
-    def crash(self, port: Port) -> None:
+    def crash(self, port: Port, *, saves_storage: bool = True) -> None:
         """Crash a running device: save its stable attributes, and end its tasks and timers."""
         simulation = self._simulation
         simulation.leave_round(port)
-        self._save_stable_attributes(port)
+        if saves_storage:
+            self._save_stable_attributes(port)
         port.disconnect_medium()
         port.ended = True
         self._kill_tasks(port)

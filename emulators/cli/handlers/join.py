@@ -9,10 +9,13 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.cli.options.parser import CommandParser, build_simple_parser
+from emulators.events.header_schema import StopReason
 from emulators.events.recorder import write_recording
 from emulators.processes.history import GlobalHistory
 from emulators.processes.history_files import CORRUPTION_ERRORS, join_history_parts
 from emulators.runs.prepared_run import open_recording_for_writing
+
+_STOP_REASONS: dict[str, StopReason] = {"done": "ended", "interrupted": "interrupted"}
 
 
 def main(arguments: list[str]) -> int:
@@ -27,10 +30,7 @@ def main(arguments: list[str]) -> int:
         raise UsageError("join: a part is damaged: record the run again") from None
     if problem := history.find_inconsistency():
         raise UsageError(f"join: the parts do not fit together: {problem}")
-    header.options |= {
-        "lives": [incarnation.as_list() for incarnation in history.incarnations],
-        "end": history.end_time,
-    }
+    header.options |= history.header_options(_STOP_REASONS.get(run_end, "limit"))
     with open_recording_for_writing(options.file) as target:
         write_recording(target.file, header, history.recording_lines(run_end))
         target.commit()

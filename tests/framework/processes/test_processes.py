@@ -60,8 +60,8 @@ Gone -> 1
     before the run began: its process exited with status 3
     0 of 0 messages received
 AllWait --max-time 60 -> 1
-    all devices wait forever (deadlock)
-    device 2 waits for a message at tests/framework/data/failures/demo.py, line {AllWait: wait_for}
+    Stopped: all 3 devices wait for a message, and none is in transit
+    Deadlock: devices 0, 1 and 2 wait forever
 slow: Loops --max-time 60 -> 1
     try: end the loop
 slow: Talker --topology line --max-time 0.5 -> 1
@@ -202,9 +202,7 @@ def test_a_process_that_was_held_and_answers_everything_at_once_is_not_taken_for
 ):
     child = supervised_process.ChildProcess(0, 0, process=None, orders=None)
     for number in (1, 2):
-        child.update(
-            pipe_messages.Pong(number, {}, idle=True, status="", timestamp=number * seconds)
-        )
+        child.update(pipe_messages.Pong(number, {}, idle=True, timestamp=number * seconds))
     assert child.is_quiescent(2, 0.5) is stands
 
 
