@@ -366,16 +366,23 @@ def todo_is_no_counterexample(shell: Shell, search: Result, replay: Result) -> N
 
 @law
 def replay_names_the_same_violation(shell: Shell, search: Result, replay: Result) -> None:
-    """The replay violates the property that the search names, and its verdict leads with that."""
-    name = search.counterexample["property"]
+    """The replay has what the search names, and the search names what the replay leads with."""
+    name, verdict = search.counterexample["property"], replay.data["verdict"]["text"]
     observation = f"{name} <> {replay.violated}: {contrast(search, replay)}"
-    verdict = replay.data["verdict"]["text"]
-    reasons = {entry["name"]: entry["reason"] for entry in replay.data["properties"]}
     if name == "no_failure":  # For `stress`, this includes a run in which all devices wait.
         assert replay.data["failures"] or verdict.startswith("Deadlock"), observation
-    elif not (name == "deadlock" and verdict.startswith("Deadlock")):
-        assert name in replay.violated, observation
-        assert name in verdict or reasons[name] in verdict, observation
+        return
+    if name == "deadlock" and verdict.startswith("Deadlock"):
+        return
+    assert name in replay.violated, observation
+
+    # A verdict leads with a failure or with the reason of one violation, and lists the others.
+    listed = re.findall(r"\w+", " ".join(re.findall(r"violated: ([^;]*)", verdict)))
+    leading = set(replay.violated) - set(listed)
+    if verdict.startswith("Failed"):
+        assert name in listed, observation
+    else:
+        assert name in leading or any(other in search.output.text for other in leading), observation
 
 
 @law
