@@ -133,6 +133,12 @@ def call_for_json(
     return Result(line, output, json.loads(path.read_bytes()))
 
 
+def call_replay(shell: Shell, step: Step, recording: str, options: str = "") -> Result:
+    """Replay what a step has recorded. A replay finds a template or a solution by itself."""
+    folder_option = f"--exercises {SUBMISSION}" if SUBMISSION in step.subject else ""
+    return call_for_json(shell, f"--replay {recording} {folder_option} {options}")
+
+
 def assert_no_line(pattern: str, output: Output) -> None:
     for line in output.text.splitlines():
         assert not re.search(pattern, line), line.strip()
@@ -215,7 +221,10 @@ def text_json_and_status_agree(shell: Shell, run: Result) -> None:
     is_checked = "--check" in run.line
     if tone == "good":
         # In a live run, a property that needs the clients stays undecided, which is status 1.
-        assert status == 0 or (is_checked and "--live" in run.line), observation
+        # A request can make any run live.
+        is_live = "--live" in run.line or "automatic clients are switched off" in run.output.out
+        is_undecided = any(entry["outcome"] == "not judged" for entry in run.data["properties"])
+        assert status == 0 or (is_checked and is_live and is_undecided), observation
         assert not run.violated, observation
         assert not run.data["failures"], observation
     if text.startswith(("Failed", "Deadlock")) or (is_checked and run.violated):
@@ -225,7 +234,7 @@ def text_json_and_status_agree(shell: Shell, run: Result) -> None:
 @law
 def replay_has_the_same_verdict(shell: Shell, step: Step, run: Result, recording: str) -> None:
     check_option = "--check all" if "--check all" in step.options else ""
-    replay = call_for_json(shell, f"--replay {recording} {check_option}")
+    replay = call_replay(shell, step, recording, check_option)
     if step.kind in REAL_PROCESSES and run.data["ended"].startswith("limit"):
         # The replay may see the end of a run whose processes were stopped just before it.
         assert replay.violated == run.violated, contrast(run, replay)
@@ -311,9 +320,9 @@ def typed_search_leads_to_its_failure(shell: Shell, step: Step, run: Result) -> 
 
 
 @law
-def saved_run_replays(shell: Shell) -> None:
+def saved_run_replays(shell: Shell, step: Step) -> None:
     assume(SAVED_RUN.exists())
-    call_for_json(shell, f"--replay {SAVED_RUN.as_posix()}")
+    call_replay(shell, step, SAVED_RUN.as_posix())
 
 
 @law

@@ -124,7 +124,7 @@ def try_run(shell: Shell, step: Step, recording: str) -> str | None:
         laws.undo_and_redo_restore(shell, run.output)
         laws.fruitless_typed_search_changes_nothing(shell, run.output)
         laws.typed_search_leads_to_its_failure(shell, step, run)
-        laws.saved_run_replays(shell)
+        laws.saved_run_replays(shell, step)
         laws.stepping_changes_nothing(shell, step, run, recording)
     if step.kind not in REAL_PROCESSES:
         laws.solution_is_not_blamed(shell, step, run)
@@ -151,7 +151,7 @@ def try_search(shell: Shell, step: Step, recording: str) -> str | None:
         laws.fruitless_search_leaves_the_file_alone(shell, recording, earlier_content)
         return None
     try:
-        replay = call_for_json(shell, f"--replay {recording}")
+        replay = laws.call_replay(shell, step, recording)
     except Refused as refusal:
         name = laws.counterexample_replays.__name__
         raise Fault(name, f"refused: {refusal}", list(shell.history)) from None
