@@ -9,8 +9,10 @@ Start reading at `errors`.
 - `cannot_tell`: the exception for a check that reaches no verdict.
 - `files` and `file_cache`: atomic writes, temporary folders, and cached facts about files.
 - `output_checks` and `file_copies`: which files an output may replace, and the copies kept of them.
+- `clutter`: the files that a desktop leaves in folders, and listing a folder without them.
 - `phrases` and `spreadsheet_cells`: formatting text for people and for spreadsheets.
 - `outcomes`: the name, color and sign of each outcome.
+- `deadlock_rules`: what counts as a deadlock.
 - `device_names`: putting the names of devices into text.
 - `time_units`: the units of virtual time, and the limits of a run.
 - `clock`: the clock for limits on real time, which leaves out pauses.

@@ -232,7 +232,8 @@ FORMER = {
     "explanation.statements": "explanation.tracing.statements",
     "explanation.tracer": "explanation.tracing.tracer",
     "explanation.watched_values": "explanation.tracing.watched_values",
-    "explore.counted_rounds": "explore.device.counted_rounds",
+    "explore.counted_rounds": "runs.counted_rounds",
+    "explore.device.counted_rounds": "runs.counted_rounds",
     "explore.default_search": "explore.search.default_search",
     "explore.device.next_life": "explore.device.incarnations",
     "explore.device.suspended_frame": "explore.device.code_analysis explore.device.value_stack",
@@ -1580,10 +1581,6 @@ RENAMED = {
         "CodeAnalysis.names": "variable_names",
         "CodeAnalysis.under_call": "depth_below_call",
         "CodeAnalysis.under_yield": "depth_at_yield",
-    },
-    "explore.device.counted_rounds": {
-        "USUAL_ROUNDS": "MAX_USUAL_WAIT_ROUNDS",
-        "overdue": "describe_excessive_delay",
     },
     "explore.device.fingerprint": {
         "Encoder": "FingerprintEncoder",
@@ -3129,6 +3126,10 @@ RENAMED = {
         "UNASKED": "DEFAULT_CHECKS",
         "digest": "program_digest",
         "options_for": "exercise_arguments",
+    },
+    "runs.counted_rounds": {
+        "USUAL_ROUNDS": "MAX_USUAL_WAIT_ROUNDS",
+        "overdue": "describe_excessive_delay",
     },
     "runs.default_checks": {
         "PATIENCE": "DEFAULT_CHECK_TIMEOUT",

@@ -19,6 +19,7 @@ from emulators.explore.search_options import SearchOptions, split_checks
 from emulators.explore.situation import Situation
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, RunConfig
 from emulators.runs.validation import validate_config
+from emulators.runs.verdict import untouched_parts
 from emulators.scenarios.schedule_options import Bounds
 
 
@@ -83,6 +84,7 @@ def _copy_request_options(
     request: ExploreRequest, config: RunConfig, checks: tuple[str, ...], situation: Situation | None
 ) -> SearchOptions:
     """Return search options with the request's settings, and without any default checks."""
+    earlier_todos = () if situation is None else situation.todos
     return SearchOptions(
         with_byzantine_devices(config, request.byzantine or ()),
         checks=() if NO_CHECKS in checks else checks,
@@ -103,6 +105,8 @@ def _copy_request_options(
         usual_delays=request.type is None and not request.timeouts,
         situation=situation,
         timers=request.timers,
+        minds_addresses=True,
+        todos=earlier_todos or tuple(untouched_parts(config)),
     )
 
 
@@ -113,14 +117,7 @@ def _merge_checks(
 
     They are the algorithm's `promises`, followed by the properties that `run_checks` name.
     """
-    # In a live run the user replaces the automatic clients, so some promises do not apply.
-    run_config = situation.config
-    waived_names = run_config.workload().waived_properties if run_config.is_live else ()
-    checks = []
-    for promise in promises:
-        name, _, _ = promise.partition("=")
-        if name not in waived_names:
-            checks.append(promise)
+    checks = [promise for promise in promises if not situation.config.waives(promise)]
     keywords = (DEFAULT_CHECKS, NO_CHECKS, "all")  # these do not name a property
     checks += [check for check in _split_all_checks(run_checks) if check not in keywords]
     return tuple(dict.fromkeys(checks))

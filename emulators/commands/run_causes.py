@@ -19,7 +19,7 @@ from emulators.explanation.report_helpers import has_chain, indent_chain
 from emulators.properties.describe_violations import format_violation
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import RunVerdict, is_deadlock, untouched_parts, violation_order
+from emulators.runs.verdict import RunVerdict, is_deadlock, unfinished_parts, violation_order
 
 _MAX_CAUSES = 3
 """The limit on traced violations. Each of them costs a repetition of the run."""
@@ -99,7 +99,7 @@ def find_causes(
         # A replay must lead with the violation that was recorded, even if another is more useful.
         recorded_violation, *other_violations = violations
         violations = [recorded_violation, *sorted(other_violations, key=violation_order)]
-    elif run.todos or untouched_parts(run.config):
+    elif unfinished_parts(run):
         return []
     else:
         violations.sort(key=violation_order)

@@ -19,7 +19,7 @@ from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.device_results import capture_results, mark_byzantine_lines
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import RunVerdict, is_deadlock, verdict_of
+from emulators.runs.verdict import RunVerdict, is_deadlock, judgements_of, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 
 if TYPE_CHECKING:  # a run that passes needs neither
@@ -287,12 +287,14 @@ def compute_exit_status(run: Result) -> int:
         return EXIT_INTERRUPTED
     if run.failures or run.departure:
         return EXIT_FAILURE
-    if (run.violations or run.property_errors) and not run.config.uses_default_checks:
+    if is_deadlock(run):
         return EXIT_FAILURE
     if run.has_stored_violation and run.properties[0].violation:  # the stored one comes first
         return EXIT_FAILURE
-    if run.emulator.stopped_by == "moves" and is_deadlock(run):  # a search's schedule ends there
-        return EXIT_FAILURE
+    if not run.config.uses_default_checks:
+        judgements = judgements_of(run, run.todos)
+        if run.property_errors or any(judgement.violation for judgement in judgements):
+            return EXIT_FAILURE
     return EXIT_SUCCESS
 
 

@@ -6,6 +6,7 @@ A recording is opened as the terminal and the window open it, so its steps have 
 from __future__ import annotations
 
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError
@@ -26,7 +27,8 @@ def get_current_situation(config: RunConfig, stepper: Stepper) -> Situation:
     if stepper.ended:
         raise UsageError("the run is over; go back before you search")
     branch = config_with_branch(config, stepper, stepper.actions_leading_here())
-    return Situation.at_step(branch, stepper.position)
+    situation = Situation.at_step(branch, stepper.position)
+    return replace(situation, todos=tuple(stepper.emulator.todos))
 
 
 def load_recorded_situation(

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.device_names import with_names
-from emulators.base.outcomes import BAD, OPEN
+from emulators.base.outcomes import BAD, OPEN, format_not_implemented
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import command
@@ -33,25 +33,29 @@ from emulators.commands.stress_request import StressRequest
 from emulators.events.header_schema import StoredViolation
 from emulators.explanation.answer import Why
 from emulators.processes.child_process import available_cores
-from emulators.runs.config import RunConfig, program_digest
+from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.recording_header import with_recorded_violation
 from emulators.runs.recording_reader import read_recording, with_recorded_decisions
 from emulators.runs.replay_hint import replay_hint_lines
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.runs.stuck_code import on_stuck_code
+from emulators.runs.verdict import unfinished_parts, untouched_parts, verdict_of
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
 from emulators.stress import report, search
 from emulators.stress.counterexamples import (
     StressCounterexample,
+    confirm,
     record_to_file,
+    replay_quietly,
     shrink_failure,
     shrink_run,
 )
-from emulators.stress.model import models_of
+from emulators.stress.model import models_of, resolve_check_names
 from emulators.stress.narrative import RunNarrative, narrate_run
 from emulators.stress.repetition import truncate_at_repetition
 from emulators.stress.search import StressOutcome
+from emulators.stress.series import StressTally
 from emulators.stress.series_runner import SeriesRunner
 
 _SHRINKING_TITLE = "Shrinking the counterexample"
@@ -196,9 +200,10 @@ class _StressJob:
         self._listener.announce(f"{config.heading}: shrinking a run of {config.devices} devices")
         with self._track_runs(_SHRINKING_TITLE) as should_continue:
             example = shrink_run(config, go_on=should_continue, **request.get_fault_model_options())
+            if example is not None:
+                example = confirm(truncate_at_repetition(example))
             if example is None:
-                return _build_unshrinkable_result(config, stored_violation)
-            example = truncate_at_repetition(example)
+                return _build_unshrinkable_result(replace(config, finding=stored_violation))
         result = StressResult(report.BROKEN, report.summarize_counterexample(example), BAD)
         self._add_counterexample(result, example, request.without("record").command_line())
         return result
@@ -206,6 +211,8 @@ class _StressJob:
     def _search_and_shrink(self, models: Sequence[FailureModel]) -> StressOutcome:
         """Search the models. If a run fails, store its shrunk version as the outcome's `find`."""
         request = self._request
+        if parts := untouched_parts(models[0].config):  # no run would reach a `todo` in these
+            return StressOutcome(models, request.seed or 0, StressTally(todos=parts))
         with self._track_runs("Searching", request.runs, request.time_limit) as should_continue:
             outcome = search.stress(
                 models,
@@ -225,7 +232,7 @@ class _StressJob:
         self._listener.on_counterexample(StressResult(report.BROKEN, summary, BAD))
         with self._track_runs(_SHRINKING_TITLE) as should_continue:
             example = shrink_failure(failing_run, SeriesRunner(models), go_on=should_continue)
-            outcome.find = None if example is None else truncate_at_repetition(example)
+            outcome.find = None if example is None else confirm(truncate_at_repetition(example))
         return outcome
 
     def _add_coverage(self, result: StressResult, outcome: StressOutcome) -> None:
@@ -271,8 +278,7 @@ class _StressJob:
         if path is None:
             return
         try:
-            config = replace(example.run.config, checks=example.checks, records_checks=True)
-            record_to_file(config, path)
+            record_to_file(example.recorded_config, path)
         except UsageError as error:
             result.save_error = str(error)
         else:
@@ -330,11 +336,12 @@ def _load_run_to_shrink(request: StressRequest) -> tuple[RunConfig, StoredViolat
         return config, stored_violation
 
 
-def _build_unshrinkable_result(
-    config: RunConfig, stored_violation: StoredViolation | None
-) -> StressResult:
+def _build_unshrinkable_result(config: RunConfig) -> StressResult:
     """Return the result for a run in which the shrinker has found no defect."""
-    if stored_violation is not None and stored_violation.program == program_digest(config):
+    result = replay_quietly(replace(config, checks=resolve_check_names(config)))
+    if parts := unfinished_parts(result):
+        return StressResult(report.UNKNOWN, format_not_implemented(*parts), OPEN)
+    if verdict_of(result).tone == BAD:
         summary = (
             "That run fails, but cannot be shrunk: only the test case or the search that found it "
             "can check whether a shorter run fails too."

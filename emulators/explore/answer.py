@@ -65,9 +65,9 @@ class Counterexample:
     checks: tuple[str, ...] = ()
     """The properties that a replay has to check in order to show the violation."""
     broken_assumptions: str = ""
-    """What happens in the run that the algorithm is not meant to survive."""
+    """What the algorithm is not meant to survive, in the words of the run's own verdict."""
     delay_warning: str = ""
-    """The part of `broken_assumptions` that says that a slow message is taken for a lost one."""
+    """Says that a slow message is taken for a lost one, if the algorithm rules that out."""
     replay_config: RunConfig | None = None
     """A configuration that repeats the run by itself, if `config` does not."""
     why: Why | None = None
@@ -80,6 +80,8 @@ class Counterexample:
     """Whether the violation has already happened in that situation, or on the way there."""
     is_ordinary_run: bool = False
     """Whether the seed in `config` determines the run, which then has no schedule."""
+    is_cut_off: bool = False
+    """Whether the run stops with its schedule, and not because all devices have ended or block."""
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""
@@ -197,8 +199,7 @@ class ExploreAnswer:
         was_aborted = self.stop_reason in ("interrupted", "gone")  # by Ctrl-C, or a killed process
         ran_out_of_resources = self.stop_reason in (*STATE_LIMITS, "time", "memory")
         if self.todos:
-            self.verdict = UNKNOWN
-            self.because = [f"{NOT_IMPLEMENTED}: {text}" for text in self.todos]
+            self.give_up_as_unfinished()
         elif was_aborted and not self.moves and not self.walks:
             # The first reason reads "<cause>: all schedules of 0 moves".
             cause, _, _ = self.because[0].partition(":")
@@ -216,6 +217,14 @@ class ExploreAnswer:
             if self.stop_reason in STATE_LIMITS:
                 cause = "--states is too low"
             self.because[0] = f"{extent}: there are too many schedules, and {cause}"
+
+    def give_up_as_unfinished(self) -> None:
+        """Change any verdict to `UNKNOWN`, with the `todos` as its reasons."""
+        self.verdict = UNKNOWN
+        self.because = [f"{NOT_IMPLEMENTED}: {text}" for text in self.todos]
+        self.counterexample = None
+        self.judgements = []
+        self.unchecked_end_properties = []
 
     def dismiss_if_too_delayed(self) -> None:
         """Change a violation to `UNKNOWN` if it needs delays that the algorithm rules out."""

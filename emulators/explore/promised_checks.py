@@ -1,7 +1,8 @@
 """Checks what an algorithm promises when the user has not named any properties.
 
 The user did not ask for these checks, so one that a search cannot decide must not spoil the whole
-answer. It is skipped and reported as undecided, and the search is repeated without it.
+answer. It is skipped and reported as undecided, and the search is repeated without it. As in a
+plain run, an unfinished program is not blamed for anything that such a check finds.
 """
 
 from __future__ import annotations
@@ -9,13 +10,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from emulators.base.outcomes import PROGRAM_NOT_IMPLEMENTED, UNDECIDED
+from emulators.base.outcomes import UNDECIDED
 from emulators.base.usage_error import UsageError
 from emulators.explore import budget
 from emulators.explore.answer import UNKNOWN, ExploreAnswer
 from emulators.explore.search_options import SearchOptions
 from emulators.properties.property_verdict import PropertyVerdict
-from emulators.runs.verdict import untouched_parts
 
 _ALWAYS_CHECKED = ("deadlock", "no_failure")
 """The properties that are checked no matter what the algorithm promises."""
@@ -39,9 +39,12 @@ def search_checkable_promises(
 
     Returns the options of the last search, and its answer.
     """
+    if options.todos:
+        answer = ExploreAnswer(UNKNOWN, todos=list(options.todos))
+        answer.give_up_as_unfinished()
+        return options, answer
+
     skipped: dict[str, str] = {}  # the reason for each promise that is left out
-    if untouched_parts(options.config):
-        skipped = dict.fromkeys(_promises_in(options), PROGRAM_NOT_IMPLEMENTED)
     while True:
         remaining = tuple(name for name in options.checks if name not in skipped)
         options = replace(options, checks=remaining)
@@ -56,6 +59,8 @@ def search_checkable_promises(
         if not obstacle or not promises:
             break
         skipped |= _promises_to_skip(promises, obstacle)
+    if answer.todos:
+        answer.give_up_as_unfinished()
     if answer.holds:
         for name, reason in skipped.items():
             answer.judgements.append(PropertyVerdict(name, "", UNDECIDED, reason))
@@ -86,12 +91,6 @@ def _describe_obstacle(answer: ExploreAnswer) -> str:
     """
     if answer.delay_warning:
         return _NO_OBSTACLE  # `run_search` deals with this by searching in rounds.
-    if answer.todos:
-        # An unfinished program cannot be expected to keep its promises.
-        example = answer.counterexample
-        if example is not None and example.violation.property not in _ALWAYS_CHECKED:
-            return PROGRAM_NOT_IMPLEMENTED
-        return _NO_OBSTACLE
-    if answer.verdict != UNKNOWN or answer.interrupted or budget.is_exhausted():
+    if answer.verdict != UNKNOWN or answer.todos or answer.interrupted or budget.is_exhausted():
         return _NO_OBSTACLE
     return answer.because[0]  # `because` lists the main reason first

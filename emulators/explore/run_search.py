@@ -2,7 +2,8 @@
 
 `Explorer` carries out a single search, but a useful answer may take more. This module repeats the
 search without promises that cannot be checked, falls back to rounds for an algorithm that relies on
-timely messages, and lets an ordinary run check what an incomplete search has left open.
+timely messages, and lets an ordinary run check what an incomplete search has left open. A
+counterexample is reported only if its replay shows it.
 """
 
 from __future__ import annotations
@@ -26,16 +27,18 @@ from emulators.explore.answer import (
 )
 from emulators.explore.byzantine_values import with_byzantine_devices
 from emulators.explore.counterexample.schedule_notation import StepSchedule
-from emulators.explore.counterexample.schedule_replay import save_recording
+from emulators.explore.counterexample.schedule_replay import confirm_by_replay, save_recording
 from emulators.explore.explorer import Explorer, ignore_progress
+from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.promised_checks import search_checkable_promises
 from emulators.explore.search.strategies import ProgressCallback
 from emulators.explore.search_options import SearchOptions
+from emulators.explore.transition import Nondeterministic
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, prepared
-from emulators.runs.untolerated_faults import describe_untolerated_faults
 from emulators.runs.validation import validate_config
+from emulators.runs.verdict import unfinished_parts, verdict_of
 from emulators.scenarios.network import fixed_byzantine_devices
 from emulators.stand_ins.output_capture import suppress_output
 
@@ -73,8 +76,10 @@ def run_search(
 
     def search_once(options: SearchOptions) -> ExploreAnswer:
         if schedule is not None:
-            return Explorer(options).check_schedule(schedule)
-        return _check_with_ordinary_run(options, Explorer(options, progress).search())
+            answer = Explorer(options).check_schedule(schedule)
+        else:
+            answer = _check_with_ordinary_run(options, Explorer(options, progress).search())
+        return _confirm(options, answer)
 
     def search(options: SearchOptions) -> tuple[SearchOptions, ExploreAnswer]:
         if options.unasked:
@@ -97,6 +102,23 @@ def run_search(
     if question.situation is not None:
         answer.start = question.situation.description
     return question, answer
+
+
+def _confirm(options: SearchOptions, answer: ExploreAnswer) -> ExploreAnswer:
+    """Return an answer with what the replay of its counterexample says about that run.
+
+    The replay decides whether the program is unfinished, and which faults excuse it.
+    """
+    example = answer.counterexample
+    if example is None or example.is_goal:
+        return answer
+    result = confirm_by_replay(example, options.run_properties)
+    if result is None:
+        reason = str(Nondeterministic("on replay, the violation does not happen"))
+        return replace(answer, verdict=UNKNOWN, because=[reason], counterexample=None)
+    with suppress_output():
+        example.broken_assumptions = verdict_of(result).excuse
+    return replace(answer, todos=answer.todos or unfinished_parts(result))
 
 
 def _describe_unchecked_promises(options: SearchOptions) -> str:
@@ -145,11 +167,16 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
     config = replace(
         options.config, checks=options.replay_checks.checks, seed=options.config.seed or 0
     )
-    result, last_send_time = _run_once(config)
+    result, last_send_time = _run_once(config, NoFailure(options.minds_addresses))
     # The report says "a single run was correct" if there are `unchecked_end_properties`. So they
     # are cleared whenever this run cannot support that claim.
     if result.ended == "interrupted":
         return replace(answer, unchecked_end_properties=[])
+
+    if result.failures or result.todos:
+        answer = replace(answer, unchecked_end_properties=[])
+    if result.todos and options.unasked:
+        return replace(answer, todos=result.todos)
 
     violations = result.violations
     if violations and _may_end_after_limit(result, last_send_time, answer):
@@ -159,7 +186,6 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
         return answer
 
     example = Counterexample(violations[0], StepSchedule(()), config, is_ordinary_run=True)
-    example.broken_assumptions = describe_untolerated_faults(config, result.statistics, ())
     return replace(
         answer,
         verdict=VIOLATED,
@@ -197,10 +223,13 @@ def _needs_ordinary_run(config: RunConfig, answer: ExploreAnswer) -> bool:
     return bool(answer.unchecked_end_properties) or answer.verdict in (BOUNDED, UNVIOLATED)
 
 
-def _run_once(config: RunConfig) -> tuple[Result, int]:
+def _run_once(config: RunConfig, no_failure: NoFailure) -> tuple[Result, int]:
     """Run the program quietly, and return the result and the time of the last message sent."""
     watcher = _SendWatcher()
-    with suppress_output(), prepared(config, quiet=True, observers=[watcher]) as run:
+    with (
+        suppress_output(),
+        prepared(config, quiet=True, observers=[watcher], properties=[no_failure]) as run,
+    ):
         watcher.stop_run = run.emulator.scheduler.stop
         result = run.go()
     raise_if_framework_fault(result.failures)

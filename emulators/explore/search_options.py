@@ -48,6 +48,7 @@ class RunChecks(NamedTuple):
 
     checks: tuple[str, ...] = ()
     conditions: tuple[StateCondition, ...] = ()
+    minds_addresses: bool = False
 
 
 @dataclass(frozen=True)
@@ -100,6 +101,10 @@ class SearchOptions:
     """Where the search starts. By default, it starts with the construction of the devices."""
     timers: int | None = None
     """How often the timers and timeouts of each device may expire. None means no limit."""
+    todos: tuple[str, ...] = ()
+    """The parts of the exercise that are known to be unfinished before the search begins."""
+    minds_addresses: bool = False
+    """Whether a message to a wrong address is a failure, as it is in a plain run."""
 
     def __post_init__(self) -> None:
         self.conditions()  # Called only to validate them: it raises `UsageError` for a bad one.
@@ -288,7 +293,7 @@ class SearchOptions:
             name, _, _ = check.partition("=")
             if name not in self.skipped_properties:
                 checks.append(check)
-        return RunChecks(tuple(checks), tuple(self.conditions()))
+        return RunChecks(tuple(checks), tuple(self.conditions()), self.minds_addresses)
 
     @property
     def random_run_checks(self) -> RunChecks:

@@ -25,6 +25,8 @@ class Situation:
     """A phrase that can follow "from" or "at", such as ``step 12``."""
     is_in_rounds: bool
     """Whether the run is synchronous there, so that the search can be synchronous too."""
+    todos: tuple[str, ...] = ()
+    """The unfinished parts of the exercise that the run has reached on its way there."""
 
     @classmethod
     def at_step(cls, config: RunConfig, step: int) -> Situation:

@@ -42,7 +42,7 @@ class SystemBuilder:
     def __init__(self, options: SearchOptions) -> None:
         self.abstraction = Abstraction()
         """The assumptions about the program. The caller refines them when one is refuted."""
-        self.reached_todos: dict[str, None] = {}
+        self.reached_todos: dict[str, None] = dict.fromkeys(options.todos)
         """An ordered set of the unimplemented parts that devices have reached."""
         self.fault_model = FaultModel(options.faults).with_victims(options.victims)
         """The faults to try. Those of the scenario are added when the program is loaded."""
@@ -90,6 +90,8 @@ class SystemBuilder:
             keeps_all_states=CAN_FINISH in options.checks,
             reached_todos=self.reached_todos,
             work_limit=WorkLimit(self._states_that_limit_work),
+            minds_addresses=options.minds_addresses,
+            must_end=config.promises_to_end,
             max_timeouts=options.timers,
         )
         system_class = RoundBasedSystem if options.in_rounds else TransitionSystem

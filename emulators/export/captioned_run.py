@@ -28,7 +28,7 @@ from emulators.export.watch_file import WatchFile, read_watch_file
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.stepping.bookmarks import normalize_caption
-from emulators.runs.verdict import untouched_parts, verdict_of
+from emulators.runs.verdict import unfinished_parts, verdict_of
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import Step
 from emulators.visualization.story import Caption, Story
@@ -128,7 +128,7 @@ def _narrate_correct_run(config: RunConfig) -> Story:
         if result.ended == "interrupted":
             raise KeyboardInterrupt
         verdict = verdict_of(result)
-        if verdict.tone == BAD or result.todos or untouched_parts(config):
+        if verdict.tone == BAD or unfinished_parts(result):
             raise UsageError(
                 f"only a correct run can be recorded, and this one is not. {verdict.headline}"
             )

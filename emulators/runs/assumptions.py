@@ -41,7 +41,7 @@ def describe_broken_assumptions(config: RunConfig, run: Simulation, has_failed: 
 
     Assumptions about the order and the delay of messages are checked only if the run `has_failed`.
     """
-    observer = _find_stepped_run_observer(run)
+    observer = find_stepped_run_observer(run)
     if observer is None or config.lecture == NO_LECTURE:
         return ""
     declared = config.declared_algorithm
@@ -69,7 +69,8 @@ def describe_broken_assumptions(config: RunConfig, run: Simulation, has_failed: 
     return f"{config.algorithm} may assume that {phrases}, which is not true in this run"
 
 
-def _find_stepped_run_observer(run: Simulation) -> SteppedRunObserver | None:
+def find_stepped_run_observer(run: Simulation) -> SteppedRunObserver | None:
+    """Return the observer with the trace of a run, or None if the run is not in steps."""
     for observer in run.observers:
         if isinstance(observer, SteppedRunObserver):
             return observer

@@ -143,6 +143,16 @@ class RunConfig(ConfigOptions):
         """The names of the properties that the algorithm must satisfy."""
         return self.declared_algorithm.promises or ()
 
+    @property
+    def promises_to_end(self) -> bool:
+        """Whether the devices have to terminate, so that they cannot pass for idle servers."""
+        return self.must_end or "termination" in self.promises
+
+    def waives(self, check: str) -> bool:
+        """Return whether a property does not apply, because the user replaces the clients."""
+        name, _, _ = check.partition("=")
+        return self.is_live and name in self.workload().waived_properties
+
     def workload(self) -> Workload:
         """Return the requests and the automatic clients that the lecture declares."""
         from emulators.course.workloads import load_workload

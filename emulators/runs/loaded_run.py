@@ -133,8 +133,7 @@ class LoadedRun:
             run_options=config,
             **options,
         )
-        # If the devices must end, it is always a deadlock when all of them wait.
-        emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
+        emulator.deadlock_detector.must_end = config.promises_to_end
         emulator.operation_steps = config.counts_operations
         emulator.declared_workload = config.workload
         for attach in self._attach_hooks:

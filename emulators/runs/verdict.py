@@ -1,7 +1,8 @@
 """Sums up a run in one sentence: how it ended, and what its properties found.
 
 The terminal, the JSON output, the window, the exported page and the website all show this verdict,
-and none of them forms its own. Start with `verdict_of`.
+and none of them forms its own. The searches confirm their counterexamples with it. Start with
+`verdict_of`.
 
 The headline names the problem that is most likely to have caused the others. In order, these are an
 interruption, a diverged replay, a violation stored in the recording, an unfinished part of the
@@ -15,6 +16,7 @@ from dataclasses import dataclass, replace
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.errors import DEADLOCK_PROBLEM, UsageError
 from emulators.base.outcomes import (
     BAD,
@@ -79,6 +81,8 @@ class RunVerdict:
     """Those of the notes that sum up the properties, in a run that has violated none."""
     limit_hint: str = ""
     """How to change the limit at which the run stopped, if the headline leaves that out."""
+    excuse: str = ""
+    """The note on what the run did that the algorithm is not meant to survive, if there is one."""
 
     def __str__(self) -> str:
         if not self.notes:
@@ -113,6 +117,7 @@ def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
         setback_notes=[name_devices(note) for note in verdict.setback_notes],
         property_notes=[name_devices(note) for note in verdict.property_notes],
         assumption_note=name_devices(verdict.assumption_note),
+        excuse=name_devices(verdict.excuse),
     )
 
 
@@ -133,7 +138,8 @@ def _verdict_with_actions(result: Result) -> RunVerdict:
     note = describe_broken_assumptions(result.config, result.emulator, has_failed=has_failed)
     if not note:
         return verdict
-    return replace(verdict, notes=[*verdict.notes, note], assumption_note=note)
+    excuse = "; ".join(text for text in (verdict.excuse, note) if text)
+    return replace(verdict, notes=[*verdict.notes, note], assumption_note=note, excuse=excuse)
 
 
 def _with_open_requests(verdict: RunVerdict, result: Result) -> RunVerdict:
@@ -166,7 +172,7 @@ def _base_verdict(result: Result) -> RunVerdict:
     The likeliest causes are tested first. A violation that is stored in a replayed recording ranks
     high, and any other violation comes last.
     """
-    todos = _unfinished_parts(result)
+    todos = unfinished_parts(result)
     judgements = judgements_of(result, todos)
     violated = _violated_properties(judgements)
     violation_notes = _list_violations(violated)
@@ -176,23 +182,29 @@ def _base_verdict(result: Result) -> RunVerdict:
         return RunVerdict(BAD if violated else OPEN, headline, violation_notes, judgements)
     if result.departure:
         return RunVerdict(BAD, "The replay departs from its recording", violation_notes, judgements)
-
-    untolerated = _describe_untolerated(result.config, result, violated)
-    fault_notes = [untolerated] if untolerated else []
-    if _recorded_violation(result, judgements) is not None:
-        return _violation_verdict(result, judgements, fault_notes)
-    if todos:
+    recorded = _recorded_violation(result, judgements)
+    if todos and recorded is None:
         return _unfinished_verdict(result, judgements, todos)
-    if result.failures and result.failures[0].problem != DEADLOCK_PROBLEM:
+
+    excuse = _describe_untolerated(result.config, result, violated)
+    fault_notes = [excuse] if excuse else []
+    is_proved_deadlock = not result.failures and is_deadlock(result)
+    if recorded is not None and not is_proved_deadlock:
+        verdict = _violation_verdict(result, judgements, fault_notes)
+    elif result.failures and result.failures[0].problem != DEADLOCK_PROBLEM:
         notes = violation_notes + fault_notes
-        return RunVerdict(BAD, _describe_failure(result), notes, judgements, "Ended with an error")
-    if result.failures or is_deadlock(result):
-        return _deadlock_verdict(result, judgements, violation_notes, fault_notes)
-    if violated:
-        return _violation_verdict(result, judgements, fault_notes)
-    # Although nothing went wrong, a user who injected a fault wants to know if it is untolerated.
-    has_user_acted = bool(result.config.user_actions)
-    return _no_violation_verdict(result, judgements, fault_notes if has_user_acted else [])
+        verdict = RunVerdict(
+            BAD, _describe_failure(result), notes, judgements, "Ended with an error"
+        )
+    elif result.failures or is_deadlock(result):
+        verdict = _deadlock_verdict(result, judgements, violation_notes, fault_notes)
+    elif violated:
+        verdict = _violation_verdict(result, judgements, fault_notes)
+    else:
+        # Although nothing went wrong, a user who injected a fault wants to know if it is tolerated.
+        has_user_acted = bool(result.config.user_actions)
+        return _no_violation_verdict(result, judgements, fault_notes if has_user_acted else [])
+    return replace(verdict, excuse=excuse)
 
 
 def _list_violations(violated: Sequence[PropertyVerdict]) -> list[str]:
@@ -350,7 +362,15 @@ def _describe_untolerated(
 ) -> str:
     """Return a note on the untolerated faults that may have caused the run's problems, or ""."""
     blameless = _blameless_fault_events(result, violated)
-    return describe_untolerated_faults(config, result.statistics, result.emulator.liars, blameless)
+    notes = [
+        describe_untolerated_faults(config, result.statistics, result.emulator.liars, blameless)
+    ]
+    if config.becomes_untimed:
+        from emulators.runs.counted_rounds import describe_early_timeout, describe_excessive_delay
+
+        run = result.emulator
+        notes.append(describe_excessive_delay(config, run) or describe_early_timeout(config, run))
+    return "; ".join(note for note in notes if note)
 
 
 def _blameless_fault_events(result: Result, violated: Sequence[PropertyVerdict]) -> set[str]:
@@ -445,14 +465,10 @@ class _JudgementAdjuster:
         self._result = result
         self._has_todos = bool(todos)
         self._is_deadlock = is_deadlock(result)
-        config = result.config
-        # In a live run the user replaces the automatic clients, so some properties do not apply.
-        self._waived_names = config.workload().waived_properties if config.is_live else ()
 
     def adjust(self, judgement: PropertyVerdict) -> PropertyVerdict:
         """Return the verdict to show for a property, which is usually the property's own."""
-        base_name = judgement.name.partition("=")[0]  # a name may have an argument after "="
-        if base_name in self._waived_names and judgement.tone != GOOD:
+        if judgement.tone != GOOD and self._result.config.waives(judgement.name):
             return _mark_not_judged(judgement, CLIENTS_OFF_REASON)
 
         # The run may have ended in a deadlock that the property itself has not noticed.
@@ -477,14 +493,14 @@ class _JudgementAdjuster:
     def _may_excuse(self, violation: Violation | None) -> bool:
         """Return whether a violation may be due only to an unfinished program or an incomplete run.
 
-        This is considered for default checks, which the user did not ask for, and for the replay of
-        an attack that stops early.
+        This is considered for default checks, which the user did not ask for, and for a run that a
+        search has cut off.
         """
         if violation is None:
             return False
         config = self._result.config
-        is_truncated_attack = config.attack is not None and _is_cut_short(self._result)
-        if not config.uses_default_checks and not is_truncated_attack:
+        is_from_search = config.attack is not None or _is_prefix(config)
+        if not config.uses_default_checks and not (is_from_search and _is_cut_short(self._result)):
             return False
         return self._has_todos or violation.at_end
 
@@ -567,16 +583,25 @@ def is_deadlock(result: Result) -> bool:
         return False
     if emulator.deadlocked:
         return True
-    if emulator.stopped_by != "moves" or result.failures:
-        return False
+    if result.has_stored_violation:
+        # A search can prove a standstill that its run, which ends there, has no time to notice.
+        violation = result.properties[0].violation
+        return (
+            violation is not None and violation.property == "deadlock" and bool(emulator.standing)
+        )
 
-    # This run replayed the moves of a search, and stopped before it could detect a deadlock. It is
-    # in one if devices wait for a critical section that is free, and no message is in flight.
-    section = emulator.critical_section
-    has_waiters = section.requests is not None and section.requests.has_waiters
-    is_stalled = has_waiters and not section.inside and not emulator.statistics.in_flight
-    has_other_cause = any(not violation.at_end for violation in result.violations)
-    return is_stalled and not has_other_cause
+    # The searches of earlier releases did not store a deadlock. Their runs are taken to stay as
+    # they are after the last move, unless they were cut off because something else went wrong.
+    if emulator.stopped_by != "moves" or result.failures or _is_prefix(result.config):
+        return False
+    if any(not violation.at_end for violation in result.violations):
+        return False
+    return emulator.deadlock_detector.has_stuck_requests(further_ticks=QUIET_PERIOD)
+
+
+def _is_prefix(config: RunConfig) -> bool:
+    plan = config.latest_plan
+    return plan is not None and plan.is_prefix
 
 
 def _ran_in_processes(result: Result) -> bool:
@@ -603,7 +628,7 @@ def _failed_devices(result: Result) -> set[int]:
     }
 
 
-def _unfinished_parts(result: Result) -> list[str]:
+def unfinished_parts(result: Result) -> list[str]:
     """Return descriptions of the parts of the exercise that are not implemented yet.
 
     These are the `todo`s that the run reached. If it reached none, they are the parts that the
@@ -635,10 +660,8 @@ def _describe_outcome(result: Result) -> str:
     amount, _, unit = result.ended.removeprefix("limit: ").partition(" ")
     if amount.isdecimal():
         amount = f"{int(amount):,}"
-    config = result.config
-    promises_to_end = config.must_end or "termination" in config.promises
     # A live run waits for the user's requests, so it is not expected to end by itself.
-    should_have_ended = promises_to_end and not config.is_live
+    should_have_ended = result.config.promises_to_end and not result.config.is_live
     prefix = f"{NOT_FINISHED}: stopped" if should_have_ended else "Stopped"
     return f"{prefix} after {amount} {unit}"
 

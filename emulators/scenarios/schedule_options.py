@@ -131,12 +131,18 @@ class ScheduleOptions(NamedTuple):
 
     Up to release 1.2, a duplicate could reorder it, and the recordings of those runs rely on that.
     """
+    is_prefix: bool = False
+    """Whether the run would go on after its last move, so that its end proves nothing.
+
+    If a search knows that nothing more can happen there, the recording stores the violation. Up to
+    release 1.3 it did not, and a replay has to infer that from the end of the run.
+    """
 
     def to_json(self) -> dict[str, Any]:
         """Return these options in the form in which a recording stores them."""
         stored = {**self._asdict(), "bounds": list(self.bounds), "where": list(self.where)}
         # Earlier releases lack these options, and can open the recording only without them.
-        for name in ("restarts", "thread_switches", "strict_fifo"):
+        for name in ("restarts", "thread_switches", "strict_fifo", "is_prefix"):
             if not stored[name]:
                 del stored[name]
         return stored

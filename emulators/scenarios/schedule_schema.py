@@ -30,6 +30,7 @@ class StoredPlan(msgspec.Struct, forbid_unknown_fields=True):
     restarts: _Count = 0
     thread_switches: bool = False
     strict_fifo: bool = False
+    is_prefix: bool = False
 
 
 class StoredTakeover(msgspec.Struct, forbid_unknown_fields=True):

@@ -13,9 +13,11 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base import phrases
+from emulators.base.deadlock_rules import QUIET_PERIOD, are_requests_stuck, is_stuck
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure
 from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
 from emulators.base.time_units import NEVER, ticks
+from emulators.Device import serves
 from emulators.events.envelopes import as_envelope
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
@@ -46,8 +48,6 @@ if TYPE_CHECKING:
         def describe_time(self) -> str: ...
 
 
-QUIET_PERIOD = ticks(5.0)
-"""Ticks without a message (50 rounds) before the detector checks whether devices wait forever."""
 _SNAPSHOT_GAP = ticks(0.2)
 """Ticks between two snapshots that are compared. Every polling device polls within that time."""
 _MAX_DESCRIBED_WAITS = 20
@@ -62,7 +62,7 @@ class DeadlockDetector:
     """Detects that all devices poll for messages in loops that never end.
 
     It only reads the run, until it reports a deadlock and stops it. When all devices wait forever,
-    the run is at a *standstill*. That is not always a deadlock, because they may be idle servers.
+    the run is at a *standstill*. `deadlock_rules` says whether that is a deadlock.
     """
 
     def __init__(self, run: _WatchedRun) -> None:
@@ -101,40 +101,54 @@ class DeadlockDetector:
     def handle_standstill(self) -> bool:
         """Record that all devices wait forever. If that is a deadlock, report it and stop the run.
 
-        Return whether the run is deadlocked. Waiting forever is not always a deadlock, because
-        devices that have exchanged messages may be servers that wait for more.
+        Return whether the run is deadlocked.
         """
-        run = self._run
         self.standstill = True
-        has_work = any(getattr(port.device, "_has_work", False) for port in run.running_ports())
-        may_be_idle_servers = run.transport.sent != 0 and not has_work and not self.must_end
-        is_deadlock = not may_be_idle_servers and not self._is_waiting_excused()
-        if is_deadlock and self.may_stop():
+        if self.has_stuck_device() and self.may_stop():
             self.report()
-            run.scheduler.stop("deadlock")
+            self._run.scheduler.stop("deadlock")
         return self.deadlocked
 
-    def _is_waiting_excused(self) -> bool:
-        """Return whether the exercise is unfinished, or a device is in the critical section."""
-        return bool(self._run.diagnostics.todos or self._run.critical_section.inside)
+    def has_stuck_device(self, awaits_user: bool = False) -> bool:
+        """Return whether a standstill of this run is a deadlock. It never is after a `todo`."""
+        run = self._run
+        section = run.critical_section
+        if run.diagnostics.todos or (awaits_user and section.inside):
+            return False
+        requesting = [] if section.requests is None else section.requests.waiting_devices
+        active_ports = {task.owner for task in run.scheduler.tasks if not _is_blocked(task)}
+        return any(
+            is_stuck(
+                has_work=port.index in requesting or getattr(port.device, "_has_work", False),
+                is_blocked=port not in active_ports,
+                must_act=self.must_end or run.transport.sent == 0,
+                awaits_user=awaits_user,
+            )
+            for port in run.running_ports()
+            if not serves(port.device)
+        )
 
     def is_stuck_at_limit(self) -> bool:
-        """Return whether the run has reached a limit while devices wait for the critical section.
+        """Return whether a limit has ended a run whose requests to enter are stuck."""
+        run = self._run
+        if run.scheduler.stop_reason not in ("rounds", "time"):
+            return False
+        if run.diagnostics.has_failed or run.diagnostics.todos:
+            return False
+        return self.has_stuck_requests() and self.may_stop()
 
-        Devices that count rounds never repeat their state, so the usual check misses their
-        deadlock. They count as stuck if, for a `QUIET_PERIOD`, no device has asked to enter, left,
-        sent or received.
-        """
+    def has_stuck_requests(self, further_ticks: int = 0) -> bool:
+        """Return whether requests to enter are stuck, after `further_ticks` more of silence."""
         run = self._run
         requests = run.critical_section.requests
-        if requests is None or run.scheduler.stop_reason not in ("rounds", "time"):
+        if requests is None:
             return False
-        if run.diagnostics.has_failed or self._is_waiting_excused():
-            return False
-        quiet_for = run.scheduler.now - requests.last_event_time
-        if quiet_for < QUIET_PERIOD or run.transport.in_transit():
-            return False
-        return requests.has_waiters and self.may_stop()
+        return are_requests_stuck(
+            requests.waiting_devices,
+            run.critical_section.inside,
+            in_transit=len(run.transport.in_transit()),
+            quiet_ticks=run.scheduler.now + further_ticks - requests.last_event_time,
+        )
 
     def report(self) -> None:
         """Report a deadlock as a failure of the run, with the line at which each device waits."""
@@ -256,6 +270,18 @@ class DeadlockDetector:
 
         inbox_sizes = [len(port.inbox) for port in run.ports.values()]
         return calls, shared_values, devices, inbox_sizes
+
+
+def _is_blocked(task: Task) -> bool:
+    """Return whether a task waits without a timeout, in a run that is at a standstill."""
+    if task.wait_reason:
+        return True
+    # In rounds, the framework waits for particular senders by polling on the task's behalf.
+    frames = [] if task.coroutine is None else task.coroutine.frames()
+    framework_code = [
+        frame.f_code for frame in frames if is_framework_file(frame.f_code.co_filename)
+    ]
+    return any(code.co_name == "await_from" for code in framework_code)
 
 
 def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:

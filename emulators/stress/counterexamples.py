@@ -12,20 +12,22 @@ next larger one is reported.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from math import ceil
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from emulators.base.errors import DEADLOCK_PROBLEM
+from emulators.base.outcomes import BAD
 from emulators.base.usage_error import UsageError
 from emulators.explanation.answer import Why
 from emulators.kernel.scheduler import Resumable
 from emulators.runs.config import RunConfig
 from emulators.runs.corner_cases import without_corner_case
 from emulators.runs.failure_model import FailureModel
-from emulators.runs.prepared_run import prepared
+from emulators.runs.prepared_run import Result, Run, prepared
+from emulators.runs.verdict import unfinished_parts, verdict_of
 from emulators.scenarios.corners import NO_MIX
 from emulators.simulation.suite_time import program_time
 from emulators.stand_ins.loader import ProgramCode
@@ -43,7 +45,7 @@ from emulators.stress.shrink import (
     trial_cost,
 )
 from emulators.stress.size import MAX_READABLE_MESSAGES, RunSize
-from emulators.stress.trial import MAX_CPU_SECONDS, NO_FAILURE_PROPERTY, Defect
+from emulators.stress.trial import MAX_CPU_SECONDS, Defect
 
 _SHORT_ENOUGH = 25
 """A run with at most this many messages and faults is not worth much further searching."""
@@ -69,6 +71,8 @@ class StressCounterexample(NamedTuple):
     """The size of the run before it was shrunk."""
     is_truncated: bool = False
     """Whether the run is only the beginning of one in which something is missing at the end."""
+    excuse: str = ""
+    """What the algorithm is not meant to survive, in the words of the run's own verdict."""
 
     @property
     def shrink_summary(self) -> str:
@@ -82,13 +86,18 @@ class StressCounterexample(NamedTuple):
         """The checks with which a replay shows the defect."""
         return checks_that_detect(self.run.config.checks, self.run.defect)
 
+    @property
+    def recorded_config(self) -> RunConfig:
+        """The configuration that its recording has, and a replay follows."""
+        return replace(self.run.config, checks=self.checks, records_checks=True)
+
     def explain_failure(self) -> Why:
         """Repeat the run, and return the chain of causes from its defect back to the program."""
         from emulators.explanation.queries import explain
 
         defect = self.run.defect
         violation = defect.violation
-        if defect.signature == (NO_FAILURE_PROPERTY, DEADLOCK_PROBLEM):
+        if defect.is_deadlock:
             violation = replace(violation, property="deadlock")
         config = replace(self.run.config, checks=self.checks)
         return explain(config, violation, endless_line=defect.endless_line)
@@ -368,11 +377,38 @@ def _replay(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
     return replayed._replace(config=replace(replayed.config, checks=all_checks))
 
 
+def confirm(example: StressCounterexample) -> StressCounterexample | None:
+    """Return a counterexample with the excuse that its replay names, or None if that passes.
+
+    A run whose defect is its cost is not repeated once more.
+    """
+    if example.run.defect.is_costly:
+        return example
+    result = replay_quietly(example.recorded_config)
+    with capture_output():
+        verdict = verdict_of(result)
+    if verdict.tone != BAD or unfinished_parts(result):
+        return None
+    return example._replace(excuse=verdict.excuse)
+
+
+def replay_quietly(config: RunConfig) -> Result:
+    """Perform a run as ``--replay`` does, or only its beginning if it takes too long."""
+    with _prepared_with_deadline(config) as run:
+        return run.go_in_series()
+
+
 def record_to_file(config: RunConfig, path: Path) -> None:
     """Perform a run and save its recording, or only the beginning if the run takes too long.
 
     Raises `UsageError` if the program cannot be run or the file cannot be written.
     """
+    with _prepared_with_deadline(config, path) as run:
+        run.run_and_record()
+
+
+@contextmanager
+def _prepared_with_deadline(config: RunConfig, path: Path | None = None) -> Iterator[Run]:
     with capture_output(), prepared(config, quiet=True, record=path) as run:
         scheduler = run.emulator.scheduler
         deadline = program_time() + 2 * MAX_CPU_SECONDS
@@ -383,4 +419,4 @@ def record_to_file(config: RunConfig, path: Path) -> None:
                 scheduler.stop("interrupted")
 
         scheduler.after_step.append(stop_after_deadline)
-        run.run_and_record()
+        yield run

@@ -166,6 +166,9 @@ def summarize_counterexample(find: StressCounterexample, beginning: str = "Broke
     # A leading "it" refers to the property, whose name does not come before it in this line.
     if reason.startswith("it "):
         reason = violation.property + reason.removeprefix("it")
+    reason = reason.rstrip(".:; ")
+    if find.excuse:
+        reason += f"; {find.excuse}"
     if find.shrink_summary:
         size = f"Shrunk from {find.original_size} to {find.run.size}"
     else:
@@ -174,7 +177,7 @@ def summarize_counterexample(find: StressCounterexample, beginning: str = "Broke
         size += REPETITION_NOTE
     if find.run.config.takeover is not None:
         size += _KEPT_WHOLE_NOTE
-    return f"{beginning}: {reason.rstrip('.:; ')}. {size}."
+    return f"{beginning}: {reason}. {size}."
 
 
 def describe_counterexample(

@@ -57,6 +57,11 @@ class Defect(NamedTuple):
         property_name = self.signature[0]
         return property_name == EFFORT_PROPERTY
 
+    @property
+    def is_deadlock(self) -> bool:
+        """Whether the defect is a deadlock that violates none of the checked properties."""
+        return self.signature == (NO_FAILURE_PROPERTY, DEADLOCK_PROBLEM)
+
 
 class _DiscardedOutput(TextCapture):
     """An output stream that discards everything."""
@@ -172,7 +177,7 @@ class Trial:
             if violation is None:
                 continue
             is_final_during_run = checker.final and not violation.at_end
-            if not is_final_during_run:
+            if not is_final_during_run or self._config.waives(checker.name):
                 continue
             needs_shared_clock = _needs_shared_clock(checker)
             if needs_shared_clock and self._config.has_own_clocks:
@@ -186,17 +191,16 @@ class Trial:
     def _find_defect_at_end(self) -> Defect | None:
         """Return a defect that shows at the end of the run, or None if there is none.
 
-        A run that was cut off has no such defect. A deadlock counts as a defect only if there are
-        no properties.
+        A run that was cut off has no such defect.
         """
         # The reason "moves" means that the trial or its adversary has cut the run off.
         if self.emulator.stopped_by == "moves":
             return None
         # Termination comes last, because any other property says more about the bug.
         for checker in sorted(self._checkers, key=lambda checker: checker.name == "termination"):
-            if checker.violation is not None:
+            if checker.violation is not None and not self._config.waives(checker.name):
                 return Defect((checker.name,), checker.violation, is_safety=False)
-        if not self._checkers and self.emulator.failures:
+        if self.emulator.failures:  # Only a deadlock is left.
             return _defect_from_failure(self.emulator.failures[0])
         return None
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 import time
 from dataclasses import replace
 
+from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.outcomes import NOT_FINISHED
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict, verdict_of
-from emulators.simulation.deadlock import QUIET_PERIOD
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.untimed import UntimedTiming
 

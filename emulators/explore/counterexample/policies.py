@@ -55,8 +55,6 @@ class SchedulingPolicy:
         """The simulation. It is None while the devices are being constructed."""
         self.should_end: Callable[[], object] = lambda: False
         """The run ends as soon as this returns a true value."""
-        self.wait_counts: Counter[int] = Counter()
-        """For each device, how many of its waits have ended while a message was in transit."""
         self._prepared_decision: int | None = None
         """A decision that `limit_work` has already taken, for the next call of `decide`."""
 
@@ -111,11 +109,7 @@ class SchedulingPolicy:
             menu = self.emulator.timing.enabled
             choice = self.choose_action(menu, count)
             if choice < len(menu):  # A higher choice declines the faults on the menu.
-                step = self._step_for_action(menu[choice])
-                self.steps.append(step)
-                # Count how often a device ends a wait although a message is still in transit.
-                if step.kind == "go" and any(port.inbox for port in self.emulator.running_ports()):
-                    self.wait_counts[step.device] += 1
+                self.steps.append(self._step_for_action(menu[choice]))
             return choice
         if decision_kind in FAULTS_AT_SEND:
             return self._decide_fault_at_send(decision_kind)

@@ -1,7 +1,8 @@
 """Runs a program in the ordinary simulator under a scheduling policy, and observes the result.
 
 The replay is the proof: no violation is reported unless it has happened again in an ordinary run,
-with the real devices and properties. The same run supplies the events that the report shows.
+with the real devices and properties. That run supplies the events that the report shows. Finally,
+`confirm_by_replay` repeats it from its decisions alone, as the user will.
 """
 
 from __future__ import annotations
@@ -18,11 +19,10 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation, location_of_method
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.events.event_text import EventDescriber
-from emulators.events.model import CHANNEL_FAULT_KINDS, MESSAGE_KINDS, Observer, RawEvent
+from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.explore.answer import Counterexample, EventLine
 from emulators.explore.counterexample.policies import EndOfSchedule, ReplayPolicy, SchedulingPolicy
 from emulators.explore.counterexample.schedule_notation import StepSchedule
-from emulators.explore.device.counted_rounds import describe_excessive_delay
 from emulators.explore.monitors.conditions import DevicesByIndex, StateCondition
 from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.search_options import RunChecks
@@ -33,9 +33,10 @@ from emulators.properties.property import Property
 from emulators.properties.subjects import IGNORED, MESSAGE
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, program_digest
+from emulators.runs.counted_rounds import describe_excessive_delay
 from emulators.runs.device_names import read_device_names
-from emulators.runs.prepared_run import Run, prepared
-from emulators.runs.untolerated_faults import describe_untolerated_faults
+from emulators.runs.prepared_run import Result, Run, prepared
+from emulators.runs.verdict import is_deadlock
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.simulation.stepping_emulator import SteppingEmulator
@@ -92,8 +93,6 @@ class ScheduledRun(Observer):
         self._events_before_policy = 0
         self._violated_before_policy: list[str] = []
         self._is_provided_code = UnchangedCode(config.lecture).is_provided
-        self._longest_wait = (0, 0)
-        """The most rounds that a device waited with a message in transit, and that device."""
         self._condition_violations: dict[str, Violation] = {}
 
         source = BoundedDecisions(policy.decide, policy.bounds.most)
@@ -110,7 +109,7 @@ class ScheduledRun(Observer):
                 run_config,
                 quiet=True,
                 observers=[self],
-                properties=[NoFailure()],
+                properties=[NoFailure(checks.minds_addresses)],
                 choices=Seeded if self._takeover else lambda seed: self._source,
                 program=program,
             ) as run,
@@ -184,11 +183,6 @@ class ScheduledRun(Observer):
         if device is not None and kind not in _KINDS_WITHOUT_SOURCE_LINE:
             location = location_of_method(sys._getframe(1), self._is_provided_code)
         self._trace.append((event, location))
-        # The policy counts how often in a row a device has waited while a message was in transit.
-        # Any event of that device ends the series. A fault on a channel is not the device's event.
-        if kind not in CHANNEL_FAULT_KINDS and device in self._policy.wait_counts:
-            waits = self._policy.wait_counts.pop(device)
-            self._longest_wait = max(self._longest_wait, (waits, device))
 
     def on_round(self, event: RawEvent) -> None:
         """Check the conditions when a round begins, and count the rounds up to a violation."""
@@ -204,6 +198,11 @@ class ScheduledRun(Observer):
         """Return the devices that are not down."""
         ports = self._emulator.ports.values()
         return {port.index: port.device for port in ports if port.main_task is not None}
+
+    @property
+    def todos(self) -> list[str]:
+        """The unfinished parts of the exercise that the run has reached."""
+        return list(self._emulator.todos)
 
     def has_triggered(self, name: str) -> bool:
         """Return whether the run has triggered the named condition, even if it was then cut off."""
@@ -267,12 +266,6 @@ class ScheduledRun(Observer):
         with suppress_output():
             names = read_device_names(emulator, self.config.declared_lecture.picture)
         lines = self._describe_events(names)
-        fault_warning = describe_untolerated_faults(
-            self.config, emulator.statistics, emulator.liars
-        )
-        waited_rounds, waiting_device = self._longest_wait
-        delay_warning = describe_excessive_delay(self.config, waited_rounds, waiting_device)
-        warnings = [warning for warning in (fault_warning, delay_warning) if warning]
         return Counterexample(
             violation,
             self.schedule,
@@ -283,8 +276,8 @@ class ScheduledRun(Observer):
             names=names,
             message_event_count=self.message_event_count,
             decisions=tuple(self._decisions.taken),
-            broken_assumptions="; ".join(warnings),
-            delay_warning=delay_warning,
+            delay_warning=describe_excessive_delay(self.config, emulator),
+            is_cut_off=not self.reached_end,
             replay_config=replace(self.replay_config(), checks=self.checks.checks),
         )
 
@@ -341,11 +334,11 @@ def _config_for_policy(config: RunConfig, length: int | None) -> RunConfig:
     if takeover is not None:
         if takeover.in_rounds:
             length = length or DEFAULT_MAX_ROUNDS
-        return config.with_takeover(plan=takeover.plan._replace(moves=length))
+        return config.with_takeover(plan=takeover.plan._replace(moves=length, is_prefix=True))
     seed = config.seed or 0
     if config.type == "sync":
         return replace(config, plan=None, max_rounds=length or DEFAULT_MAX_ROUNDS, seed=seed)
-    plan = (config.plan or ScheduleOptions())._replace(moves=length)
+    plan = (config.plan or ScheduleOptions())._replace(moves=length, is_prefix=True)
     return replace(config, plan=plan, type="stepping", synchronous=False, seed=seed)
 
 
@@ -365,32 +358,50 @@ def replay_schedule(config: RunConfig, checks: RunChecks, schedule: StepSchedule
     return ScheduledRun(config, checks, policy, schedule.length, record=True)
 
 
+def _config_to_record(example: Counterexample, checks: Iterable[str]) -> RunConfig:
+    """Return the configuration that the recording of a counterexample has, and a replay follows."""
+    from emulators.runs.recorded_violation import serialize_violation
+
+    config = example.config
+    if not example.is_ordinary_run:  # An ordinary run is complete already, with its checks.
+        scheduled = _config_for_policy(config, example.parsed_schedule.length)
+        config = with_decisions(replace(scheduled, checks=tuple(checks)), example.decisions)
+
+    # The recording has to store what a replay cannot find by itself: a violation of something that
+    # only the search checks, and one that rests on the search's proof that nothing more can happen.
+    violation = example.violation
+    checked_names = [factory.kind.name for factory, _ in config.chosen_properties(config.checks)]
+    is_checked = violation.property in (*checked_names, "deadlock", NoFailure.name)
+    needs_end = example.is_cut_off and (violation.at_end or violation.property == "deadlock")
+    stored_violation = None
+    if (needs_end or not is_checked) and not example.is_goal:
+        stored_violation = serialize_violation(violation, program_digest(config))
+    return replace(config, finding=stored_violation, records_checks=True)
+
+
+def confirm_by_replay(example: Counterexample, checks: Iterable[str]) -> Result | None:
+    """Run a counterexample as ``--replay`` will, and return that run if it shows the violation."""
+    config = _config_to_record(example, checks)
+    no_failure = NoFailure(minds_addresses=True)
+    with suppress_output(), prepared(config, quiet=True, properties=[no_failure]) as run:
+        result = run.go_in_series()
+    raise_if_framework_fault(result.failures)
+
+    shown = {violation.property for violation in result.violations}
+    if is_deadlock(result):
+        shown.add("deadlock")
+    return result if example.violation.property in shown else None
+
+
 def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -> None:
     """Write a counterexample as a recording that ``--replay`` and the window can open.
 
     This updates `example`. If writing fails, its `recording` is None and `save_error` says why.
     """
-    from emulators.runs.recorded_violation import serialize_violation
-
-    # An ordinary run's configuration is already complete, with its checks.
-    if not example.is_ordinary_run:
-        scheduled = _config_for_policy(example.config, example.parsed_schedule.length)
-        example.config = with_decisions(replace(scheduled, checks=tuple(checks)), example.decisions)
-    config = example.config
+    example.config = _config_to_record(example, checks)
     example.recording = path
-
-    # If a replay would not find the violation by itself, the recording has to store it.
-    checked_in_replay = [
-        factory.kind.name for factory, _ in config.chosen_properties(config.checks)
-    ]
-    checked_in_replay += ["deadlock", "no_failure"]
-    stored_violation = None
-    if example.violation.property not in checked_in_replay and not example.is_goal:
-        stored_violation = serialize_violation(example.violation, program_digest(config))
-
-    recorded_config = replace(config, finding=stored_violation, records_checks=True)
     try:
-        with suppress_output(), prepared(recorded_config, quiet=True, record=path) as run:
+        with suppress_output(), prepared(example.config, quiet=True, record=path) as run:
             run.run_and_record()
     except UsageError as error:
         example.recording = None

@@ -15,6 +15,4 @@ Start with `process_automaton`, which numbers the states and caches the transiti
 - `situation_replay` and `resumed_device`, which supply the devices of a search that starts in the
   middle of a run, and `history_recorder`, which tells its properties what has happened before;
 - `program_model`, the settings that all of these share.
-
-`counted_rounds` recognizes runs in which a device has timed out by counting its own rounds.
 """

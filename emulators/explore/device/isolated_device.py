@@ -454,6 +454,8 @@ class IsolatedDevice(EmulatorStub):
         sent = SentMessage(destination, type(message), fields)
         if not isinstance(destination, int) or not self._reaches(destination):
             self.record_output("undeliverable", sent)
+            if self.program.minds_addresses:  # The replay describes the failure better.
+                self.record_output("fail", FailureOutput("a wrong address", None, ""))
             return
         incarnation = self.next_incarnation()
         if incarnation is not None:

@@ -53,6 +53,10 @@ class ProgramModel(NamedTuple):
     reached_todos: dict[str, None]
     """An ordered set that collects the unimplemented parts that devices have reached."""
     work_limit: WorkLimit
+    must_end: bool = False
+    """Whether the algorithm promises that its devices terminate."""
+    minds_addresses: bool = False
+    """Whether a message to a wrong address is a failure."""
     max_timeouts: int | None = None
     """How often the timers and timeouts of each device may expire. None means no limit."""
 

@@ -35,22 +35,27 @@ KINDS_WITH_MESSAGE_NUMBER = ("send", "receive", "undeliverable", "lose", "duplic
 
 
 class NoFailure(Property):
-    """The property that is always checked: no device fails, and mutual exclusion holds."""
+    """The property that is always checked: no device fails, and mutual exclusion holds.
+
+    With `minds_addresses`, a message to a wrong address is a failure too, although its sender goes
+    on. A plain run sees it that way, but grading does not.
+    """
 
     name = "no_failure"
     sentence = "No device fails."
 
-    def __init__(self) -> None:
+    def __init__(self, minds_addresses: bool = False) -> None:
         super().__init__()
+        self._minds_addresses = minds_addresses
         self.inside: int | None = None
         """The device that is in the critical section."""
 
     def on_fail(self, event: RawEvent) -> None:
-        """Report a fatal failure of a device as a violation."""
+        """Report a failure of a device as a violation."""
         failure: Failure
         _, _, device, failure = event
         # A deadlock is a failure without a device, and has a property of its own.
-        if failure.fatal and failure.device is not None:
+        if failure.device is not None and (failure.fatal or self._minds_addresses):
             self.violated(f"device {device} fails: {failure.problem}", event, hint=failure.hint)
 
     def on_enter(self, event: RawEvent) -> None:

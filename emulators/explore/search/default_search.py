@@ -86,7 +86,8 @@ def run_default_search(
     first_answer = search(_options_for_turn(options, FIRST_SEARCH_STATES))
     is_inconclusive = first_answer.verdict == UNKNOWN
     has_hit_limit = first_answer.stop_reason in ("states", "work", "time")
-    if first_answer.interrupted or not (is_inconclusive or has_hit_limit):
+    is_unfinished = options.unasked and bool(first_answer.todos)  # nothing more would be reported
+    if first_answer.interrupted or is_unfinished or not (is_inconclusive or has_hit_limit):
         return first_answer
 
     random_runner = _RandomRunner(options, run_config(), progress, is_last_resort=is_inconclusive)
@@ -106,7 +107,11 @@ def run_default_search(
         answer = replace(
             answer, stop_reason="interrupted", because=["interrupted", *answer.because]
         )
-    elif first_answer.verdict == BOUNDED and _can_search_further(answer, options):
+    elif (
+        first_answer.verdict == BOUNDED
+        and not random_runner.todos
+        and _can_search_further(answer, options)
+    ):
         full_answer = search(options)
         # A turn that ran out of time cannot be continued, so this search may have got less far.
         if full_answer.stop_reason != "time" or full_answer.states >= answer.states:
@@ -191,6 +196,8 @@ class _RandomRunner:
     ) -> None:
         self.violating_run: ScheduledRun | None = None
         self.was_interrupted = False
+        self.todos: list[str] = []
+        """The unfinished parts that a run has reached, if the user has asked for no check."""
         self._options = options
         self._config = config
         self._checks = options.random_run_checks
@@ -208,8 +215,8 @@ class _RandomRunner:
 
     @property
     def is_finished(self) -> bool:
-        """Whether there will be no more runs, because of a violation, an interrupt or a limit."""
-        if self.violating_run is not None or self.was_interrupted:
+        """Whether there will be no more runs, after a violation, a `todo`, Ctrl-C or a limit."""
+        if self.violating_run is not None or self.was_interrupted or self.todos:
             return True
         return self._moves_spent >= self._max_moves or self._seconds_left <= 0
 
@@ -240,7 +247,9 @@ class _RandomRunner:
         options = self._options
         policy = RandomPolicy(self._config, self._run_count, options.timeouts, options.timers)
         run = ScheduledRun(self._config, self._checks, policy, program=self._program)
-        if run.violations:
+        if options.unasked:
+            self.todos = run.todos
+        if run.violations and not self.todos:
             self.violating_run = run
         elif budget.is_exhausted():
             return  # The run may have been cut off, so it does not count.
@@ -266,6 +275,7 @@ class _RandomRunner:
                 unevaluated.pop(condition.name, None)
         return replace(
             answer,
+            todos=answer.todos or self.todos,
             walks=self._run_count,
             completed_runs=answer.completed_runs + self._completed_runs,
             checked_in_walks=self._checked_properties,

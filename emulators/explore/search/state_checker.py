@@ -11,6 +11,7 @@ from collections.abc import Collection
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
+from emulators.base.deadlock_rules import is_stuck
 from emulators.base.outcomes import describe_violated
 from emulators.base.phrases import devices, wait_or_waits
 from emulators.Device import Device, serves
@@ -132,14 +133,6 @@ class StateChecker:
         }
 
     @property
-    def _no_device_has_sent(self) -> bool:
-        """Whether there are several devices, and none has sent a message in any schedule so far."""
-        situation = self.system.situation
-        if situation is not None and situation.is_live:
-            return False  # The devices may rightly be waiting for the first request of the user.
-        return self.system.devices > 1 and not self.system.message_table.envelopes
-
-    @property
     def has_workers(self) -> bool:
         """Whether any device has had work for a critical section, in any schedule so far."""
         return any(automaton.is_worker for automaton in self.system.automata)
@@ -147,21 +140,18 @@ class StateChecker:
     def _stuck_devices(self, name: str, state: GlobalState) -> _FinalPaths:
         """Return the devices that violate the check `name`, ``deadlock`` or ``termination``.
 
-        Each device is mapped to the internal steps that lead it to where it is stuck.
-
-        A device that keeps polling for messages may be acting as a server. So it does not count as
-        deadlocked, unless no message was sent at all. Declared servers are never stuck.
+        Each device is mapped to the internal steps that lead it to where it is stuck. Declared
+        servers violate neither check.
         """
-        must_end = name == "termination" or self._no_device_has_sent
         stuck: _FinalPaths = {}
         for device, local_states in enumerate(self.system.local_states):
             if self.system.automata[device].is_server:
                 continue
             for path in local_states.paths_to_quiescence(state[device]):
                 final_state = local_states.device_state(path.target)
-                fails_to_end = must_end and not final_state.has_ended
-                is_stuck = name == "deadlock" and _is_blocked(self.system, final_state)
-                if fails_to_end or is_stuck:
+                if final_state.has_ended:
+                    continue
+                if name == "termination" or _is_deadlocked(self.system, final_state):
                     stuck[device] = path
                     break
         return stuck
@@ -267,7 +257,7 @@ class StateChecker:
             verb = "ends" if len(stuck) == 1 else "end"
             reason = f"{devices(stuck)} never {verb}, and nothing more can happen"
             about = [subjects.device(device) for device in stuck]
-        if self._no_device_has_sent:
+        if _no_device_has_sent(self.system):
             reason += ": no message was sent at all"
         hint = self._hint_for_stuck_devices()
         return Violation(name, QUIESCENT_CHECKS[name], reason, hint=hint, about=tuple(about))
@@ -278,7 +268,7 @@ class StateChecker:
             return hint
         if todos := self.system.program.reached_todos:
             return f"write what is not implemented yet: {next(iter(todos))}"
-        if self._no_device_has_sent:
+        if _no_device_has_sent(self.system):
             return "did you forget self.medium.send(...)?"
         return "find the device that should have sent or released what the others are waiting for"
 
@@ -289,11 +279,21 @@ _ADVERTISED_MEMBERS = ("devices", "ids", "standing", "deadlocked")
 """The members of `_FinalRun` that are suggested to a property that asks for a missing one."""
 
 
-def _is_blocked(system: TransitionSystem, state: AutomatonState) -> bool:
+def _no_device_has_sent(system: TransitionSystem) -> bool:
+    """Return whether there are several devices, and none has sent anything in any schedule yet."""
+    if system.situation is not None and system.situation.is_live:
+        return False  # The devices may rightly be waiting for the first request of the user.
+    return system.devices > 1 and not system.message_table.envelopes
+
+
+def _is_deadlocked(system: TransitionSystem, state: AutomatonState) -> bool:
     """Return whether a device in this state is deadlocked if nothing more happens."""
-    if system.situation is not None and system.situation.awaits_requests:
-        return state.has_work  # Any other device may just be waiting for the user.
-    return state.is_waiting
+    return not state.has_ended and is_stuck(
+        has_work=state.has_work,
+        is_blocked=state.is_waiting,
+        must_act=system.program.must_end or _no_device_has_sent(system),
+        awaits_user=system.situation is not None and system.situation.awaits_requests,
+    )
 
 
 class _FinalRun:
@@ -308,7 +308,7 @@ class _FinalRun:
             state, _ = system.local_states[index].contents[path.target]
             if state != ABSENT:
                 survivors.append(automaton.inspect(state))
-            if _is_blocked(system, automaton.states[state]) and not automaton.is_server:
+            if _is_deadlocked(system, automaton.states[state]) and not automaton.is_server:
                 self.deadlocked = True
 
         self.devices: list[Device] = [

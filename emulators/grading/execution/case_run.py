@@ -9,7 +9,7 @@ from __future__ import annotations
 import gc
 from collections.abc import Sequence
 
-from emulators.base.errors import Failure, UsageError
+from emulators.base.errors import DEADLOCK_PROBLEM, Failure, UsageError
 from emulators.grading.cases.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import (
     MESSAGES_CHECK,
@@ -34,8 +34,6 @@ from emulators.simulation.faults.adversary import Adversary
 
 FLOOD_MESSAGES = 10_000
 """The number of messages from which a run counts as a flood."""
-_DEADLOCK_PROBLEM = "all devices wait forever"
-"""How the simulator's report of a deadlock begins."""
 
 
 def run_for_case(
@@ -83,7 +81,7 @@ def explain_silence(run: GradedRun) -> Violation:
     for failure in run.failures:
         if failure.fatal and failure.device is not None and _is_mistake(failure, run):
             return _convert_to_violation(failure, run)
-    if any(_is_deadlock(failure) for failure in run.failures):
+    if any(failure.problem == DEADLOCK_PROBLEM for failure in run.failures):
         hint = (
             "all devices wait for a message before any has been sent: which device should send "
             "first?"
@@ -102,13 +100,9 @@ def _is_mistake(failure: Failure, run: GradedRun, judged_apart: str = "") -> boo
         return False  # No check has looked at what the devices print.
     if judged_apart and failure.raised_in == judged_apart:
         return False
-    if _is_deadlock(failure):
+    if failure.problem == DEADLOCK_PROBLEM:
         return False  # Servers rightly wait forever. A case that minds checks for termination.
     return failure.fatal or not failure.tolerated
-
-
-def _is_deadlock(failure: Failure) -> bool:
-    return failure.problem.startswith(_DEADLOCK_PROBLEM)
 
 
 def _select_failures_of_case(

@@ -51,8 +51,7 @@ def classify_failed_run(run: GradedRun) -> FailureKind:
         return FailureKind.ERROR
     violation = run.violations[0]
     kind = classify_property(violation.property)
-    should_end = run.config.must_end or "termination" in run.config.promises
-    has_not_ended = should_end and bool(run.stopped_by)
+    has_not_ended = run.config.promises_to_end and bool(run.stopped_by)
     if kind is FailureKind.VIOLATION and is_omission(violation) and has_not_ended:
         return FailureKind.NO_END  # What is missing is probably missing because the run is stuck.
     return kind

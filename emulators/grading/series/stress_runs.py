@@ -151,7 +151,8 @@ class Stress:
         trials = runner.iter_trials(series, tally, go_on=lambda: not tally.todos)
         for run_number, model, trial, defect in trials:
             simulation = trial.emulator
-            if defect is not None:
+            # As in the other runs of a case, a deadlock counts only if a property minds it.
+            if defect is not None and not (defect.is_deadlock and simulation.properties):
                 failure = FoundFailure(run_number, model, trial.config, defect.signature)
                 raise self._blame(failure, defect, simulation.sent, runner)
             if long_runs is None or simulation.timing.has_own_clocks:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from emulators.base.deadlock_rules import QUIET_ROUNDS, are_requests_stuck
 from emulators.base.time_units import ROUND
 from emulators.Device import serves
 from emulators.events.model import AnyEvent, RawEvent
@@ -15,8 +16,7 @@ from emulators.properties.property import Property
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
-QUIET = 50
-"""After this many rounds of 0.1 virtual seconds without an event, no further event is expected."""
+QUIET = QUIET_ROUNDS
 _LIMIT_NAMES = ("rounds", "time", "messages")
 """The values of `run.stopped_by` which mean that a limit has stopped the run."""
 NEVER_ENDS_HINT = "Does it need more time, or does it never end?"
@@ -25,10 +25,12 @@ NEVER_ENDS_HINT = "Does it need more time, or does it never end?"
 class Deadlock(Property):
     """Checks that the devices never all wait for each other forever.
 
-    A run is deadlocked if all devices are waiting and nothing can arrive. A device that keeps
-    polling an empty inbox counts as waiting once nothing has happened for 50 rounds. A run is also
-    deadlocked if devices want to enter the critical section, none is inside, no message is in
-    transit, and nothing has happened for 50 rounds. Idle servers do not count as deadlocked.
+    A run is deadlocked if all devices are waiting, nothing can arrive, and one of them is stuck. A
+    device is stuck if it waits without a timeout, or wants the critical section. A device that
+    keeps polling an empty inbox is merely idle, unless its algorithm promises `termination` or no
+    message was sent at all. A declared server is never stuck. A run is also deadlocked if devices
+    want to enter the critical section, none is inside, no message is in transit, and nothing has
+    happened for 50 rounds.
 
     If a limit stops the run, the property holds only *up to the limit of the run*. If no device
     sends a message or asks to enter the critical section, there is nothing to check.
@@ -94,13 +96,11 @@ class Deadlock(Property):
 
     def end(self, run: RunView) -> None:
         """Report a deadlock if devices still wait and no message is in transit."""
-        quiet_rounds = (run.time - self._last_activity) // ROUND
+        quiet_ticks = run.time - self._last_activity
         self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
-        is_waiting_for_free_section = bool(self.waiting) and not self.inside
-        is_network_quiet = self.in_flight <= 0 and quiet_rounds >= QUIET
-        if is_waiting_for_free_section and is_network_quiet:
-            self._report_stuck_requests(quiet_rounds)
-        elif run.deadlocked or run.standstill:  # In a standstill, all devices wait forever.
+        if are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks):
+            self._report_stuck_requests(quiet_ticks // ROUND)
+        elif run.deadlocked:
             # `run.standing` has the devices that have not ended, other than servers.
             self.violated(
                 f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, "
@@ -147,6 +147,8 @@ def _describe_extent(run: RunView, has_requests: bool) -> str:
     did_nothing = not has_requests and not _may_have_sent(run)
     if did_nothing:
         return ""
+    if run.standstill:
+        return "the devices are idle; use termination if they have to end"
     has_running_devices = bool(run.standing)
     return "up to the limit of the run" if has_running_devices else "up to the end of the run"
 

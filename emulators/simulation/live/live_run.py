@@ -135,12 +135,8 @@ class LiveRun:
         self._run.scheduler.interrupt()
 
     def _stop_at_standstill(self) -> None:
-        """Stop the run, as a deadlock if devices wait for a critical section that is free.
-
-        It does not count as a deadlock if a part of the exercise is not implemented yet.
-        """
         run = self._run
-        if self._devices_waiting_to_enter() and not run.critical_section.inside and not run.todos:
+        if run.deadlock_detector.has_stuck_device(awaits_user=True):
             run.deadlock_detector.report()
             run.scheduler.stop("deadlock")
         else:

@@ -305,6 +305,10 @@ class UntimedTiming(EventTiming):
         """The actions among which the current move chooses."""
         self.on_quiescent: Callable[[dict[int, Device]], object] = lambda devices: None
         """Called with the surviving devices whenever all of them wait, and at the end."""
+        self.waits_in_transit: list[tuple[int, int]] = []
+        """The time and the device of each wait that has ended while a message was in transit."""
+        self.early_timeouts: list[int] = []
+        """The devices whose timers or timeouts have expired while a message could be received."""
         self._thread_names = ThreadNames()
         self._pending_fault: EnabledAction | None = None  # chosen at a send, and not injected yet
         self._chosen_messages: dict[Port | Task, RawEnvelope] = {}  # by `_receiver_key`
@@ -604,8 +608,19 @@ class UntimedTiming(EventTiming):
         choice = self._draw_decision("move", alternatives)
         if choice >= len(actions):
             return False
+        self._note_delay(actions[choice])
         self._carry_out(actions[choice])
         return True
+
+    def _note_delay(self, action: EnabledAction) -> None:
+        """Record if an action lets time pass for its device although a message is under way."""
+        if action.kind == "go":
+            if any(port.inbox for port in self.simulation.running_ports()):
+                self.waits_in_transit.append((self.scheduler.now, action.device))
+        elif action.kind in ("alarm", "nothing"):
+            can_receive = any(other.kind == "message" for other in self.enabled)
+            if can_receive and action in self.enabled_timeouts():
+                self.early_timeouts.append(action.device)
 
     def _draw_decision(self, kind: str, alternatives: int) -> int:
         """Draw a number below `alternatives`, for a decision of this `kind`.

@@ -123,7 +123,9 @@ Maekawa --devices 2 --entries 1 --show-all -> 1
     device 0 wants to enter the critical section
 ChangRoberts --check leader_known --check 'max(0, 1) < len(devices)' -> 0
     leader_known holds. max(0, 1) < len(devices) holds. No failure.
-PAXOS --lecture 6 -> 1
+PAXOS --lecture 6 -> 3
+    Cannot tell: not implemented yet: Proposer
+PAXOS --lecture 6 --check deadlock -> 1
     try: write what is not implemented yet: Proposer
 ChangRoberts --goal 'device[0].leader == 2' -> 0
     Reached: device[0].leader == 2

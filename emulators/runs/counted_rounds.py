@@ -1,0 +1,69 @@
+"""Recognizes the runs of a search in which a device has timed out because a message was slow.
+
+A search has no clock, so a device may count its rounds as far as it likes while a message is in
+transit, and on request its timers may expire too. An algorithm that takes silence for a failure
+goes wrong in such a run, but it was never meant to survive one.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+
+from emulators.base.time_units import DEFAULT_LATENCY, ticks
+from emulators.course.declaration import NO_LECTURE
+from emulators.events.model import CHANNEL_FAULT_KINDS
+from emulators.runs.assumptions import find_stepped_run_observer
+from emulators.runs.config import RunConfig
+from emulators.simulation.simulation import Simulation
+from emulators.simulation.timing.event_timing import ROUND_WAIT_RANGE
+from emulators.simulation.timing.untimed import UntimedTiming
+
+_MAX_USUAL_LATENCY = ticks(DEFAULT_LATENCY[1])
+_SHORTEST_ROUND, _LONGEST_ROUND = ROUND_WAIT_RANGE
+MAX_USUAL_WAIT_ROUNDS = (_MAX_USUAL_LATENCY + _LONGEST_ROUND) // _SHORTEST_ROUND
+"""How many rounds a fast device can count until a slow one has a message, at the usual latency."""
+
+
+def describe_excessive_delay(config: RunConfig, run: Simulation) -> str:
+    """Return a warning if a run has longer delays than its algorithm is meant to survive, or ""."""
+    observer = find_stepped_run_observer(run)
+    if observer is None or not isinstance(run.timing, UntimedTiming):
+        return ""
+    if config.lecture == NO_LECTURE or "delay" in (config.declared_algorithm.survives or ()):
+        return ""
+
+    # Find the longest series of waits after which a device did something. A fault on one of its
+    # channels is not its own doing.
+    waits = deque(run.timing.waits_in_transit)
+    rounds_by_device: Counter[int] = Counter()
+    longest = (0, 0)
+    for event in observer.trace:
+        while waits and waits[0][0] <= event.time:
+            _, waiting_device = waits.popleft()
+            rounds_by_device[waiting_device] += 1
+        if event.kind not in CHANNEL_FAULT_KINDS and event.device in rounds_by_device:
+            longest = max(longest, (rounds_by_device.pop(event.device), event.device))
+
+    rounds, device = longest
+    if rounds <= MAX_USUAL_WAIT_ROUNDS:
+        return ""
+    return (
+        f"{config.algorithm} is not meant to survive delays, and goes wrong when device {device} "
+        f"counts {rounds} rounds while a message is in transit"
+    )
+
+
+def describe_early_timeout(config: RunConfig, run: Simulation) -> str:
+    """Return a warning if a device timed out early although its algorithm bounds delays, or ""."""
+    if not isinstance(run.timing, UntimedTiming) or not run.timing.early_timeouts:
+        return ""
+    if config.lecture == NO_LECTURE:
+        return ""
+    declared = config.declared_algorithm
+    has_bound = declared.assumes is not None and declared.assumes.longest_delay is not None
+    if "delay" in (declared.survives or ()) and not has_bound:
+        return ""
+    return (
+        f"{config.algorithm} is not meant to survive arbitrary delays, and device "
+        f"{run.timing.early_timeouts[0]} times out while a message is in transit"
+    )

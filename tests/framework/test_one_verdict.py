@@ -1,0 +1,212 @@
+"""A run has one verdict, whether it is run plainly, in steps, found by a search or replayed."""
+
+import io
+import json
+from unittest import mock
+
+import pytest
+
+from emulators.explore import run_search
+from tests.framework.command_line import command
+
+SOLUTIONS = ("--exercises", "tests/solutions")
+WAITING = """
+from emulators.api.students import Device, MessageStub
+
+
+class Idle(Device):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        self.wait()
+
+    def wait(self):
+        while True:
+            self.medium.receive_all()
+            self.medium.wait_for_next_round()
+
+
+class OneBlocks(Idle):
+    def wait(self):
+        while self.index == 0:
+            self.medium.wait_for_message()
+        super().wait()
+
+
+class OneAwaitsSender(Idle):
+    def wait(self):
+        while self.index == 0:
+            self.medium.wait_for_message_from([1])
+        super().wait()
+
+
+class Misaddressed(Idle):
+    def wait(self):
+        self.medium.send(MessageStub(self.index, 7))
+
+
+class Silent(Idle):
+    def run(self):
+        self.wait()
+"""
+COMMANDS = {
+    "sync": "--type sync --max-rounds 300",
+    "async": "--type async --max-time 30",
+    "stepping": "--type stepping --no-gui --max-rounds 300",
+    "explore": "explore",
+    "explore in rounds": "explore --type sync",
+    "stress": "stress --runs 2 --jobs 1 --max-time 30",
+}
+
+
+@pytest.fixture(autouse=True)
+def no_typing(monkeypatch):
+    monkeypatch.setattr("sys.stdin", io.StringIO())
+
+
+@pytest.fixture
+def waiting(tmp_path):
+    file = tmp_path / "waiting.py"
+    file.write_text(WAITING, encoding="utf-8")
+    return ("--file", file, "--devices", 2, "--algorithm")
+
+
+@pytest.fixture
+def recording(tmp_path):
+    return tmp_path / "run.jsonl"
+
+
+def last_line(answer):
+    return answer.out.strip().splitlines()[-1]
+
+
+@pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
+def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(waiting, words):
+    assert command(*words.split(), *waiting, "Idle", "--check", "deadlock").status == 0
+
+
+@pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
+@pytest.mark.parametrize("algorithm", ["OneBlocks", "Silent"])
+def test_a_deadlock_is_one_for_every_command_and_in_its_replay(
+    waiting, recording, words, algorithm
+):
+    found = command(
+        *words.split(), *waiting, algorithm, "--check", "deadlock", "--record", recording
+    )
+    replayed = command("--replay", recording, *waiting[:2])
+    assert (found.status, replayed.status) == (1, 1)
+    assert last_line(replayed).startswith("Deadlock")
+
+
+@pytest.mark.parametrize("name", ["sync", "async", "explore"])
+def test_a_device_that_waits_for_a_particular_sender_in_vain_is_deadlocked(waiting, name):
+    answer = command(*COMMANDS[name].split(), *waiting, "OneAwaitsSender")
+    assert last_line(answer).startswith("Deadlock")
+
+
+@pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
+def test_a_wrong_address_is_a_failure_for_every_command(waiting, words):
+    answer = command(*words.split(), *waiting, "Misaddressed")
+    assert answer.status == 1
+    assert "it sent a message to device 7" in last_line(answer)
+
+
+def test_stress_reports_a_deadlock_although_the_named_properties_hold(waiting):
+    words = COMMANDS["stress"].split()
+    answer = command(*words, *waiting, "OneBlocks", "--check", "message_budget=5")
+    assert answer.status == 1
+    assert "wait forever" in last_line(answer)
+
+
+@pytest.mark.slow
+def test_a_search_finds_no_deadlock_in_a_multicast_that_has_delivered_everything():
+    words = "explore --lecture 5 --algorithm BasicMulticast --set CONTENTS=2 --devices 2 --depth 4"
+    assert command(*words.split()).status == 0
+
+
+def test_a_deadlock_after_a_crash_is_in_the_replay_with_its_excuse(recording):
+    words = "explore --lecture 4 --algorithm SuzukiKasami --devices 2 --crashes 1"
+    for answer in command(*words.split(), "--record", recording), command("--replay", recording):
+        assert answer.status == 1
+        assert last_line(answer).startswith("Deadlock: device 1 waits")
+        assert last_line(answer).endswith("SuzukiKasami is not meant to survive crashes")
+
+
+def test_a_run_that_stops_at_a_goal_is_blamed_for_nothing_that_it_had_no_time_for(recording):
+    words = (
+        "explore --lecture 4 --algorithm SuzukiKasami --devices 2 --crashes 1 --check termination"
+    )
+    goal = "len(devices) == 1"
+    assert command(*words.split(), "--goal", goal, "--record", recording).status == 0
+    replayed = command("--replay", recording)
+    assert replayed.status == 0
+    assert "the recording ends before the run does" in last_line(replayed)
+
+
+@pytest.mark.slow
+def test_the_replay_of_a_counterexample_names_the_delay_that_the_search_has_named(recording):
+    words = "explore --lecture 7 --algorithm Bully --type async"
+    found = command(*words.split(), *SOLUTIONS, "--record", recording)
+    _, _, excuse = last_line(found).rpartition("; ")
+    assert excuse.startswith("Bully is not meant to survive delays")
+    assert last_line(command("--replay", recording)).endswith(excuse)
+
+
+@pytest.mark.slow
+def test_stress_names_a_fault_that_the_algorithm_need_not_survive():
+    words = "stress --lecture 4 --algorithm SuzukiKasami --faults loss --runs 30 --jobs 1"
+    answer = command(*words.split())
+    assert answer.status == 1
+    assert "SuzukiKasami is not meant to survive lost messages" in last_line(answer)
+
+
+@pytest.mark.parametrize("search", ["explore --step 9", "explore --step 0 --states 99", "stress"])
+def test_a_search_of_an_unfinished_run_says_that_it_is_not_implemented(recording, search):
+    command("--lecture", 3, "--algorithm", "LamportClocks", "--seed", 1, "--record", recording)
+    answer = command(*search.split(), "--replay", recording)
+    assert answer.status == 3
+    assert "not implemented yet" in last_line(answer).lower()
+
+
+@pytest.mark.slow
+def test_a_todo_that_only_random_runs_reach_is_no_counterexample():
+    words = "explore --lecture 11 --algorithm ChordNetwork --set number_of_puts=2 --devices 6"
+    answer = command(*words.split(), "--seed", 3, "--states", 30)
+    assert answer.status == 3
+    assert "not implemented yet" in last_line(answer)
+
+
+def test_a_search_reports_nothing_that_its_replay_does_not_show(waiting, recording):
+    with mock.patch.object(run_search, "confirm_by_replay", return_value=None):
+        answer = command("explore", *waiting, "OneBlocks", "--record", recording)
+    assert answer.status == 3
+    assert not recording.exists()
+
+
+@pytest.mark.slow
+def test_a_restart_in_a_search_from_a_step_is_explained(recording):
+    command("--lecture", 4, "--algorithm", "SuzukiKasami", "--seed", 1, "--record", recording)
+    answer = command("explore", "--replay", recording, "--step", 1, "--restarts", 1, "--states", 40)
+    assert "Device 0 crashes and restarts." in answer.out
+    assert "could not be traced" not in answer.out
+
+
+@pytest.mark.slow
+def test_a_search_in_a_chaotic_bank_writes_a_recording_that_replays(recording, tmp_path):
+    words = "--lecture 13 --algorithm Bank --devices 6 --seed 8 --network chaos --type async"
+    command(*words.split(), *SOLUTIONS, "--record", recording)
+    found = tmp_path / "found.jsonl"
+    command("explore", "--replay", recording, "--step", 6, "--states", 30, "--record", found)
+    assert command("--replay", found).status == 1
+
+
+@pytest.mark.slow
+def test_a_good_live_run_passes_its_checks_and_has_nothing_to_shrink(recording, tmp_path):
+    words = "--lecture 11 --algorithm ChordNetwork --seed 1 --live --type stepping --no-gui"
+    result = tmp_path / "result.json"
+    run = command(
+        *words.split(), *SOLUTIONS, "--check", "all", "--record", recording, "--json", result
+    )
+    assert (run.status, json.loads(result.read_text("utf-8"))["verdict"]["tone"]) == (0, "good")
+    shrunk = command("stress", "--replay", recording, *SOLUTIONS)
+    assert shrunk.status == 0
+    assert "nothing to shrink" in last_line(shrunk)
