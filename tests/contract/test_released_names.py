@@ -35,7 +35,9 @@ def difference(module, name, arguments):
     """Return in words how a name differs from that of the release, or nothing."""
     try:
         value = find(module, name)
-        if arguments:
+        # A handler that a widget no longer overrides is Qt's own, which has no signature to read.
+        is_from_qt = inspect.isbuiltin(value) and module.startswith("emulators.window")
+        if arguments and not is_from_qt:
             then = inspect.signature(eval(f"lambda {arguments[1:-1]}: None")).parameters.values()
             now = parameters(inspect.signature(value))
             if module == "emulators.api.scripts" and name in COMMANDS:
