@@ -13,7 +13,7 @@ own clock, so send another process the seconds that are left, not a deadline.
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from math import inf
 from time import perf_counter, process_time
@@ -81,13 +81,16 @@ def counting_waits() -> Iterator[None]:
         thread.join()
 
 
-def run_up_to(seconds: float, command: Sequence[str]) -> CompletedProcess[str] | None:
+def run_up_to(
+    seconds: float, command: Sequence[str], environment: Mapping[str, str] | None = None
+) -> CompletedProcess[str] | None:
     """Run a command and capture its output. If it takes too long, kill it and return None."""
     import subprocess  # an ordinary run starts faster without it
 
     deadline = running_time() + seconds
     with subprocess.Popen(
         command,
+        env=environment,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,

@@ -8,6 +8,7 @@ import sys
 from collections.abc import Mapping
 from importlib.util import find_spec
 
+from emulators.base.clock import run_up_to
 from emulators.bootstrap.required_packages import requirement_for
 
 _QT_PROBE = (
@@ -54,27 +55,18 @@ def find_qt_problem() -> str:
     Qt is tried in a subprocess, because it aborts its process if the display does not answer or a
     system library is missing.
     """
-    import subprocess
-
     from emulators.bootstrap.qt_plugins import unhide_qt_plugins
 
     if find_spec("PyQt6") is None:
         return "PyQt6 is not installed"
     unhide_qt_plugins()
+    # Without a terminal, Qt would write its reason to the system's log.
+    environment = {**os.environ, "QT_FORCE_STDERR_LOGGING": "1"}
     try:
-        probe = subprocess.run(
-            [sys.executable, "-c", _QT_PROBE],
-            # Without a terminal, Qt would write its reason to the system's log.
-            env={**os.environ, "QT_FORCE_STDERR_LOGGING": "1"},
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.PIPE,
-            text=True,
-            errors="replace",
-            timeout=_PROBE_TIMEOUT_SECONDS,
-            check=False,
-        )
-    except (OSError, subprocess.TimeoutExpired):
+        probe = run_up_to(_PROBE_TIMEOUT_SECONDS, [sys.executable, "-c", _QT_PROBE], environment)
+    except OSError:
+        probe = None
+    if probe is None:
         return "the display does not respond"
     if probe.returncode == 0:
         return ""

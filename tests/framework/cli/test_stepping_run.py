@@ -3,7 +3,6 @@
 import io
 import json
 import re
-import subprocess
 import sys
 
 import pytest
@@ -179,15 +178,13 @@ def test_a_display_that_does_not_exist_ends_no_run(monkeypatch):
 
 
 def test_the_reason_is_an_import_that_fails_or_a_display_that_hangs(monkeypatch):
-    def hang(*arguments, **options):
-        raise subprocess.TimeoutExpired("python", 20)
-
     monkeypatch.setattr(display_check, "_QT_PROBE", "import nothing_of_that_name")
     assert (
         display_check.find_qt_problem()
         == "ModuleNotFoundError: No module named 'nothing_of_that_name'"
     )
-    monkeypatch.setattr(subprocess, "run", hang)
+    monkeypatch.setattr(display_check, "_QT_PROBE", "import time; time.sleep(600)")
+    monkeypatch.setattr(display_check, "_PROBE_TIMEOUT_SECONDS", 0.05)
     assert display_check.find_qt_problem() == "the display does not respond"
 
 
