@@ -24,16 +24,14 @@ MAX_USUAL_WAIT_ROUNDS = (_MAX_USUAL_LATENCY + _LONGEST_ROUND) // _SHORTEST_ROUND
 """How many rounds a fast device can count until a slow one has a message, at the usual latency."""
 
 
-def describe_excessive_delay(config: RunConfig, run: Simulation) -> str:
-    """Return a warning if a run has longer delays than its algorithm is meant to survive, or ""."""
+def find_longest_count(run: Simulation) -> tuple[int, int]:
+    """Return the most rounds that a device counted before it acted, and that device.
+
+    A round counts if a message was in transit. A fault on a channel is not an act of the device.
+    """
     observer = find_stepped_run_observer(run)
     if observer is None or not isinstance(run.timing, UntimedTiming):
-        return ""
-    if config.lecture == NO_LECTURE or "delay" in (config.declared_algorithm.survives or ()):
-        return ""
-
-    # Find the longest series of waits after which a device did something. A fault on one of its
-    # channels is not its own doing.
+        return 0, 0
     waits = deque(run.timing.waits_in_transit)
     rounds_by_device: Counter[int] = Counter()
     longest = (0, 0)
@@ -43,9 +41,14 @@ def describe_excessive_delay(config: RunConfig, run: Simulation) -> str:
             rounds_by_device[waiting_device] += 1
         if event.kind not in CHANNEL_FAULT_KINDS and event.device in rounds_by_device:
             longest = max(longest, (rounds_by_device.pop(event.device), event.device))
+    return longest
 
-    rounds, device = longest
-    if rounds <= MAX_USUAL_WAIT_ROUNDS:
+
+def describe_excessive_delay(config: RunConfig, rounds: int, device: int) -> str:
+    """Return a warning if a device has counted more rounds than its algorithm allows for, or ""."""
+    if rounds <= MAX_USUAL_WAIT_ROUNDS or config.lecture == NO_LECTURE:
+        return ""
+    if "delay" in (config.declared_algorithm.survives or ()):
         return ""
     return (
         f"{config.algorithm} is not meant to survive delays, and goes wrong when device {device} "

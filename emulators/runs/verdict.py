@@ -366,10 +366,11 @@ def _describe_untolerated(
         describe_untolerated_faults(config, result.statistics, result.emulator.liars, blameless)
     ]
     if config.becomes_untimed:
-        from emulators.runs.counted_rounds import describe_early_timeout, describe_excessive_delay
+        from emulators.runs import counted_rounds
 
-        run = result.emulator
-        notes.append(describe_excessive_delay(config, run) or describe_early_timeout(config, run))
+        rounds, device = counted_rounds.find_longest_count(result.emulator)
+        delay = counted_rounds.describe_excessive_delay(config, rounds, device)
+        notes.append(delay or counted_rounds.describe_early_timeout(config, result.emulator))
     return "; ".join(note for note in notes if note)
 
 

@@ -33,7 +33,7 @@ from emulators.properties.property import Property
 from emulators.properties.subjects import IGNORED, MESSAGE
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, program_digest
-from emulators.runs.counted_rounds import describe_excessive_delay
+from emulators.runs.counted_rounds import describe_excessive_delay, find_longest_count
 from emulators.runs.device_names import read_device_names
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.verdict import is_deadlock
@@ -276,7 +276,7 @@ class ScheduledRun(Observer):
             names=names,
             message_event_count=self.message_event_count,
             decisions=tuple(self._decisions.taken),
-            delay_warning=describe_excessive_delay(self.config, emulator),
+            delay_warning=describe_excessive_delay(self.config, *find_longest_count(emulator)),
             is_cut_off=not self.reached_end,
             replay_config=replace(self.replay_config(), checks=self.checks.checks),
         )
