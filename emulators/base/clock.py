@@ -26,12 +26,15 @@ POLL_SECONDS = 0.1
 """How long to block at a time while waiting for a deadline."""
 MAX_IDLE_SECONDS = 0.5
 """How much idle time counts between two readings. This is also the most that a pause can cost."""
+_MIN_READING_INTERVAL = POLL_SECONDS / 2
+"""The CPU time is too slow to read every time."""
 
 
 class _Reading(NamedTuple):
     real_time: float
     cpu_time: float
     paused_seconds: float
+    pause_count: int = 0
 
 
 # Threads replace this as a whole, without a lock, which an interrupt or a fork could leave locked.
@@ -41,17 +44,33 @@ _last_reading = _Reading(perf_counter(), process_time(), paused_seconds=0.0)
 
 def running_time() -> float:
     """Return the seconds since some fixed time, without those for which the process was paused."""
+    now, reading = _read()
+    return now - reading.paused_seconds
+
+
+def device_time() -> float:
+    """Return `running_time()` without most of what the pauses have cost it.
+
+    This is for the devices of a real run, whose timeouts can be shorter than `MAX_IDLE_SECONDS`.
+    """
+    now, reading = _read()
+    refund = reading.pause_count * (MAX_IDLE_SECONDS - _MIN_READING_INTERVAL)
+    return now - reading.paused_seconds - refund
+
+
+def _read() -> tuple[float, _Reading]:
     global _last_reading
     reading = _last_reading
     now = perf_counter()
-    if now - reading.real_time >= POLL_SECONDS / 2:  # the CPU time is too slow to read every time
+    if now - reading.real_time >= _MIN_READING_INTERVAL:
         cpu_time = process_time()
         busy_seconds = max(0.0, cpu_time - reading.cpu_time)  # a fork starts again from 0
         idle_seconds = now - reading.real_time - busy_seconds
         pause = max(0.0, idle_seconds - MAX_IDLE_SECONDS)
-        reading = _Reading(now, cpu_time, reading.paused_seconds + pause)
+        pause_count = reading.pause_count + 1 if pause else reading.pause_count
+        reading = _Reading(now, cpu_time, reading.paused_seconds + pause, pause_count)
         _last_reading = reading
-    return now - reading.paused_seconds
+    return now, reading
 
 
 def wait_up_to(seconds: float, wait: Callable[[float], object]) -> bool:

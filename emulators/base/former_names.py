@@ -2921,7 +2921,7 @@ RENAMED = {
         "ProcessTiming.is_duplicated": "should_duplicate",
     },
     "processes.real_timing": {
-        "RealTiming.blocked_at": "wait_status",
+        "RealTiming.blocked_at": "is_idle",
         "RealTiming.counted": "collect_statistics",
         "SenderFaults.delay": "draw_delay",
         "SenderFaults.duplicated": "draw_duplicate",

@@ -8,10 +8,12 @@ knows that its supervisor is gone, and exits.
 from __future__ import annotations
 
 import threading
+import time
 from typing import IO, Any
 
 import msgspec
 
+from emulators.base.clock import MAX_IDLE_SECONDS, device_time
 from emulators.base.errors import Failure
 from emulators.base.source_locations import SourceLocation
 
@@ -19,6 +21,19 @@ _LENGTH_BYTES = 4
 """The size of the length prefix before each message."""
 
 # -- orders from the supervisor
+
+
+class ClockReading(msgspec.Struct):
+    """The seconds since the start of the run, and when the supervisor read them."""
+
+    run_time: float
+    counter: float = msgspec.field(default_factory=time.perf_counter)
+    """The performance counter, which all processes share, but which counts pauses too."""
+
+    def start_time(self) -> float:
+        """Return the `device_time` of this process at the start of the run."""
+        delay = min(time.perf_counter() - self.counter, MAX_IDLE_SECONDS)  # or it was suspended
+        return device_time() - delay - self.run_time
 
 
 class RendezvousOptions(msgspec.Struct):
@@ -53,8 +68,6 @@ class DeviceJob(msgspec.Struct, tag="job"):
     """The stable storage from before the last crash."""
     incarnation: int = 0
     """How often the device has been restarted."""
-    start_time: float | None = None
-    """For a restarted device, the start of the run on this machine's performance counter."""
     max_messages: int | None = None
     rendezvous: RendezvousOptions | None = None
 
@@ -63,13 +76,14 @@ class ConnectOrder(msgspec.Struct, tag="go"):
     """Order to connect to some devices. After the first such order, the device is constructed."""
 
     addresses: dict[int, str]
+    clock: ClockReading | None = None
+    """The time of the run, for a restarted device."""
 
 
 class BeginOrder(msgspec.Struct, tag="begin"):
     """Order to call the `run` method of the device."""
 
-    start_time: float
-    """The start of the run on this machine's performance counter."""
+    clock: ClockReading
 
 
 class StopOrder(msgspec.Struct, tag="stop"):
@@ -86,6 +100,8 @@ class Ping(msgspec.Struct, tag="ping"):
     """Order to answer with a `Pong`, which shows that the process is alive."""
 
     number: int
+    time: int = 0
+    """The time of the run in ticks, for a process that has been suspended while the run went on."""
 
 
 SupervisorOrder = DeviceJob | ConnectOrder | BeginOrder | StopOrder | PrintResultOrder | Ping
@@ -146,6 +162,8 @@ class HistoryReport(msgspec.Struct, tag="history"):
     """Report with the next records of the device's history."""
 
     records: bytes
+    time: int
+    """The time of the device in ticks."""
 
 
 class StorageReport(msgspec.Struct, tag="kept"):

@@ -9,11 +9,11 @@ simulator repeat the run.
 from __future__ import annotations
 
 import random
-import time
 from collections.abc import Callable
 from heapq import heappop
 from typing import Protocol
 
+from emulators.base.clock import device_time
 from emulators.base.time_units import TICKS_PER_SECOND, seconds
 from emulators.kernel.decisions import Decision, DecisionSource, InterceptedDecisions
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle, _do_nothing
@@ -66,7 +66,7 @@ class RealTimeScheduler(Scheduler):
     ) -> None:
         """Create the scheduler of device `index`. `log` receives its random draws and waits."""
         super().__init__(choices)
-        self.start_time = time.perf_counter()
+        self.start_time = device_time()
         self.clock_offset = 0
         """The ticks by which the clock has been set forward to keep up with other devices."""
         self.last_active_time = 0
@@ -106,16 +106,15 @@ class RealTimeScheduler(Scheduler):
     # -- the clock
 
     def clock(self) -> int:
-        """Return the real time of the run in ticks."""
-        return int((time.perf_counter() - self.start_time) * TICKS_PER_SECOND) + self.clock_offset
+        """Return the real time of the run in ticks, without the time for which it was suspended."""
+        return int((device_time() - self.start_time) * TICKS_PER_SECOND) + self.clock_offset
 
     def catch_up(self, time: int) -> int:
         """Set the clock forward to `time` if it is behind. Return the clock's new time."""
-        now = self.clock()
-        if now < time:
-            self.clock_offset += time - now
-            return time
-        return now
+        # Two threads may do this at once, so their corrections must not add up.
+        own_time = int((device_time() - self.start_time) * TICKS_PER_SECOND)
+        self.clock_offset = max(self.clock_offset, time - own_time)
+        return max(time, own_time + self.clock_offset)
 
     def unique_time(self, time: int) -> int:
         """Reserve and return the first future tick from `time` on that no other event uses.

@@ -6,13 +6,13 @@ duplication and latency from a scenario are drawn by the sender.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
 import msgspec
 
+from emulators.base.clock import running_time
 from emulators.base.errors import Failure, StudentError
 from emulators.base.source_locations import location_of_function
 from emulators.base.time_units import seconds
@@ -60,7 +60,7 @@ class ProcessSetup:
     incarnation: int = 0
     """How often the device has been restarted."""
     start_time: float | None = None
-    """For a restarted device, the start of the run on this machine's performance counter."""
+    """For a restarted device, the `device_time` at the start of the run."""
     history: DeviceHistory | None = None
     """Records the run, so that the simulator can replay it."""
     stable_storage: bytes = b""
@@ -191,8 +191,8 @@ class RealTiming(ProcessTiming):
         """Describe the present time for a failure report."""
         return f"at {seconds(self.scheduler.now):.4f} seconds"
 
-    def wait_status(self) -> bool:
-        """Return whether the device can do nothing until it gets a message, in any thread."""
+    def is_idle(self) -> bool:
+        """Return whether only a message can wake the device. Any thread may call this."""
         return self.scheduler.waits_forever or self.simulation.closed
 
     def collect_statistics(self) -> dict[str, Any]:
@@ -266,9 +266,9 @@ class RealTiming(ProcessTiming):
         if rendezvous is None:
             return
         rendezvous.greet(GreetingKind.HELLO)
-        deadline = time.monotonic() + patience
+        deadline = running_time() + patience
         while rendezvous.absent and not self.scheduler.stop_reason:
-            seconds_left = deadline - time.monotonic()
+            seconds_left = deadline - running_time()
             if seconds_left <= 0:
                 break
             self._wait_for_frames(seconds_left)

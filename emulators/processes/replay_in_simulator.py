@@ -15,6 +15,7 @@ from functools import partial
 from heapq import heapify, heappush
 from typing import Any, NamedTuple
 
+from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.time_units import DEFAULT_LATENCY, ticks
 from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope
 from emulators.events.header_schema import StopReason
@@ -27,7 +28,6 @@ from emulators.processes.real_time_scheduler import NEVER
 from emulators.processes.real_timing import restore_stable_storage
 from emulators.processes.separate_memory import IsolatedDeviceFactory
 from emulators.scenarios.network import Network, only_clocks
-from emulators.simulation.deadlock import QUIET_PERIOD
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator

@@ -6,10 +6,10 @@ import contextlib
 import queue
 import subprocess
 import threading
-import time
 from dataclasses import dataclass, field
 from typing import Any
 
+from emulators.base.clock import running_time
 from emulators.processes.child_process import describe_exit_status, start_process
 from emulators.processes.pipe_messages import (
     BuiltReport,
@@ -59,7 +59,7 @@ class ChildProcess:
     has_exited: bool = False
     killed: bool = False
     """Whether the supervisor has killed the process on purpose."""
-    last_report_time: float = field(default_factory=time.monotonic)
+    last_report_time: float = field(default_factory=running_time)
     statistics: dict[str, Any] = field(default_factory=dict)
     pongs: list[Pong] = field(default_factory=list)
     """The answers to the last two pings."""

@@ -19,12 +19,12 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from operator import attrgetter
 from typing import Any, NamedTuple
 
+from emulators.base.clock import POLL_SECONDS, device_time, running_time
 from emulators.base.errors import Failure, UsageError
 from emulators.base.outcomes import format_not_implemented
 from emulators.base.time_units import seconds, ticks
@@ -39,7 +39,7 @@ from emulators.processes.supervised_process import ChildProcess, ReportQueue, la
 from emulators.scenarios.config_table import DeviceChoice, to_ticks
 from emulators.scenarios.network import Network
 
-# All these times are in seconds.
+# All these times are in seconds, and a pause of the whole run does not count.
 _START_TIMEOUT = 60.0
 """How long a process may take to load the exercise, and again to construct its device."""
 _PROCESSES_PER_START_TIMEOUT = 10
@@ -55,8 +55,6 @@ _GRACE_PERIOD = 5.0
 _PING_INTERVAL = 1.0
 _SILENCE_TIMEOUT = 3.0
 """How long a process may be silent before it counts as missing."""
-_MAX_REPORT_WAIT = 1.0
-"""How long a single wait for a report lasts at most."""
 
 # -- the faults of a scenario
 
@@ -189,7 +187,8 @@ class Supervisor:
         self._max_time = most_time
         self._max_messages = most_messages
         self._reports: ReportQueue = queue.SimpleQueue()
-        self._start_time = 0.0  # on the performance counter
+        self._start_time = 0.0
+        self._latest_device_time = 0  # in ticks
         self._deadline = math.inf
         self._deadline_reason = "time"
         self._only_servers_since = 0.0
@@ -239,11 +238,11 @@ class Supervisor:
             self._wait_for_all(lambda child: child.built, "building its device")
         if self.failures:
             return
-        self._start_time = time.perf_counter()
+        self._start_time = device_time()
         self.has_begun = True
         try:
             self._carry_out_crash_plan(now=0)  # a device that crashes at time 0 never runs
-            self._order_all(pipes.BeginOrder(self._start_time))
+            self._order_all(pipes.BeginOrder(self._read_clock()))
             self._watch()
         finally:
             self.elapsed = self.now()
@@ -256,7 +255,6 @@ class Supervisor:
         job = self._make_job(index)
         if incarnation > 0:
             job.incarnation = incarnation
-            job.start_time = self._start_time
             job.stable_storage = stable_storage
         child.orders.write(job)
 
@@ -264,7 +262,8 @@ class Supervisor:
         """Send a process all known addresses, upon which it constructs its device."""
         ready = (other for other in self.children.values() if other.address)
         addresses = {other.index: other.address for other in ready}
-        child.orders.write(pipes.ConnectOrder(addresses))
+        clock = self._read_clock() if self.has_begun else None
+        child.orders.write(pipes.ConnectOrder(addresses, clock))
         child.is_connected = True
 
     def _announce_restart(self, child: ChildProcess) -> None:
@@ -287,6 +286,7 @@ class Supervisor:
             if all(
                 other.has_answered(child.announcing_ping) or other.index in self._missing_since
                 for other in living
+                if other.is_connected
             ):
                 self._connect(child)
 
@@ -303,23 +303,30 @@ class Supervisor:
         # Many processes at once start more slowly, so the timeout grows with their number.
         batches = math.ceil(len(self.children) / _PROCESSES_PER_START_TIMEOUT)
         timeout = _START_TIMEOUT * batches
-        deadline = time.monotonic() + timeout
+        deadline = running_time() + timeout
         while True:
             pending = [child for child in self._living_children() if not is_done(child)]
             if not pending:
                 return
-            if time.monotonic() > deadline:
+            if running_time() > deadline:
                 for child in pending:
                     child.kill()
                     self._report_loss(child, f"{activity} took more than {timeout:g} seconds")
                 deadline = math.inf  # now wait only for them to exit
-            self._handle_next_report(deadline - time.monotonic())
+            self._handle_next_report(deadline - running_time())
 
     # -- watching
 
     def now(self) -> float:
         """Return the seconds since the run began."""
-        return time.perf_counter() - self._start_time
+        return device_time() - self._start_time
+
+    def _read_clock(self) -> pipes.ClockReading:
+        """Return the time at which a device joins the run.
+
+        Devices can be ahead of the supervisor, but a restart must come after all that they did.
+        """
+        return pipes.ClockReading(max(self.now(), seconds(self._latest_device_time)))
 
     def _watch(self) -> None:
         """Handle reports, ping processes, and crash and restart devices, until the run is over."""
@@ -398,11 +405,11 @@ class Supervisor:
         """Ping every process, and mark those as missing that have been silent for too long."""
         self._next_ping_time = now + _PING_INTERVAL
         self._ping_count += 1
-        self._order_all(pipes.Ping(self._ping_count))
+        self._order_all(pipes.Ping(self._ping_count, ticks(now)))
         for child in self._living_children():
-            silence = time.monotonic() - child.last_report_time
-            if silence > _SILENCE_TIMEOUT and child.index not in self._missing_since:
-                self._missing_since[child.index] = now - silence
+            silence = running_time() - child.last_report_time
+            if silence > _SILENCE_TIMEOUT and child.address:  # without one, it is still starting
+                self._missing_since.setdefault(child.index, now - silence)
 
     def _is_at_standstill(self) -> bool:
         """Return whether all devices wait for a message while no message is in transit.
@@ -443,7 +450,7 @@ class Supervisor:
         """Start a new process for a device that was killed as planned."""
         child = self.children[crash.index]
         while not child.has_exited:  # it may have been killed only just now
-            self._handle_next_report(_MAX_REPORT_WAIT)
+            self._handle_next_report(POLL_SECONDS)
         self.replaced_children.append(child)
         stable_storage = child.stable_storage if crash.keeps_storage else b""
         self._start_child(crash.index, child.incarnation + 1, stable_storage)
@@ -475,14 +482,14 @@ class Supervisor:
 
     def _handle_next_report(self, timeout: float) -> None:
         """Handle the next report from any process, if one comes within `timeout` seconds."""
-        timeout = max(0.0, min(timeout, _MAX_REPORT_WAIT))
+        timeout = max(0.0, min(timeout, POLL_SECONDS))
         try:
             child, report = self._reports.get(timeout=timeout)
         except queue.Empty:
             return
         if child is None:  # queued by `deferring_interrupts`
             raise KeyboardInterrupt
-        child.last_report_time = time.monotonic()
+        child.last_report_time = running_time()
         if report is None:
             self._process_ended(child)
             return
@@ -503,7 +510,7 @@ class Supervisor:
             case pipes.ReadyReport() if is_restarted:
                 self._announce_restart(child)
             case pipes.BuiltReport() if is_restarted:
-                child.orders.write(pipes.BeginOrder(self._start_time))
+                child.orders.write(pipes.BeginOrder(self._read_clock()))
             case pipes.RendezvousReport() if self._has_remote_devices:
                 if self._max_time is not None:  # the time limit counts from the rendezvous
                     self._deadline = self.now() + self._max_time
@@ -516,6 +523,7 @@ class Supervisor:
             case pipes.StoppedReport() if not self._is_stopping and not self.stopped_by:
                 self.stopped_by = report.reason
             case pipes.HistoryReport():
+                self._latest_device_time = max(self._latest_device_time, report.time)
                 pieces = self.histories.setdefault((child.index, child.incarnation), [])
                 pieces.append(report.records)
                 self._add_to_journal(child.index, child.incarnation, report.records)
@@ -598,17 +606,17 @@ class Supervisor:
 
     def _wait_until_stopped(self) -> None:
         """Handle reports until each process has stopped or exited. Kill those that are too slow."""
-        deadline = time.monotonic() + _STOP_TIMEOUT
+        deadline = running_time() + _STOP_TIMEOUT
         while True:
             pending = [child for child in self._living_children() if child.stop_report is None]
             if not pending:
                 return
-            if time.monotonic() > deadline:
+            if running_time() > deadline:
                 for child in pending:
                     child.kill()
                     self._report_unstoppable(child)
                 deadline = math.inf  # now wait only for them to exit
-            self._handle_next_report(deadline - time.monotonic())
+            self._handle_next_report(deadline - running_time())
 
     def _report_unstoppable(self, child: ChildProcess) -> None:
         """Add a failure for a process that ignored the order to stop."""
@@ -635,11 +643,11 @@ class Supervisor:
                 _print_line(f"Device {index}: no result, its process is gone")
                 continue
             child.orders.write(pipes.PrintResultOrder())
-            deadline = time.monotonic() + _RESULT_TIMEOUT
+            deadline = running_time() + _RESULT_TIMEOUT
             while not (child.has_printed_result or child.has_exited):
-                if time.monotonic() > deadline:
+                if running_time() > deadline:
                     child.kill()
-                self._handle_next_report(deadline - time.monotonic())
+                self._handle_next_report(deadline - running_time())
 
     def close(self) -> None:
         """End all remaining processes, and remove the folder of their sockets."""

@@ -14,13 +14,13 @@ import os
 import selectors
 import socket
 import sys
-import time
 from collections import Counter
 from functools import partial
 from pathlib import Path
 
 import msgspec
 
+from emulators.base.clock import running_time
 from emulators.processes.transport import MAX_BUFFERED_BYTES, MAX_FRAME_BYTES, SEND_TIMEOUT
 
 _LENGTH_BYTES = 4
@@ -175,14 +175,14 @@ class SocketTransport:
         marked as stuck. Later calls then give up at once, unless the receiver has read something.
         """
         unsent_bytes = len(channel.unsent)
-        deadline = time.monotonic() + (0 if channel.is_stuck else SEND_TIMEOUT)
+        deadline = running_time() + (0 if channel.is_stuck else SEND_TIMEOUT)
         while unsent_bytes > max_unsent:
-            timeout = _POLL_INTERVAL if time.monotonic() < deadline else 0
+            timeout = _POLL_INTERVAL if running_time() < deadline else 0
             self._handle_ready_sockets(timeout)  # this sends whatever the socket takes
             if len(channel.unsent) < unsent_bytes:
                 unsent_bytes = len(channel.unsent)
-                deadline = time.monotonic() + SEND_TIMEOUT
-            elif time.monotonic() >= deadline:
+                deadline = running_time() + SEND_TIMEOUT
+            elif running_time() >= deadline:
                 channel.is_stuck = True
                 return False
         channel.is_stuck = False
@@ -344,9 +344,9 @@ class SocketTransport:
 
     def flush(self, timeout: float) -> None:
         """Spend at most `timeout` seconds on sending the frames that are still queued."""
-        deadline = time.monotonic() + timeout
+        deadline = running_time() + timeout
         while any(channel.unsent for channel in self._outgoing.values()):
-            seconds_left = deadline - time.monotonic()
+            seconds_left = deadline - running_time()
             if seconds_left <= 0:
                 return
             self.wait(seconds_left)

@@ -11,7 +11,6 @@ from __future__ import annotations
 import ipaddress
 import math
 import threading
-import time
 from collections import Counter
 from collections.abc import Callable
 from typing import Any, NamedTuple
@@ -20,6 +19,7 @@ import zmq
 import zmq.utils.monitor
 from zmq.utils import z85
 
+from emulators.base.clock import running_time
 from emulators.base.errors import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.processes.transport import MAX_FRAME_BYTES, SEND_TIMEOUT
@@ -201,9 +201,9 @@ class ZeroMQTransport:
         A device that has timed out before is not waited for again until it reads something.
         """
         timeout = 0 if destination in self._stuck_devices else SEND_TIMEOUT
-        deadline = time.monotonic() + timeout
+        deadline = running_time() + timeout
         while not socket.poll(0, zmq.POLLOUT):
-            if time.monotonic() >= deadline:
+            if running_time() >= deadline:
                 self._stuck_devices.add(destination)
                 return False
             readable, _, _ = zmq.select([self._incoming], [socket], [], _POLL_INTERVAL)
@@ -268,10 +268,10 @@ class ZeroMQTransport:
 
     def flush(self, timeout: float) -> None:
         """Close the outgoing sockets, and give their queued frames `timeout` seconds to leave."""
-        deadline = time.monotonic() + timeout
+        deadline = running_time() + timeout
         for index, socket in list(self._outgoing.items()):
             self._gatekeeper.forget(index)
-            milliseconds_left = int((deadline - time.monotonic()) * 1000)
+            milliseconds_left = int((deadline - running_time()) * 1000)
             socket.close(linger=max(0, milliseconds_left))
         self._outgoing.clear()
 

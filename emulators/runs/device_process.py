@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 from emulators.base.blame import framework_failure
+from emulators.base.clock import counting_waits, running_time
 from emulators.base.errors import Failure, UsageError
 from emulators.base.source_locations import SourceLocation, location_of_frame
 from emulators.base.time_units import Limits
@@ -46,6 +47,7 @@ from emulators.runs.program import load
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.scenarios.network import Network
 from emulators.simulation import watchdog
+from emulators.simulation.alarm import prepare_for_ctrl_z
 from emulators.simulation.call_stacks import frame_of_thread
 from emulators.stand_ins.output_capture import TextCapture
 
@@ -103,9 +105,11 @@ class DeviceProcess:
             return
         self._reports.write(pipes.ReadyReport(transport.address))
 
-        connect_order = self._wait_for_order(pipes.ConnectOrder)
-        transport.connect(connect_order.addresses if connect_order is not None else {})
-        timing = self._build_device(job, network, factory, transport)
+        connect_order = self._wait_for_order(pipes.ConnectOrder) or pipes.ConnectOrder({})
+        transport.connect(connect_order.addresses)
+        restart_clock = connect_order.clock
+        start_time = None if restart_clock is None else restart_clock.start_time()
+        timing = self._build_device(job, network, factory, transport, start_time)
         self._timing = timing
         device = timing.simulation.device_at(job.index)
         # A server need not end by itself. It lingers for a while once only servers are left.
@@ -114,8 +118,8 @@ class DeviceProcess:
 
         begin_order = self._wait_for_order(pipes.BeginOrder)
         if begin_order is not None:
-            if job.start_time is None:  # a restarted device knows already when the run started
-                timing.scheduler.start_time = begin_order.start_time
+            if start_time is None:  # a restarted device knows already when the run started
+                timing.scheduler.start_time = begin_order.clock.start_time()
             timing.wait_for_others(_RENDEZVOUS_SECONDS)
             self._reports.write(pipes.RendezvousReport())
             timing.simulation.run()
@@ -175,6 +179,7 @@ class DeviceProcess:
         network: Network,
         factory: IsolatedDeviceFactory,
         transport: FrameTransport,
+        start_time: float | None,
     ) -> RealTiming:
         """Construct this process's device in a real-time simulation, and return its timing."""
         history = None
@@ -189,7 +194,7 @@ class DeviceProcess:
             seed=job.seed,
             address_updates=self._address_updates,
             incarnation=job.incarnation,
-            start_time=job.start_time,
+            start_time=start_time,
             history=history,
             stable_storage=job.stable_storage,
             save_stable=self._report_storage if job.reports_storage else None,
@@ -259,6 +264,7 @@ class DeviceProcess:
         while True:
             order = self._read_order(pipes.SupervisorOrder)
             if isinstance(order, pipes.Ping):
+                self._catch_up(order.time)
                 self._reports.write(self._answer_ping(order.number))
             elif isinstance(order, pipes.StopOrder):
                 self._stop(order.reason)
@@ -270,17 +276,24 @@ class DeviceProcess:
                     self._pending_orders.append(order)
                     self._order_arrived.notify()
 
+    def _catch_up(self, run_time: int) -> None:
+        """Set the clock forward if this process alone was suspended, so that its timers expire."""
+        timing = self._timing
+        if timing is not None and timing.scheduler.clock() < run_time:
+            timing.scheduler.catch_up(run_time)
+            timing.transport.wake()
+
     def _answer_ping(self, number: int) -> pipes.Pong:
         """Return the answer to a ping: the statistics so far, and whether the device is idle."""
         empty_answer = pipes.Pong(number, statistics={}, idle=False)
         if self._timing is None:  # the device has not been built yet
             return empty_answer
-        is_idle = self._timing.wait_status()
+        is_idle = self._timing.is_idle()
         try:
             statistics = self._timing.collect_statistics()
         except RuntimeError:  # the main thread changed the counters while they were being read
             return empty_answer
-        return pipes.Pong(number, statistics, is_idle, time.monotonic())
+        return pipes.Pong(number, statistics, is_idle, running_time())
 
     def _wait_for_order(self, order_type: type) -> Any:
         """Wait for an order of this type and return it, or return None once the run is stopped."""
@@ -323,7 +336,7 @@ class DeviceProcess:
         self._reports.write(pipes.NoteReport(text))
 
     def _report_history(self, records: bytes) -> None:
-        self._reports.write(pipes.HistoryReport(records))
+        self._reports.write(pipes.HistoryReport(records, self._current_time()))
 
     def _report_storage(self, values: bytes) -> None:
         self._reports.write(pipes.StorageReport(values))
@@ -395,6 +408,8 @@ def main() -> None:
     """Run the process of one device until its supervisor ends it."""
     ignore_interrupts()
     die_with_parent()
+    prepare_for_ctrl_z()
+    _process_lifetime.enter_context(counting_waits())
     process = DeviceProcess(take_standard_input(), take_standard_output())
     try:
         process.run()

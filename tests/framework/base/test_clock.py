@@ -46,6 +46,12 @@ def test_the_first_reading_after_a_pause_already_leaves_it_out(machine):
     assert running_time() - start == MAX_IDLE_SECONDS
 
 
+def test_a_pause_costs_a_device_less_than_one_poll(machine):
+    start = clock.device_time()
+    machine.idle(60)
+    assert 0 <= clock.device_time() - start < POLL_SECONDS
+
+
 def test_a_long_computation_counts_although_a_pause_interrupts_it(machine):
     start = running_time()
     machine.compute(20)

@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import sys
+import time
 
 import pytest
 
@@ -216,6 +217,35 @@ def test_a_device_that_is_held_does_not_hold_the_others():
     assert re.search(r"Device 1 has not answered since [0-9.]+ s", out)
     assert "its process did not stop within 4 seconds and was killed" in err
     assert "Device 2 heard [0" in out
+
+
+@posix
+@slow
+@pytest.mark.parametrize("kind", ["process", "zeromq"])
+def test_a_pause_of_all_processes_is_nobodys_fault(kind):
+    options = ("--algorithm", "Impatient", "--devices", "2", "--type", kind, "--max-time", "4")
+    with started("--lecture", "0", "--quiet", *options) as run:
+        pids = [run.process.pid, *run.pids(2).values()]
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        time.sleep(4.5)
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
+        status, out, err = run.rest()
+    assert (status, err) == (0, "")
+    assert "answer" not in out
+    assert out.endswith("Finished: termination holds.\n")
+
+
+@posix
+@slow
+def test_a_device_that_alone_is_held_finds_that_time_has_passed():
+    with started(*TALK[:3], "Watcher", *TALK[4:], "--devices", "2", "--max-time", "20") as run:
+        held = run.pids(2)[1]
+        os.kill(held, signal.SIGSTOP)
+        time.sleep(3)
+        os.kill(held, signal.SIGCONT)
+        run.until("device 1 has missed some time")
 
 
 @pytest.mark.slow

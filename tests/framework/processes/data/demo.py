@@ -62,6 +62,31 @@ class Silent(Talker):
         print(f"Device {self.index} used less than a fiftieth: {share < 0.02}")
 
 
+class Impatient(Talker):
+    """Gives up on the others after a silence of two seconds, and ends after twenty answers."""
+
+    def run(self):
+        print(f"device {self.index} is process {os.getpid()}")
+        for number in range(20):
+            self.medium.send(Hello(self.index, 1 - self.index, number))
+            assert self.medium.wait_for_message(2) is not None, "timed out"
+            before = self.medium.now
+            time.sleep(0.03)
+            assert self.medium.now - before < 2, "overslept"
+
+
+class Watcher(Talker):
+    """Says when its clock jumps."""
+
+    def run(self):
+        print(f"device {self.index} is process {os.getpid()}")
+        while True:
+            before = self.medium.now
+            time.sleep(0.1)
+            if self.medium.now - before > 1:
+                print(f"device {self.index} has missed some time")
+
+
 class Flooding(Talker):
     """Sends as much as it can to a device that does not read."""
 
