@@ -34,7 +34,12 @@ from emulators.grading.batch.os_isolation import (
     wrap_in_sandbox,
 )
 from emulators.grading.batch.record import GradingRecord
-from emulators.grading.batch.sandbox import MEGABYTE, ProcessLimits, create_scratch_folder
+from emulators.grading.batch.sandbox import (
+    MEGABYTE,
+    ProcessLimits,
+    create_scratch_folder,
+    find_memory_for_worker,
+)
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.supervision import (
     ERROR_LOG,
@@ -172,7 +177,7 @@ def _grade_once(job: GradingJob) -> GradingRecord:
     if record.problem:
         return record
 
-    oversized_case = ""
+    oversized_case = None
     try:
         with create_scratch_folder() as folder:
             oversized_case = _grade_in_folder(job, record, folder)
@@ -183,7 +188,7 @@ def _grade_once(job: GradingJob) -> GradingRecord:
     except UsageError as error:
         record.trouble = str(error)
 
-    if oversized_case:
+    if oversized_case is not None:
         # Start over without that case. Too much memory then costs only one case, as it does on a
         # system that refuses the allocation.
         return _grade_once(replace(job, too_large=(*job.too_large, oversized_case)))
@@ -205,11 +210,11 @@ def _create_empty_record(job: GradingJob) -> GradingRecord:
     )
 
 
-def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> str:
+def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> str | None:
     """Run a worker in an empty folder, and enter its results into `record`.
 
-    If it was killed for its use of memory in a case that is not yet in `job.too_large`, return the
-    name of that case. Otherwise return an empty string.
+    If it has run out of memory in a case that is not yet in `job.too_large`, return the
+    name of that case. Otherwise return None.
     """
     course = _get_course(job)
     _prepare_folder(folder, job, course)
@@ -217,14 +222,14 @@ def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> st
     worker_exit = _run_worker(job, course, folder, record.wall, secret)
     last_case = read_answer(worker_exit.output, secret, record, folder)
     if record.done:
-        return ""
+        return None
 
     if not record.problem:
         record.trouble = worker_exit.describe_grader_failure(folder, job.limits)
         record.problem = record.trouble or worker_exit.describe_cause(folder, job.limits)
-    if worker_exit.exceeded_limit == "memory" and last_case not in job.too_large:
+    if worker_exit.has_run_out_of_memory(job.limits) and last_case not in job.too_large:
         return last_case
-    return ""
+    return None
 
 
 def _check_free_space(folder: Path) -> None:
@@ -313,6 +318,7 @@ def _build_request(job: GradingJob, course: Course, folder: Path, secret: str) -
         "solution_edits": list_solution_edits(course, job.lecture),
         "too_large": job.too_large,
         "limits": asdict(job.limits),
+        "available_memory": find_memory_for_worker(),
     }
     return json.dumps(request).encode() + b"\n"
 

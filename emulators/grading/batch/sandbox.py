@@ -6,20 +6,53 @@ and other processes. Around it, `os_isolation` uses what the operating system of
 
 from __future__ import annotations
 
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from emulators.base.files import temporary_folder
 from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
 
 MEGABYTE = 2**20
 _MAX_OPEN_FILES = 256
+_GRADER_MEGABYTES = 128
+"""The part of a container's memory that is left to the process which supervises the workers."""
+_PROCESS_CGROUPS = Path("/proc/self/cgroup")
+_CGROUP_ROOT = Path("/sys/fs/cgroup")
 
 
 def create_scratch_folder() -> AbstractContextManager[Path]:
     """Return a context manager for the temporary folder in which one submission is graded."""
     return temporary_folder("grading-")
+
+
+def find_memory_for_worker() -> int | None:
+    """Return the megabytes that this process's container can give a worker, or None for any number.
+
+    A container's limit is that of a Linux control group, or of a group above it. The kernel
+    enforces it by killing processes, which may include the grader itself.
+    """
+    try:
+        memberships = _PROCESS_CGROUPS.read_text("utf-8").splitlines()
+    except OSError:
+        return None
+    limits = []
+    for membership in memberships:
+        _, controllers, group = membership.split(":", 2)
+        if not controllers:  # version 2 of control groups
+            root, file = _CGROUP_ROOT, "memory.max"
+        elif "memory" in controllers.split(","):
+            root, file = _CGROUP_ROOT / "memory", "memory.limit_in_bytes"
+        else:
+            continue
+        path = PurePosixPath(group.lstrip("/"))
+        for folder in (path, *path.parents):
+            # A container may see only its own group, as the root. Without a limit, it says "max".
+            with suppress(OSError, ValueError):
+                limits.append(int((root / folder / file).read_text("utf-8")) // MEGABYTE)
+    if not limits:
+        return None
+    return max(min(limits) - _GRADER_MEGABYTES, min(limits) // 2)
 
 
 @dataclass(frozen=True)
@@ -41,8 +74,11 @@ class ProcessLimits:
     patience: float = 1.0
     """A factor for the time after which the watchdog interrupts code that does not return."""
 
-    def apply(self) -> list[str]:
-        """Apply the limits to this process. Return the names of those that the system lacks."""
+    def apply(self, available_memory: int | None = None) -> list[str]:
+        """Apply the limits to this process. Return the names of those that the system lacks.
+
+        `available_memory` is the result of `find_memory_for_worker`.
+        """
         try:
             import resource
         except ImportError:  # On Windows, the supervisor enforces the times and the memory.
@@ -54,6 +90,9 @@ class ProcessLimits:
             "files": (resource.RLIMIT_NOFILE, _MAX_OPEN_FILES),
             "core": (resource.RLIMIT_CORE, 0),
         }
+        if available_memory is not None and available_memory < self.memory:
+            # Not the address space, of which a correct program reserves far more than it uses.
+            limits["data"] = (resource.RLIMIT_DATA, available_memory * MEGABYTE)
         unsupported = []
         for name, (kind, limit) in limits.items():
             if not _try_set_limit(kind, limit):

@@ -20,6 +20,7 @@ from emulators.grading.batch.sandbox import MEGABYTE, ProcessLimits
 from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
 from emulators.grading.batch.worker_answer import strip_folder
 from emulators.processes.process_tree import ProcessTree
+from emulators.simulation.memory import MAX_MEMORY_GROWTH
 
 ERROR_LOG = "errors.txt"
 """The file in a worker's folder that receives its standard error."""
@@ -67,11 +68,17 @@ def supervise(
     notes the time that the suite has used, which does not count.
     """
     monitor = _LimitMonitor(process, limits, suite_time)
+
+    def begin_case(graded_count: int, case_name: str) -> None:
+        monitor.peak_memory = 0
+        if on_progress is not None:
+            on_progress(graded_count, case_name)
+
     try:
         _running_workers.add(process)
         output = _start_up(process, request)
         with monitor:
-            output += _read_remaining_output(process, on_progress)
+            output += _read_remaining_output(process, begin_case)
             status, cpu_seconds = _wait_for_exit(process)
     finally:
         _running_workers.discard(process)
@@ -82,6 +89,7 @@ def supervise(
         cpu_seconds=cpu_seconds - monitor.suite_cpu_seconds,
         was_starved=monitor.was_starved,
         exceeded_limit=monitor.exceeded_limit,
+        peak_memory=monitor.peak_memory,
     )
 
 
@@ -112,14 +120,14 @@ def _start_up(process: subprocess.Popen[bytes], request: bytes) -> bytes:
 
 
 def _read_remaining_output(
-    process: subprocess.Popen[bytes], on_progress: ProgressCallback | None
+    process: subprocess.Popen[bytes], on_progress: ProgressCallback
 ) -> bytes:
     """Read a worker's output to the end, and report its progress. Kill it if it writes too much."""
     assert process.stdout is not None
     chunks = []
     size = 0
     while chunk := process.stdout.readline(_MAX_READ_BYTES):
-        if on_progress and (match := _PROGRESS_LINE.fullmatch(chunk)):
+        if match := _PROGRESS_LINE.fullmatch(chunk):
             case_name = match["case"].decode("utf-8", "replace")
             on_progress(int(match["count"]), replace_unprintable(case_name))
         chunks.append(chunk)
@@ -173,6 +181,7 @@ class _LimitMonitor:
     ) -> None:
         self.exceeded_limit = ""
         self.was_starved = False
+        self.peak_memory = 0
         self.suite_cpu_seconds = 0.0
         self._suite_real_seconds = 0.0
         self._process = process
@@ -195,6 +204,7 @@ class _LimitMonitor:
         cpu_at_half_time = 0.0
         while not self._stop.wait(_POLL_INTERVAL):
             usage = tree.usage()
+            self.peak_memory = max(self.peak_memory, usage.memory)
             if self._suite_time is not None:
                 suite_times = suite_time_file.read(self._suite_time)
                 self.suite_cpu_seconds, self._suite_real_seconds = suite_times
@@ -245,6 +255,23 @@ class WorkerExit:
     """Whether it ran out of real time because other programs had the processor."""
     exceeded_limit: str = ""
     """Why the supervisor has killed it, if it has: "cpu", "wall", "memory" or "suite"."""
+    peak_memory: int = 0
+    """The most bytes that it was seen to occupy during its last case."""
+
+    def has_run_out_of_memory(self, limits: ProcessLimits) -> bool:
+        """Return whether the worker has ended early because of the memory that it had taken.
+
+        A container that runs out of memory kills a process without saying why, and an interpreter
+        that is refused memory may crash in many ways. So we go by the size of the process: it is to
+        blame if it had more than any run is allowed to take.
+        """
+        if self.exceeded_limit:
+            return self.exceeded_limit == "memory"
+        return self._is_within_cpu_limit(limits) and self.peak_memory > MAX_MEMORY_GROWTH
+
+    def _is_within_cpu_limit(self, limits: ProcessLimits) -> bool:
+        # The CPU time is not exact, so the last second before the limit counts as exceeding it.
+        return self.cpu_seconds < limits.cpu - 1
 
     def describe_grader_failure(self, folder: Path, limits: ProcessLimits) -> str:
         """Say why the worker in `folder` ended early, if the machine or the suite is to blame.
@@ -264,10 +291,10 @@ class WorkerExit:
                 f"it did not finish within {limits.wall} s, because the machine was busy with "
                 "other programs"
             )
+        if self.exceeded_limit or self.has_run_out_of_memory(limits):
+            return ""
         was_killed = self.status in _KILLED_STATUSES or last_line.startswith(_UNSHARE_KILLED_PREFIX)
-        # The CPU time is not exact, so the last second before the limit counts as exceeding it.
-        was_within_limits = not self.exceeded_limit and self.cpu_seconds < limits.cpu - 1
-        if was_killed and was_within_limits:
+        if was_killed and self._is_within_cpu_limit(limits):
             seconds = self.cpu_seconds
             return f"the system killed its process after {seconds:.0f} s (too little memory?)"
         return ""
@@ -278,6 +305,8 @@ class WorkerExit:
             return f"it did not finish within {limits.wall} s"
         if self.exceeded_limit == "memory":
             return f"it needs more than {limits.memory} MB of memory"
+        if self.has_run_out_of_memory(limits):
+            return "it needs more memory than is available"
         if self.status == 0:
             return "it ended the process in which it was graded (os._exit?)"
 

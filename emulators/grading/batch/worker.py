@@ -101,7 +101,7 @@ def _grade_and_exit(
     preload_checkers()
     confinement = Confinement(Path(job["folder"]), Path(job["scratch"]))
     limits = ProcessLimits(**job["limits"])
-    _apply_limits(limits, Path(job["out"]))
+    _apply_limits(limits, job["available_memory"], Path(job["out"]))
     disable_unaudited_functions()
     detector = tamper_detection.load_private_copy()
     snapshot = detector.take_snapshot()
@@ -187,9 +187,9 @@ def _create_submission(job: dict[str, Any]) -> Submission:
     return submission.with_class_names(dict(job["names"]))
 
 
-def _apply_limits(limits: ProcessLimits, output_folder: Path) -> None:
+def _apply_limits(limits: ProcessLimits, available_memory: int | None, output_folder: Path) -> None:
     """Apply resource limits to this process, and let the watchdog report to the supervisor."""
-    limits.apply()
+    limits.apply(available_memory)
     watchdog.scale_timeouts(limits.patience)
     watchdog.on_unresponsive = _report_stuck_code
     time_file = suite_time_file.open_in(output_folder)

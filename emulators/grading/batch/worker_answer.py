@@ -35,12 +35,13 @@ class _WorkerMessage(NamedTuple):
     value: Any
 
 
-def read_answer(answer: bytes, secret: str, record: GradingRecord, folder: Path) -> str:
+def read_answer(answer: bytes, secret: str, record: GradingRecord, folder: Path) -> str | None:
     """Enter the output of a worker that ran in `folder` into `record`.
 
-    Return the name of the last case that the worker has begun, or "" if there is none.
+    Return the name of the last case that the worker has begun, or None if there is none. The name
+    is empty for the other work that runs student code, such as finding out which class is which.
     """
-    last_case = ""
+    last_case = None
     for line in answer.splitlines():
         message = _parse_message(line, secret)
         if record.done:

@@ -1,13 +1,15 @@
 """A submission gets the same result on every system, and none that is the sandbox's fault."""
 
+import sys
 from pathlib import PurePosixPath, PureWindowsPath
 
 import pytest
 
-from emulators.grading.batch import isolated_process
+from emulators.grading.batch import isolated_process, sandbox
 from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.batch.supervision import WorkerExit
 from emulators.grading.batch.worker_answer import strip_folder
 from tests.framework.grading.batch.attacking import RIGHT, entry, judged, outcomes, words
 
@@ -60,6 +62,51 @@ def test_too_much_memory_costs_the_same_cases_whoever_keeps_the_limit(monkeypatc
     by_supervisor = grade_in_isolation(job)
     assert (by_supervisor.problem, "more memory than" in words(by_supervisor)) == ("", True)
     assert passed(by_supervisor) == passed(by_system) != []
+
+
+@pytest.mark.parametrize(
+    ("membership", "files", "megabytes"),
+    [
+        ("0::/", {"memory.max": 768 * 2**20}, 640),
+        ("0::/", {"memory.max": "max"}, None),
+        ("0::/pod/job", {"pod/memory.max": 768 * 2**20, "pod/job/memory.max": 2**30}, 640),
+        ("1:cpu:/\n4:memory:/docker/a", {"memory/memory.limit_in_bytes": 768 * 2**20}, 640),
+    ],
+)
+def test_the_memory_limit_of_a_container_is_found(
+    membership, files, megabytes, tmp_path, monkeypatch
+):
+    for name, content in {**files, "membership": membership}.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(f"{content}\n")
+    monkeypatch.setattr(sandbox, "_CGROUP_ROOT", tmp_path)
+    monkeypatch.setattr(sandbox, "_PROCESS_CGROUPS", tmp_path / "membership")
+    assert sandbox.find_memory_for_worker() == megabytes
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has control groups")
+def test_a_submission_is_refused_more_memory_than_its_container_has(monkeypatch):
+    monkeypatch.setattr(isolated_process, "find_memory_for_worker", lambda: 256)
+    greedy = "\nclass RingGossip(Gossip):\n    def run(self): self.much = bytes(2**28)\n"
+    names = (("RingGossip", "RingGossip"), ("Gossip", "Gossip"))
+    record = grade_in_isolation(GradingJob(1, entry(source=RIGHT + greedy), 1, names=names))
+    assert (record.problem, "MemoryError" in words(record)) == ("", True), words(record)
+    assert passed(record)
+
+
+@pytest.mark.parametrize(("megabytes", "is_to_blame"), [(700, True), (100, False)])
+def test_a_process_that_the_system_kills_is_to_blame_only_if_it_was_large(
+    megabytes, is_to_blame, tmp_path
+):
+    ended = WorkerExit(b"begun", -9, 1.0, was_starved=False, peak_memory=megabytes * 2**20)
+    assert ended.has_run_out_of_memory(ProcessLimits()) == is_to_blame
+    assert bool(ended.describe_grader_failure(tmp_path, ProcessLimits())) != is_to_blame
+
+
+def test_a_large_process_that_crashes_has_run_out_of_memory():
+    ended = WorkerExit(b"begun", -11, 1.0, was_starved=False, peak_memory=700 * 2**20)
+    assert ended.has_run_out_of_memory(ProcessLimits())
 
 
 def passed(record):
