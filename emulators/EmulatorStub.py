@@ -55,8 +55,11 @@ class EmulatorStub:
     - In a stepped run, a timeout on a fast clock lasts until the next round.
     """
     fifth_release = False
-    """Whether a recording is being replayed that needs the rules of the first five releases. A swap
-    converted nothing there: a latency, a limit or a clock could then be read in the wrong unit."""
+    """Whether a recording is being replayed that needs the rules of the first five releases:
+
+    - A swap converts nothing, so a latency, a limit or a clock may then be read in the wrong unit.
+    - In a scenario with FIFO channels, a link with ``fifo = false`` keeps the order all the same.
+    """
     scheduler: Scheduler | None = None
     """The scheduler that runs the tasks of the devices."""
 

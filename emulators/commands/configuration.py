@@ -16,19 +16,21 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import read_text
 from emulators.base.source_locations import display_path
+from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import command
 from emulators.commands.example_commands import find_example_runs, suggest_run_options
 from emulators.commands.request import ProgramRequest
 from emulators.course.catalog import current_course, default_exercises_folder
-from emulators.course.declaration import NO_LECTURE
+from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions, RunOptions
-from emulators.runs.config import RunConfig, exercise_file, program_digest
+from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig, exercise_file, program_digest
 from emulators.runs.program import default_device_count, default_network_type
 from emulators.runs.recording_header import config_of, with_recorded_checks
 from emulators.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
-from emulators.scenarios.network import to_network
+from emulators.scenarios.latency import latency_in_seconds
+from emulators.scenarios.network import Network, to_network
 from emulators.scenarios.network_options import network_from_options
 
 if TYPE_CHECKING:
@@ -118,16 +120,11 @@ def _add_network(
 ) -> dict[str, Any]:
     """Return the fields with the network that the request's options describe, if there is one."""
     fields = dict(fields)
-    if recorded is None:
-        network_type = fields["type"]
-        is_stepped_in_rounds = fields.get("synchronous", False)
-    else:
-        network_type = recorded.header.type
-        is_stepped_in_rounds = recorded.header.options.get("synchronous", True)
-    latency_in_rounds = None
-    if network_type == "sync" or (network_type == "stepping" and is_stepped_in_rounds):
-        # A synchronous run counts latency in rounds, which is a setting of its network.
-        latency_in_rounds = fields.pop("latency", None)
+    in_rounds = _starts_in_rounds(fields, recorded)
+    # A synchronous run counts latency in rounds, which is a setting of its network.
+    latency_in_rounds = fields.pop("latency", None) if in_rounds else None
+    if latency_in_rounds and latency_in_rounds != (1, 1) and max(latency_in_rounds) < 2:
+        warn("every message takes one round with this --latency; for seconds, add --type async")
     if request.network is not None and not to_network(request.network):
         warn(f"the scenario {request.network} has no effect: its network is reliable")
     network = network_from_options(
@@ -139,9 +136,38 @@ def _add_network(
         request.crashes,
         request.cuts,
     )
+    if "latency" in fields and _has_rival_latency(fields, network, recorded):
+        latency = latency_in_seconds(*fields.pop("latency"))
+        network = replace(network or Network(), latency=latency)
     if network is not None:
         fields["network"] = network
     return fields
+
+
+def _starts_in_rounds(fields: dict[str, Any], recorded: Recorded | None) -> bool:
+    network_type = fields["type"] if recorded is None else recorded.header.type
+    if network_type != "stepping":
+        return bool(network_type == "sync")
+    options = fields if recorded is None else recorded.header.options
+    return bool(options.get("synchronous", True))
+
+
+def _has_rival_latency(
+    fields: dict[str, Any], network: Network | None, recorded: Recorded | None
+) -> bool:
+    """Return whether ``--latency`` in seconds prevails only if it becomes part of the network.
+
+    A scenario's latency replaces that of a `RunConfig`. So does the lecture's, or the real one, if
+    the user has chosen just the default, which a `RunConfig` cannot tell from no choice.
+    """
+    if network is not None and network.latency is not None:
+        return True
+    if fields["latency"] != DEFAULT_LATENCY:
+        return False
+    if recorded is not None:
+        return "latency" in (recorded.header.options.get("network") or {})
+    lecture = current_course().get(fields["lecture"], Lecture())
+    return lecture.network is not None or fields["type"] in REAL_PROCESS_TYPES
 
 
 # -- new runs
@@ -207,6 +233,9 @@ def _suggest_program_arguments(fields: dict[str, Any]) -> list[str]:
 def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig:
     """Return the configuration of a new run, and warn if its options do not suit the algorithm."""
     config = RunConfig(**fields, checks=checks)
+    if config.max_rounds and config.max_time is not None and not config.starts_in_rounds:
+        # Released command lines have both, and must go on giving the same runs.
+        warn("--max-time replaces --max-rounds in a run without rounds")
     if role := describe_role_only(config):
         warn(f"{config.algorithm} is {role}")
     if rounds_warning := describe_missing_rounds(config):
@@ -262,7 +291,7 @@ def _reject_contradictions(fields: dict[str, Any], config: RunConfig, recorded: 
     if "network" in fields and fields["network"] != config.network:
         raise UsageError(
             f"{recorded.path} was recorded with a different network: leave out --network, "
-            "--topology, --loss, --duplicate, --crash and --latency"
+            "--topology, --loss, --duplicate, --crash, --cut and --latency"
         )
     for name, value in _prefer_recorded_script(fields, config).items():
         recorded_value = getattr(config, name)

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.source_locations import SourceLocation
-from emulators.base.usage_error import UsageError
+from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.progress import Progress
 from emulators.commands.example_commands import format_budget_hint
 from emulators.commands.explore_options import build_search_options
@@ -180,6 +180,9 @@ def _prepare_search(request: ExploreRequest, record_path: Path | None) -> Search
         check_recording_file(record_path)
     if request.replay is None:
         options = build_search_options(request)
+        network = options.config.network
+        if options.in_rounds and network is not None and network.has_delays:
+            warn("a search in rounds leaves out the scenario's delays; --type async tries them")
     else:
         situation, run_checks = load_recorded_situation(request, request.replay, request.step)
         if record_path and record_path.exists() and record_path.samefile(request.replay):

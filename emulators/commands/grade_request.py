@@ -167,6 +167,8 @@ class GradeRequest(_GradingRequest):
     def check(self) -> None:
         """Raise `UsageError` for options that cannot be used, and warn of those without effect."""
         super().check()
+        if self.file and self.exercises:
+            raise UsageError("--file cannot be combined with --exercises")
         if self.locate and not current_course().allows_locate:
             raise UsageError("--locate is turned off in this course")
         if self.locate and self.isolated:

@@ -7,7 +7,7 @@ turns a counterexample into a narrative, an explanation and a recording.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -179,7 +179,9 @@ class _StressJob:
         summary = report.format_summary(outcome)
         result = StressResult(report.verdict_of(outcome), summary, report.severity_of(outcome))
         result.answer = outcome
-        result.scope = _describe_scope(models)
+        if outcome.tally.runs:
+            tried_faults = report.list_tried_faults(outcome)
+            result.scope = _describe_scope(models[0].config, outcome.tally.sizes, tried_faults)
         if outcome.find is not None:
             repeat_command = _format_repeat_command(self._request.without("record"), outcome)
             self._add_counterexample(result, outcome.find, repeat_command)
@@ -367,6 +369,7 @@ def _build_failure_models(request: StressRequest) -> list[FailureModel]:
             f"--victims: there is no device {highest_victim}; the devices are 0 to "
             f"{max_devices - 1}"
         )
+    request.reject_idle_bounds(config)
     if "byzantine" in models[0].faults and not any(model.most_liars for model in models):
         warn("no device may lie with so few victims: use --most-liars to allow it")
     return models
@@ -380,21 +383,21 @@ def _choose_network_type(config: RunConfig) -> str:
 def _format_announcement(models: Sequence[FailureModel], request: StressRequest) -> Iterator[str]:
     """Yield what is going to be tried, and a note if there are no faults or no properties."""
     config = models[0].config
-    yield f"{config.heading}: {_describe_scope(models)}"
+    device_counts = [model.config.devices for model in models]
+    yield f"{config.heading}: {_describe_scope(config, device_counts, models[0].faults)}"
     if not models[0].faults and request.faults is None:
         yield f"{config.algorithm} is not declared to survive any fault; choose some with --faults"
     if not config.checks:
         yield f"{config.algorithm} promises nothing; choose properties with --check"
 
 
-def _describe_scope(models: Sequence[FailureModel]) -> str:
+def _describe_scope(
+    config: RunConfig, device_counts: Iterable[int], faults: Collection[str]
+) -> str:
     """Say how many devices are tried, and against which faults."""
-    first_model = models[0]  # all models have the same network type and the same faults
-    device_counts = report.format_range(model.config.devices for model in models)
-    system = f"{device_counts} devices"
-    if first_model.config.type == "sync":
+    system = f"{report.format_range(device_counts)} devices"
+    if config.type == "sync":
         system += " in rounds"
-    faults = [fault for fault in MODEL_FAULTS if fault in first_model.faults]
     if not faults:
         return f"{system}, without faults"
-    return f"{system}, against {', '.join(faults)}"
+    return f"{system}, against {', '.join(fault for fault in MODEL_FAULTS if fault in faults)}"

@@ -10,23 +10,26 @@ from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import OUTPUT_GROUP, declare_record_option
+from emulators.course.declaration import NO_LECTURE
 from emulators.options import values
-from emulators.options.declaration import PathOption, option
+from emulators.options.declaration import PathOption, option, options_of
 from emulators.options.values import BadValue
+from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import check_recording_file
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
 
 _DEFAULT_BUDGET_SECONDS = 30.0
 _MIN_DEVICES = 2
-_FAULT_MODEL_OPTIONS = (
-    "faults",
-    "victims",
-    "cut_clients",
-    "most_crashes",
-    "most_liars",
-    "longest_delay",
-    "longest_outage",
-)
+_FAULTS_BY_BOUND = {
+    "victims": ("partition", "crash", "restart", "byzantine"),
+    "cut_clients": ("partition",),
+    "most_crashes": ("crash", "restart"),
+    "most_liars": ("byzantine",),
+    "longest_delay": ("delay", "duplicate"),
+    "longest_outage": ("partition", "restart", "loss"),
+}
+"""The options that put a bound on the adversary, each with the faults to which it applies."""
+_FAULT_MODEL_OPTIONS = ("faults", *_FAULTS_BY_BOUND)
 
 
 def _parse_device_counts(value: object) -> range:
@@ -164,7 +167,9 @@ class StressRequest(ProgramRequest):
     )
 
     def __post_init__(self) -> None:
-        if self.sizes is None and self.devices is not None:
+        if self.devices is not None:
+            if self.sizes is not None:
+                raise UsageError("devices cannot be combined with sizes")
             self._set("sizes", self.devices)
         self._set("devices", None)
         super().__post_init__()
@@ -199,6 +204,20 @@ class StressRequest(ProgramRequest):
         """Return the given options that restrict the adversary, as keywords for `models_of`."""
         options = self.given_options()
         return {name: value for name, value in options.items() if name in _FAULT_MODEL_OPTIONS}
+
+    def reject_idle_bounds(self, config: RunConfig) -> None:
+        """Raise `UsageError` for a bound on faults that a search of this program does not have."""
+        faults = config.declared_algorithm.survives if self.faults is None else self.faults
+        given_options = self.given_options()
+        if config.lecture == NO_LECTURE:  # the bound also keeps its threads from being stalled
+            given_options.pop("longest_delay", None)
+        for name, bounded_faults in _FAULTS_BY_BOUND.items():
+            value = given_options.get(name, False)
+            if value is not False and set(bounded_faults).isdisjoint(faults or ()):
+                raise UsageError(
+                    f"{options_of(StressRequest)[name].flag} is about faults that this search does "
+                    f"not have: add {' or '.join(bounded_faults)} to --faults"
+                )
 
     def check(self) -> None:
         """Warn of options that have no effect, and make sure that the recording can be written."""

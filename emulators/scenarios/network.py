@@ -143,6 +143,12 @@ class Network(ConfigTable):
             if not isinstance(partition.groups, str):  # "halves" and "random" name no devices
                 yield "[[partition]]", _flatten([*partition.groups, partition.link])
 
+    @property
+    def has_delays(self) -> bool:
+        """Whether a latency, a pause or a partition that holds messages can make a message late."""
+        has_latency = self.latency or any(link.latency for link in self.links)
+        return bool(has_latency or self.pauses or any(split.hold for split in self.partitions))
+
     def __bool__(self) -> bool:
         """Return whether this differs from a reliable, fully connected network."""
         return replace(self, title="") != _RELIABLE  # the title has no effect on a run
@@ -314,11 +320,9 @@ def fifo_mode(fifo: bool, network: Network | None) -> bool | str:
         return True
     if network is None:
         return False
-    if network.fifo:
-        return True
-    if any(rule.fifo for rule in network.links):
+    if any(rule.fifo is not None and rule.fifo != network.fifo for rule in network.links):
         return "links"
-    return False
+    return network.fifo
 
 
 def is_fifo_channel(network: Network | None, source: int, destination: int) -> bool:

@@ -166,13 +166,14 @@ class Simulation(EmulatorStub):
         """The seed that reproduces the run."""
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
         self.limits = limits or Limits()
-        self.fifo = fifo_mode(fifo, network)
         # These flags bring back the rules of an earlier release, to replay one of its recordings.
         self.first_release = first_release
         self.second_release = second_release
         # Replaying an older release also needs the rules that were dropped after the third.
         self.third_release = third_release or first_release or second_release
         self.fifth_release = fifth_release or self.third_release
+        ignores_link_rules = self.fifth_release and network is not None and network.fifo
+        self.fifo = fifo_mode(fifo or ignores_link_rules, network)
         self.before_close: list[Callable[[], None]] = []
         self._ids = list(range(number_of_devices))
         self.number_of_rounds = 0

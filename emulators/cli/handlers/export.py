@@ -42,6 +42,8 @@ def main(arguments: list[str]) -> int:
     """Run the `export` command. Return 1 if the program diverges from the recording, else 0."""
     options = _build_parser().read(arguments)
     check_path(options.to, *FORMATS, ".png", *SLIDE_FORMATS)
+    if options.checks and options.to.suffix.lower() in TEXT_FORMATS:
+        raise UsageError(f"--check is not for {options.to.suffix}, which shows no verdict")
     try:
         problems = _export_recording(options, options.to)
     except OSError as error:
@@ -117,8 +119,8 @@ def _build_parser() -> CommandParser:
         default=[],
         metavar="NAME",
         help=(
-            "the property to check in an HTML replay, or `none` for no verdict (default: the "
-            "properties that the algorithm promises)"
+            "the property to check in a replay, a diagram or slides, or `none` for no verdict "
+            "(default: the properties that the algorithm promises)"
         ),
     )
     add_program_options(parser)

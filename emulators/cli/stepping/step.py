@@ -33,7 +33,7 @@ def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:
 def _build_config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
     """Return the configuration of the run, with a seed, from the options or from a recording."""
     with open_replay(request) as recording:
-        if recording:  # It has its own network type. "stepping" only says how it is shown.
+        if recording and request.type == "stepping":  # That only says how the run is shown.
             request = request.without("type")
         config = build_run_config(request, recording)
     prepare_data(config)
