@@ -9,6 +9,7 @@ from typing import TextIO
 
 from emulators.base.errors import UsageError
 from emulators.bootstrap.status_line import hide_status_line
+from emulators.runs.signal_handlers import handle_signals
 from emulators.stand_ins import debuggers
 
 _KEY_BY_BLESSED_NAME = {
@@ -44,6 +45,17 @@ def find_terminal_stream() -> TextIO | None:
     return None
 
 
+def _restore_single_keys(number: int, frame: object) -> None:
+    """Handle the signal of `fg`, because the shell leaves the terminal in line mode."""
+    if sys.platform != "win32":
+        import termios
+        import tty
+
+        # In the background, this stops the process again, and fails when it continues.
+        with contextlib.suppress(termios.error):
+            tty.setcbreak(sys.stdin, termios.TCSANOW)
+
+
 class TerminalKeyboard:
     """A context manager in which the terminal passes on each key at once, and does not echo it."""
 
@@ -70,6 +82,7 @@ class TerminalKeyboard:
     def _acquire(self) -> None:
         """Switch the terminal to single keys, except while a debugger shows its prompt."""
         self._exit_stack.enter_context(self._terminal.cbreak())
+        self._exit_stack.enter_context(handle_signals({"SIGCONT": _restore_single_keys}))
         debuggers.around_prompt.append(self._in_line_mode)
         self._exit_stack.callback(debuggers.around_prompt.remove, self._in_line_mode)
 

@@ -1,6 +1,7 @@
 """A process that is suspended for longer than a limit allows carries on afterward."""
 
 import json
+import os
 import signal
 import subprocess
 import sys
@@ -8,6 +9,7 @@ import time
 
 import pytest
 
+from emulators.cli.stepping.keyboard import TerminalKeyboard
 from tests.framework.command_line import ROOT, process, write_exercise
 from tests.framework.workers.watching import state, until
 
@@ -93,3 +95,18 @@ def test_a_pause_of_the_grader_leaves_a_submission_its_time():
 
 def test_a_submission_that_stops_itself_runs_out_of_time():
     assert process("-c", SUPERVISE, "echo; kill -STOP $$").stdout == "'wall'\n"
+
+
+def test_single_keys_work_again_after_the_shell_has_had_the_terminal(monkeypatch):
+    import termios
+
+    pytest.importorskip("blessed")
+    ours, theirs = os.openpty()
+    with open(ours, "rb"), open(theirs, "w", encoding="utf-8") as terminal:
+        monkeypatch.setattr(sys, "stdin", terminal)
+        with TerminalKeyboard(terminal):
+            modes = termios.tcgetattr(terminal)
+            modes[3] |= termios.ICANON
+            termios.tcsetattr(terminal, termios.TCSANOW, modes)
+            signal.raise_signal(signal.SIGCONT)
+            assert not termios.tcgetattr(terminal)[3] & termios.ICANON
