@@ -7,10 +7,9 @@ the system may use.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from types import ModuleType
 from typing import Any, NamedTuple
 
-from emulators.base.errors import UsageError
+from emulators.base.errors import UsageError, describe
 from emulators.explore.device.batch_medium import BatchCallMedium, BatchMedium
 from emulators.explore.device.global_variables import SharedVariableStore, UnsupportedSharing
 from emulators.explore.device.program_model import ProgramModel
@@ -21,7 +20,7 @@ from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search.round_based import RoundBasedSystem
 from emulators.explore.search_options import CAN_FINISH, LIVELOCK, SearchOptions
-from emulators.explore.transition import Abstraction
+from emulators.explore.transition import Abstraction, SearchInconclusive
 from emulators.explore.work_limit import WorkLimit
 from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.decisions import Recording, Seeded
@@ -33,6 +32,7 @@ from emulators.properties.property import Property
 from emulators.runs.program import load
 from emulators.runs.run_network import build_network
 from emulators.scenarios.network import Network, fixed_byzantine_devices
+from emulators.stand_ins.loader import LateImport, Loader
 from emulators.stand_ins.output_capture import suppress_output
 
 
@@ -55,12 +55,18 @@ class SystemBuilder:
         situation = None
         if options.situation is not None:
             situation = SituationReplay(options.situation, options.in_rounds)
-        device_class, modules, network, properties = _load_program(options, situation)
-        shared = SharedVariableStore(modules)
+        late_imports = self.abstraction.late_imports
+        device_class, loader, network, properties = _load_program(options, situation, late_imports)
+        shared = SharedVariableStore(loader.modules())
         monitors = self._build_monitors(options, properties, shared)
         if situation is not None:
             shared = situation.observe(monitors, shared)
             network = situation.network
+            if loader.late_file_imports != late_imports:  # on the way to the situation
+                self.abstraction = self.abstraction._replace(late_imports=loader.late_file_imports)
+                return self.build(options)
+        abstraction = self.abstraction
+        shared.check_modules = lambda: abstraction.require(late_imports=loader.late_file_imports)
 
         fault_model = fault_model_of(network, options.faults, config.devices, config.seed or 0)
         fault_model = fault_model.with_victims(options.victims)
@@ -155,12 +161,14 @@ class _LoadedProgram(NamedTuple):
     """The user's program, freshly loaded for one search."""
 
     device_class: Any
-    modules: list[ModuleType]
+    loader: Loader
     network: Network | None
     properties: list[Property]
 
 
-def _load_program(options: SearchOptions, situation: SituationReplay | None) -> _LoadedProgram:
+def _load_program(
+    options: SearchOptions, situation: SituationReplay | None, late_imports: Iterable[LateImport]
+) -> _LoadedProgram:
     """Load the program and its scenario, and create the properties that will watch it.
 
     A `situation` has loaded them already, for the run that leads to it. Raises `UnsupportedSharing`
@@ -181,11 +189,19 @@ def _load_program(options: SearchOptions, situation: SituationReplay | None) -> 
         device_class = loaded.device_class
         network = loaded.network
     properties = options.create_properties(loader.modules())
+    report_method_calls(loader.modules(), properties)
+    # The properties are set up first, because they know of no late import in an ordinary run.
+    for late_import in late_imports:
+        try:
+            with activate_scheduler(Scheduler(draws)), suppress_output():
+                loader.import_for(*late_import)
+        except Exception as error:
+            problem = f"{late_import.name} cannot be imported before the devices start"
+            raise SearchInconclusive(f"{problem}: {describe(error)}") from None
     if draws.taken:
         raise UnsupportedSharing("the file draws random numbers while it is loaded")
     exempt_byzantine(properties, fixed_byzantine_devices(config.network, config.devices))
-    report_method_calls(loader.modules(), properties)
-    return _LoadedProgram(device_class, list(loader.modules()), network, properties)
+    return _LoadedProgram(device_class, loader, network, properties)
 
 
 def _needs_single_steps(options: SearchOptions) -> bool:

@@ -19,6 +19,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from emulators.scenarios.fault_kinds import FAULT_MOVES
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND
+from emulators.stand_ins.loader import LateImport
 
 FAULT_STEP_KINDS = FAULT_MOVES
 """The kinds of steps that are faults, in the order of the fields of `Faults`."""
@@ -183,8 +184,10 @@ class Abstraction(NamedTuple):
     """Whether the devices named in ``--symmetric`` may be treated as interchangeable."""
     inspects_devices: bool = False
     """Whether a property reads the attributes of devices."""
+    late_imports: tuple[LateImport, ...] = ()
+    """The imports by which devices load files. A search needs their variables from its start."""
 
-    def require(self, **facts: bool) -> None:
+    def require(self, **facts: Any) -> None:
         """Raise `RestartSearch` unless the named fields already have these values."""
         refined = self._replace(**facts)
         if refined != self:

@@ -18,7 +18,7 @@ import enum
 import functools
 import operator
 import re
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from functools import lru_cache
 from random import Random
 from types import (
@@ -114,6 +114,8 @@ class SharedVariableStore:
 
     is_device_running = False
     """Whether a device is in the middle of a step."""
+    check_modules: Callable[[], None] | None = None
+    """A function that raises if devices have imported files of which this store does not know."""
 
     def __init__(self, modules: Iterable[ModuleType]) -> None:
         modules = list(modules)
@@ -180,6 +182,8 @@ class SharedVariableStore:
 
         Raises `UnsupportedSharing` if devices have made a change that cannot be undone.
         """
+        if self.check_modules is not None:
+            self.check_modules()
         self._check_no_new_variables()
         for watched in self._watched_objects:
             if watched.has_changed:

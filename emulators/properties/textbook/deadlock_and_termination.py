@@ -274,10 +274,10 @@ class MessageBudget(Property):
     def begin(self, number_of_devices: int) -> None:
         """Compute the allowed number of messages for this number of devices."""
         super().begin(number_of_devices)
-        if isinstance(self._message_limit, int):
-            self.allowed = self._message_limit
-        else:
+        if callable(self._message_limit):
             self.allowed = self._message_limit(number_of_devices)
+        else:
+            self.allowed = self._message_limit
 
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "12 of at most 18 messages"."""

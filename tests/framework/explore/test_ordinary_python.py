@@ -52,6 +52,20 @@ def test_what_devices_change_is_shared(head, value, tmp_path):
     assert answer.because[0].startswith("devices share exercises.demo.")
 
 
+@pytest.mark.parametrize(
+    ("body", "verdict"),
+    [
+        ("assert board.turn == 0", HOLDS),
+        ("board.votes.append(self.index)", UNKNOWN),
+        ("board.turn += 1; assert board.turn <= 2", HOLDS),
+        ("board.turn += 1; assert board.turn == self.index + 1", VIOLATED),
+    ],
+)
+def test_a_module_that_run_imports_is_searched_like_any_other(body, verdict, tmp_path):
+    (tmp_path / "board.py").write_text("votes = []\nturn = 0")
+    assert ask_about(tmp_path, f"import board\n{body}", strategy="bfs").verdict == verdict
+
+
 WAITING = """
 class Program(Device):
     def run(self):
