@@ -27,7 +27,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.corner_cases import without_corner_case
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.prepared_run import Result, Run, prepared
-from emulators.runs.verdict import unfinished_parts, verdict_of
+from emulators.runs.verdict import is_deadlock, unfinished_parts, verdict_of
 from emulators.scenarios.corners import NO_MIX
 from emulators.simulation.suite_time import program_time
 from emulators.stand_ins.loader import ProgramCode
@@ -71,8 +71,8 @@ class StressCounterexample(NamedTuple):
     """The size of the run before it was shrunk."""
     is_truncated: bool = False
     """Whether the run is only the beginning of one in which something is missing at the end."""
-    excuse: str = ""
-    """What the algorithm is not meant to survive, in the words of the run's own verdict."""
+    notes: tuple[str, ...] = ()
+    """What the run's own verdict adds: a deadlock, and faults that need not be survived."""
 
     @property
     def shrink_summary(self) -> str:
@@ -378,7 +378,7 @@ def _replay(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
 
 
 def confirm(example: StressCounterexample) -> StressCounterexample | None:
-    """Return a counterexample with the excuse that its replay names, or None if that passes.
+    """Return a counterexample with notes from the verdict of its replay, or None if that passes.
 
     A run whose defect is its cost is not repeated once more.
     """
@@ -389,7 +389,11 @@ def confirm(example: StressCounterexample) -> StressCounterexample | None:
         verdict = verdict_of(result)
     if verdict.tone != BAD or unfinished_parts(result):
         return None
-    return example._replace(excuse=verdict.excuse)
+    notes = [verdict.excuse] if verdict.excuse else []
+    defect = example.run.defect
+    if is_deadlock(result) and not defect.is_deadlock and defect.violation.property != "deadlock":
+        notes.insert(0, "the run ends in a deadlock")
+    return example._replace(notes=tuple(notes))
 
 
 def replay_quietly(config: RunConfig) -> Result:

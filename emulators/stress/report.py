@@ -166,9 +166,7 @@ def summarize_counterexample(find: StressCounterexample, beginning: str = "Broke
     # A leading "it" refers to the property, whose name does not come before it in this line.
     if reason.startswith("it "):
         reason = violation.property + reason.removeprefix("it")
-    reason = reason.rstrip(".:; ")
-    if find.excuse:
-        reason += f"; {find.excuse}"
+    reason = "; ".join([reason.rstrip(".:; "), *find.notes])
     if find.shrink_summary:
         size = f"Shrunk from {find.original_size} to {find.run.size}"
     else:

@@ -390,6 +390,8 @@ def replay_names_the_same_violation(shell: Shell, search: Result, replay: Result
     leading = set(replay.violated) - set(listed)
     if verdict.startswith("Failed"):
         assert name in listed, observation
+    elif verdict.startswith("Deadlock"):
+        assert "deadlock" in search.output.last_line.lower(), observation
     else:
         assert name in leading or any(other in search.output.text for other in leading), observation
 
