@@ -137,6 +137,7 @@ class RealTiming(ProcessTiming):
         draw_round_wait = self.faults.between(*ROUND_WAIT_RANGE)
         self.round_duration = lambda: scheduler.actual_duration(draw_round_wait())
         scheduler.wait = self._wait_for_frames
+        self.deadlock_detector.may_stop = lambda: False  # only the replay sees all devices
         self._report_task_end = scheduler.on_task_end
         scheduler.on_task_end = self._on_task_end
 

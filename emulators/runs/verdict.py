@@ -595,6 +595,8 @@ def is_deadlock(result: Result) -> bool:
     # they are after the last move, unless they were cut off because something else went wrong.
     if emulator.stopped_by != "moves" or result.failures or _is_prefix(result.config):
         return False
+    if result.config.real_run is not None:  # real processes that were interrupted
+        return False
     if any(not violation.at_end for violation in result.violations):
         return False
     return emulator.deadlock_detector.has_stuck_requests(further_ticks=QUIET_PERIOD)

@@ -6,6 +6,7 @@ from types import ModuleType
 import msgspec
 import pytest
 
+from emulators.base import deadlock_rules
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec
@@ -92,6 +93,19 @@ def test_what_arrives_at_once_is_received_in_order(faults, texts):
 
     run(listen, *frames, faults=faults)
     assert received == texts
+
+
+def test_a_device_that_waits_to_enter_at_the_limit_does_not_call_that_a_deadlock(monkeypatch):
+    monkeypatch.setattr(deadlock_rules, "QUIET_PERIOD", 0)
+
+    def wait_to_enter(device):
+        simulation = device.medium._emulator
+        simulation.ask(0)
+        simulation.scheduler.stop("time")
+        device.medium.wait_for_message()
+
+    simulation, _ = run(wait_to_enter)
+    assert not simulation.deadlocked
 
 
 DROPPED = {
