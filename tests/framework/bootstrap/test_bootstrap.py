@@ -346,7 +346,7 @@ def test_all_lists_of_packages_say_the_same(monkeypatch, platform, release, mach
     computer |= {"python_version": "3.10", "platform_system": "any"}
 
     def bounds_in(lines):
-        requirements = [Requirement(line) for line in lines if line and not line.startswith("-")]
+        requirements = [Requirement(line) for line in lines if line]
         return {
             f"{requirement.name}{bound}"
             for requirement in requirements
