@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import sys
 from collections.abc import Mapping
 from importlib.util import find_spec
@@ -17,7 +16,6 @@ _QT_PROBE = (
 """A script that starts Qt. It first drops the current folder, whose files could shadow modules."""
 _PROBE_TIMEOUT_SECONDS = 20
 _MAX_PROBLEM_LENGTH = 200
-_REASON = re.compile(r"Error|is needed|Qt requires|Could not (find|load) the Qt platform plugin")
 
 
 def can_open_window(is_wanted: bool, doing: str) -> bool:
@@ -83,9 +81,11 @@ def find_qt_problem() -> str:
 
 def _summarize_qt_errors(error_output: str) -> str:
     """Pick the reason for a failed start out of what Qt has printed, or else return all of it."""
-    for line in error_output.splitlines():
-        if "could not connect to display" in line:
-            return "cannot connect to the display"
-        if _REASON.search(line):
-            return line.strip()[:_MAX_PROBLEM_LENGTH]
+    if "could not connect to display" in error_output:
+        return "cannot connect to the display"
+    # Qt names each plugin that it has tried in vain, but a line with a cause is more useful.
+    for sign in ("Error", "is needed", "Qt requires", "the Qt platform plugin"):
+        for line in error_output.splitlines():
+            if sign in line:
+                return line.strip()[:_MAX_PROBLEM_LENGTH]
     return " ".join(error_output.split())[-_MAX_PROBLEM_LENGTH:]

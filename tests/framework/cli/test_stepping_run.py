@@ -145,7 +145,7 @@ def test_with_a_display_it_opens_the_window_and_says_what_that_does_itself(call,
     ((config, recorded),) = window
     assert (status, config.algorithm, config.seed, recorded) == (0, "PingPong", 1, None)
     assert "--record is ignored in the window, where Save" in problems
-    assert "--remote is ignored in the window, where F9" in problems
+    assert "--remote is ignored in the window, where the View menu" in problems
 
 
 def test_json_and_no_gui_open_none(call, window):
@@ -194,6 +194,14 @@ def test_the_reason_is_an_import_that_fails_or_a_display_that_hangs(monkeypatch)
         (
             'A warning\nCould not find the Qt platform plugin "cocoa"\nThis application failed',
             'Could not find the Qt platform plugin "cocoa"',
+        ),
+        (
+            'Could not load the Qt platform plugin "wayland"\nlibxcb-cursor0 is needed',
+            "libxcb-cursor0 is needed",
+        ),
+        (
+            'Could not load the Qt platform plugin "wayland"\ncould not connect to display :9',
+            "cannot connect to the display",
         ),
         ("Incompatible processor:\n    sse4.2", "Incompatible processor: sse4.2"),
         ("", "Qt ended with status 1, and gave no reason"),
