@@ -55,7 +55,9 @@ def ensure_books(folder: str | os.PathLike[str] = BOOKS, archive: Path = ARCHIVE
 
 def has_books(folder: Path) -> bool:
     """True where the folder exists and has at least one text file."""
-    return folder.is_dir() and any(path.suffix.lower() == ".txt" for path in folder.iterdir())
+    return folder.is_dir() and any(
+        path.suffix.lower() == ".txt" and not path.name.startswith(".") for path in folder.iterdir()
+    )
 
 
 def unpack(archive: Path, folder: Path) -> None:
@@ -95,6 +97,8 @@ def _check(entries: list[zipfile.ZipInfo]) -> None:
 
 def _take_place(temporary: Path, folder: Path) -> None:
     with contextlib.suppress(OSError):
+        if os.listdir(folder) == [".DS_Store"]:  # all that is left when Finder empties a folder
+            (folder / ".DS_Store").unlink()
         folder.rmdir()  # succeeds only for an empty folder
     try:
         temporary.rename(folder)

@@ -83,6 +83,18 @@ def test_an_empty_folder_gets_the_books(books, tmp_path):
     assert set(os.listdir(ensure_books(tmp_path / "books"))) == set(books)
 
 
+def test_a_folder_that_finder_has_emptied_gets_the_books(books, tmp_path):
+    (tmp_path / "books").mkdir()
+    (tmp_path / "books" / ".DS_Store").touch()
+    assert set(os.listdir(ensure_books(tmp_path / "books"))) == set(books)
+
+
+def test_the_metadata_of_a_book_is_no_book(tmp_path):
+    (tmp_path / "._mine.txt").touch()
+    with pytest.raises(BooksError, match=r"without any \.txt file"):
+        ensure_books(tmp_path)
+
+
 def test_a_folder_with_other_files_is_not_touched(tmp_path):
     (tmp_path / "picture.png").write_bytes(b"")
     with pytest.raises(BooksError, match=r"there already, without any \.txt file"):
