@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from emulators.base.errors import UsageError
+from emulators.bootstrap.file_locations import command
 
 
 class Table:
@@ -26,6 +27,6 @@ class Window:
 
     def __init__(self, *_: Any) -> None:
         raise UsageError(
-            "This window is opened by the runner; try: python3 exercise_runner.py --type stepping "
+            f"This window is opened by the runner; try: {command('--type', 'stepping')} "
             "with --lecture, --algorithm and --devices"
         )

@@ -32,6 +32,7 @@ describe("a command", () => {
       describeOffer("--lecture 1 --algorithm Gossip --devices=3 --loss 0.1"),
       "Run Gossip with 3 devices and lost messages",
     );
+    assert.equal(describeOffer("--lecture 4 --show-all"), "Run with all messages listed");
     assert.equal(describeOffer('sweep --algorithm "Ring,Star"'), "Sweep Ring and Star");
     assert.equal(describeOffer("explore --lecture 1  # takes a while"), "Explore");
     assert.equal(describeOffer("game --seeds 1  # Play all levels"), "Play all levels");

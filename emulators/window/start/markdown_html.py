@@ -172,6 +172,8 @@ def _render_code_block(
         lines = [line for line in lines if not _is_grade_command(line)]
     if not lines:
         return ""
+    if tokens[index].info.startswith("console"):
+        lines = [line.removeprefix("$ ") for line in lines]  # or the prompt would be copied too
     code = "\n".join(_format_command_link(line) + escape(line) for line in lines)
     cell = f"<td class='code'><pre>{code}</pre></td>"
     return f"<table width='100%' cellpadding='6' class='block'><tr>{cell}</tr></table>"

@@ -49,6 +49,7 @@ const OPTION_PHRASES: Record<string, (value: string) => string> = {
   "--crash": () => "a crash",
   "--cut": () => "a cut link",
   "--byzantine": () => "a Byzantine device",
+  "--show-all": () => "all messages listed",
 };
 
 /** Return what follows `exercise_runner.py` in a line, or null if the line is no such command. */

@@ -431,6 +431,10 @@ def test_a_command_in_a_task_is_a_link_that_does_it(desk, no_process):
     )
 
 
+def test_a_command_is_shown_without_its_prompt():
+    assert "<pre>pytest</pre>" in render_markdown("```console\n$ pytest\n```")
+
+
 @pytest.mark.parametrize("rest", ["new folder", "--lecture 1 | head", "--lecture '1", "--no-gui"])
 def test_other_commands_stay_text(rest):
     assert parse_command(f"python3 exercise_runner.py {rest}") == []
