@@ -471,7 +471,7 @@ def pytest_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None
         outcome = outcomes.pop(name, None)
         skip = test.find("skipped")
         if skip is not None:  # This includes a case that fails because an earlier one does.
-            agrees = outcome is None or skip.get("message").startswith(f"{outcome.label}:")
+            agrees = outcome is None or skip.get("message").startswith(outcome.label)
         elif test.find("failure") is not None:
             agrees = outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN)
         else:
