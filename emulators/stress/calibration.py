@@ -82,8 +82,8 @@ class Calibration:
     """The names of the classes whose devices have had an operation answered."""
     servers: int = 0
     """How many devices have had none."""
-    needs_pace: bool = False
-    """Whether some property assumes that the devices are about equally fast."""
+    paced_checks: frozenset[str] = frozenset()
+    """The checks whose properties assume that the devices are about equally fast."""
 
     @property
     def longest_timeout(self) -> float:
@@ -145,7 +145,11 @@ def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
         answer_kinds=frozenset(probe.answer_kinds),
         client_classes=frozenset(type(run.device_at(client)).__name__ for client in probe.clients),
         servers=len(run.ids) - len(probe.clients),
-        needs_pace=any(guard.checker.needs_pace for guard in checked_trial.emulator.properties),
+        paced_checks=frozenset(
+            name
+            for name in model.config.checks
+            if any(factory.kind.needs_pace for factory, _ in model.config.chosen_properties([name]))
+        ),
     )
 
 

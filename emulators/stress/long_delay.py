@@ -7,12 +7,13 @@ it gives up waiting. So some runs have no other fault than delays, and enough ti
 
 from __future__ import annotations
 
+from dataclasses import replace
 from math import ceil
 from random import Random
 
 from emulators.base.time_units import ROUND, seconds
 from emulators.events.model import RawEvent
-from emulators.runs.config import RunConfig
+from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.stress.calibration import Calibration, time_limit_of
 from emulators.stress.run_features import feature_rng
@@ -58,8 +59,8 @@ class LongDelayAdversary(TimedAdversary):
     def _draw_time_scale(self, seed: int) -> None:
         super()._draw_time_scale(seed)
         longest = self._model.longest_delay
-        if longest is None and self._calibration.needs_pace:
-            # In a longer run than usual, the devices' counts of rounds would drift too far apart.
+        if longest is None and self._calibration.paced_checks:
+            # Keep these properties. Runs in which each device has its own clock have longer delays.
             longest = time_limit_of(self._model.config)
             self._fault_seconds = longest
         else:
@@ -71,6 +72,10 @@ class LongDelayAdversary(TimedAdversary):
     def _build_config(self, seed: int) -> RunConfig:
         rounds = ceil(self._back_off_seconds / seconds(ROUND))
         config = super()._build_config(seed)
+        if self._back_off_seconds:
+            # In so long a run the devices drift apart, which some properties do not allow for.
+            checks = [name for name in config.checks if name not in self._calibration.paced_checks]
+            config = replace(config, checks=tuple(checks) or (NO_CHECKS,))
         return extend_limits(config, rounds, self._back_off_seconds, messages=0)
 
     def _delay_message(self, event: RawEvent, severity: float) -> None:

@@ -282,6 +282,14 @@ def test_long_delays_show_a_timeout_after_which_nothing_is_sent(
     assert bool(failing(run, ["delay"], 30, types=[kind], longest_delay=bound)) == gives_up
 
 
+def test_a_run_that_long_delays_prolong_is_not_checked_for_fairness(only):
+    only("long delays")
+    run = RunConfig(16, "Sanders", "async", checks=("mutual_exclusion", "fairness=3"))
+    models = models_of(run, faults=["delay"], devices=[3], types=["async"], longest_delay=0.5)
+    tally = stress(models, runs=2).tally  # the first run has no faults
+    assert tally.judged == {"mutual_exclusion": 2, "fairness": 1}
+
+
 def coverage(faults, count, **bounds):
     models = models_of(config("Quitter", ANSWERED), faults=faults, **bounds)
     return "\n".join(describe_coverage(stress(models, runs=count)))
