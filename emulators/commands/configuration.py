@@ -120,11 +120,18 @@ def _add_network(
 ) -> dict[str, Any]:
     """Return the fields with the network that the request's options describe, if there is one."""
     fields = dict(fields)
+    if recorded is not None:
+        # An earlier release may have recorded the same --latency apart from the network.
+        recorded_latency = tuple(recorded.header.options.get("latency", DEFAULT_LATENCY))
+        if recorded_latency != DEFAULT_LATENCY and recorded_latency == fields.get("latency"):
+            del fields["latency"]
     in_rounds = _starts_in_rounds(fields, recorded)
     # A synchronous run counts latency in rounds, which is a setting of its network.
     latency_in_rounds = fields.pop("latency", None) if in_rounds else None
-    if latency_in_rounds and latency_in_rounds != (1, 1) and max(latency_in_rounds) < 2:
-        warn("every message takes one round with this --latency; for seconds, add --type async")
+    if latency_in_rounds and latency_in_rounds != (1, 1):
+        low, high = latency_in_rounds
+        if low <= 1 and high < 2:
+            warn("every message takes one round with this --latency; --type async counts seconds")
     if request.network is not None and not to_network(request.network):
         warn(f"the scenario {request.network} has no effect: its network is reliable")
     network = network_from_options(

@@ -15,7 +15,7 @@ from emulators.explore.search_options import STRATEGIES
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 
-SEARCH_ONLY_OPTIONS = ("budget", "strategy", "depth", "states", "jobs")
+SEARCH_ONLY_OPTIONS = ("budget", "strategy", "depth", "states", "jobs", "prunes", "stages")
 """The options that have no effect when ``--schedule`` selects a single schedule."""
 
 

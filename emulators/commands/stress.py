@@ -369,7 +369,7 @@ def _build_failure_models(request: StressRequest) -> list[FailureModel]:
             f"--victims: there is no device {highest_victim}; the devices are 0 to "
             f"{max_devices - 1}"
         )
-    request.reject_idle_bounds(config)
+    request.warn_of_idle_bounds(config)
     if "byzantine" in models[0].faults and not any(model.most_liars for model in models):
         warn("no device may lie with so few victims: use --most-liars to allow it")
     return models

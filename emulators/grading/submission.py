@@ -169,7 +169,8 @@ class Submission(StudentProgram):
           with more than 40 messages has failed. One of them is shown if it fails the same check.
           They never change the points, but every correct program has to pass them.
         - `options`: other fields of `RunConfig`. The most useful are `settings`, which overrides
-          constants of the exercise file, and `fifo`, `latency` and `load`.
+          constants of the exercise file, and `fifo`, `latency` and `load`. `latency` is in seconds,
+          and only for the `"async"` runs. For a latency in rounds, pass a `network`.
         """
         sizes = sorted(devices)
         arguments = {

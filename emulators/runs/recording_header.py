@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.phrases import replace_unprintable
+from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Lecture
@@ -118,10 +119,13 @@ def _changed_options(config: RunConfig) -> dict[str, object]:
 
 
 def _network_options(config: RunConfig) -> dict[str, object]:
-    """Return the header's entry for the network of a run, or {} for the default network."""
+    """Return the header's entries for the network of a run, or {} for the default network."""
+    entries: dict[str, object] = {}
+    if config.latency != DEFAULT_LATENCY:  # even in sync, it switches off the lecture's latency
+        entries["latency"] = config.latency
     network = config.network
     if network is None:
-        return {}
+        return entries
     # Keys with default values are normally left out. But if the lecture has a network of its own,
     # a key that the user has set to its default may override the lecture's value, so it is kept.
     lecture = current_course().get(config.lecture, Lecture())
@@ -129,8 +133,8 @@ def _network_options(config: RunConfig) -> dict[str, object]:
     table = network.as_overrides(overriding_keys)
     has_settings = any(key != "title" for key in table)
     if network or has_settings:  # a network is false if it is the reliable default
-        return {"network": table}
-    return {}
+        entries["network"] = table
+    return entries
 
 
 def _origin_options(config: RunConfig) -> dict[str, str]:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import product
 from typing import Any, NamedTuple
 
+from emulators.base.usage_error import warn
 from emulators.grading.series.run_limits import Budget, build_limit_options
 from emulators.grading.student_program import StudentProgram
 from emulators.runs.config import RunConfig
@@ -72,6 +73,9 @@ class RunMatrix:
             configs.append(config)
         if not configs:
             raise ValueError("there is no run: devices, seeds or types is empty")
+        if "latency" in self.options and all(config.type == "sync" for config in configs):
+            # Refusing or applying it would change the results of released suites.
+            warn('a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}')
 
         config_of_each_shape = {(config.type, config.devices): config for config in configs}
         for config in config_of_each_shape.values():

@@ -148,6 +148,16 @@ def test_with_a_display_it_opens_the_window_and_says_what_that_does_itself(call,
     assert "--remote is ignored in the window, where the View menu" in problems
 
 
+def test_the_window_refuses_a_type_that_contradicts_the_recording(call, window, tmp_path):
+    path = tmp_path / "run.jsonl"
+    call(f"{BASE} --record {path.as_posix()}")
+    status, _, problems = call(f"--replay {path.as_posix()} --gui --type async")
+    assert (status, window) == (2, [])
+    assert "recorded with type sync, not async" in problems
+    for network_type in ("sync", "stepping"):
+        assert call(f"--replay {path.as_posix()} --gui --type {network_type}").status == 0
+
+
 def test_json_and_no_gui_open_none(call, window):
     for options in (f"{BASE} --type stepping --json", STEPS, BASE):
         call(options)

@@ -8,10 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from emulators.api.scripts import grade, stress
+from emulators.api.scripts import grade, in_steps, stress
 from emulators.base.usage_error import UsageError
+from emulators.grading import Submission
 from emulators.options.declaration import options_of
 from emulators.options.run_options import PROGRAM_GROUP, RunOptions
+from emulators.runs.run import RunConfig, prepared
 from emulators.scenarios.network import Network
 from tests.framework.command_line import PING, command, in_one_process, refusal
 from tests.running import SOLUTIONS
@@ -141,7 +143,28 @@ def test_the_default_latency_replaces_that_of_a_lecture(tmp_path):
 
 
 def test_a_latency_that_sync_rounds_away_gets_a_warning():
-    assert "add --type async" in command(*PING, "--latency", "0:0.5").err
+    assert "takes one round" in command(*PING, "--latency", "0:0.5").err
+    assert not command(*PING, "--latency", "1.5").err  # that is two rounds
+
+
+def test_a_latency_in_seconds_gets_a_warning_if_a_script_steps_in_rounds(capsys):
+    _, stepper = in_steps(RunConfig(0, "PingPong", "sync", seed=1, latency=(3, 3)))
+    stepper.close()
+    assert "applies only after a swap" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("types", "warns"), [(["sync"], True), (["sync", "async"], False)])
+def test_a_latency_gets_a_warning_if_a_case_has_no_run_in_async(capsys, types, warns):
+    Submission(1, SOLUTIONS).runs("RingGossip", types=types, seeds=1, latency=(2, 3))
+    assert ("latency= is only for async" in capsys.readouterr().err) == warns
+
+
+def test_a_run_in_rounds_replays_although_its_latency_has_replaced_that_of_the_lecture(tmp_path):
+    path = tmp_path / "run.jsonl"
+    config = RunConfig(16, "Sanders", "sync", seed=1, latency=(0, 0.3), max_rounds=10)
+    with prepared(config, quiet=True, record=path) as run:
+        run.run_and_record()
+    assert command("--replay", path).status == 0
 
 
 def test_two_limits_on_the_time_get_a_warning():
@@ -166,9 +189,26 @@ def test_a_search_in_rounds_says_that_it_leaves_out_delays(tmp_path):
         "--longest-outage 1",
     ],
 )
-def test_a_bound_on_a_fault_that_stress_does_not_try_is_refused(bound):
-    problem = refusal("stress", *PING, "--faults", "none", "--runs", 1, *bound.split())
-    assert f"{bound.split()[0]} is about faults that this search does not have" in problem
+def test_a_bound_on_a_fault_that_stress_does_not_try_gets_a_warning(bound):
+    status, _, err = command("stress", *PING, "--faults", "none", "--runs", 1, *bound.split())
+    assert status == 0
+    assert f"{bound.split()[0]} is about faults that this search does not have" in err
+
+
+@pytest.mark.parametrize("option", ["--jobs 2", "--prune False", "--stage True"])
+def test_what_only_steers_a_search_gets_a_warning_with_a_schedule(option):
+    single_run = ("explore", *PING, "--type", "async", "--schedule", "0")
+    warning = f"{option.split()[0]} is ignored with --schedule"
+    assert warning in command(*single_run, *option.split()).err
+
+
+def test_a_replay_accepts_the_latency_that_an_earlier_release_has_recorded(tmp_path):
+    path = tmp_path / "run.jsonl"
+    config = RunConfig(0, "PingPong", "stepping", seed=1, latency=(3.0, 3.0))
+    with prepared(config, quiet=True, record=path) as run:
+        run.run_and_record()
+    assert command("--replay", path, "--latency", "3:3").status == 0
+    assert "--latency" in refusal("--replay", path, "--latency", "4:4")
 
 
 def test_the_scope_of_stress_is_what_it_has_tried():
