@@ -1,8 +1,4 @@
-"""Hands out the cases of one submission to worker processes, and collects the verdicts.
-
-Workers make grading faster. They also give it fixed hashes (see bootstrap/hashing.py) where this
-process cannot restart itself: in a script, or in the test runner of an editor.
-"""
+"""Hands out the cases of one submission to worker processes, and collects the verdicts."""
 
 from __future__ import annotations
 
@@ -10,7 +6,6 @@ import sys
 from collections.abc import Collection, Generator, Iterable, Iterator, Sequence
 from concurrent.futures import Future
 
-from emulators.bootstrap.hashing import has_unwanted_random_hashes
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
 from emulators.grading.grader import Grader
@@ -24,7 +19,7 @@ from emulators.grading.parallel.case_worker import (
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.processes.child_process import available_cores
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
-from emulators.workers.local import ElasticPool, LocalPool
+from emulators.workers.local import ElasticPool
 from emulators.workers.pool import Pool, WorkerLost
 
 SOLO_SECONDS = 1.0
@@ -34,15 +29,14 @@ SOLO_SECONDS = 1.0
 class ParallelGrader:
     """Grades the `asked` cases in up to `jobs` processes, by default one for each core.
 
-    The verdicts are also entered into the grader `judging`. If `jobs` is 1, this process does the
-    work itself. It also does all that is left once a worker has handed a case back.
+    The verdicts are also entered into the grader `judging`. With a single job, this process does
+    the work itself. It also does all that is left once a worker has handed a case back.
     """
 
     def __init__(self, judging: Grader, asked: Sequence[Case], jobs: int | None = None) -> None:
         self._grader = judging
         self._requested_cases = asked
         self._job_count = _choose_job_count(judging.submission.lecture, jobs)
-        self._needs_fixed_hashes = jobs != 1 and needs_workers_for_hashes()
         self._cases_in_workers: dict[Future[bytes], Case] = {}
         self._local_case: Case | None = None
 
@@ -55,12 +49,7 @@ class ParallelGrader:
     def grade_all(self) -> Generator[Verdict]:
         """Yield the verdict on each requested case as soon as it is known."""
         initializer = CaseWorkerInitializer(self._grader)
-        pool: Pool
-        if self._needs_fixed_hashes:
-            pool = FixedHashPool(self._job_count, initializer)
-        else:
-            pool = ElasticPool(self._job_count, SOLO_SECONDS, initializer)
-        with pool:
+        with ElasticPool(self._job_count, SOLO_SECONDS, initializer) as pool:
             yield from self.grade_in(pool)
 
     def grade_in(self, pool: Pool) -> Iterator[Verdict]:
@@ -123,31 +112,6 @@ class ParallelGrader:
                 pool.fall_back(error)
                 continue
             yield self._grader.known_verdicts.setdefault(case.name, verdict)
-
-
-class FixedHashPool(LocalPool):
-    """A pool that takes every case from the start. It never forks, which would copy the hashes."""
-
-    _uses_workers = True
-
-    def capacity(self) -> int:
-        """Return how many cases may run now. With 0, the caller must do the work itself."""
-        return self._size if self._uses_workers else 0
-
-    def fall_back(self, error: BaseException) -> None:
-        """Leave the remaining cases to the caller, whatever the error is."""
-        self._uses_workers = False
-
-
-def needs_workers_for_hashes() -> bool:
-    """Return whether cases should go to workers, to have the same hashes as on the command line."""
-    if "ipykernel" in sys.modules:  # A notebook replays a failed run itself, with its own hashes.
-        return False
-    # A debugger would not stop in a worker. pytest always imports `pdb`, so that is no sign of one.
-    is_traced = sys.gettrace() is not None
-    if sys.version_info >= (3, 12):
-        is_traced |= sys.monitoring.get_tool(sys.monitoring.DEBUGGER_ID) is not None
-    return has_unwanted_random_hashes() and not is_traced
 
 
 def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:

@@ -168,17 +168,44 @@ def test_hashes_are_fixed_and_a_warning_is_no_failure_as_for_grade(
 
 @slow
 @pytest.mark.parametrize(
-    "script",
-    [
-        "import pytest; assert not pytest.main(['-k', 'ring_is_respected', '--grading-seeds=2'])",
-        "import emulators.api.scripts as s; assert s.grade(1, algorithm='Gossip', seeds=1).passed",
-    ],
-    ids=["editor", "script"],
+    ("start", "has_random_hashes"),
+    [("pass", 0), ("sys.settrace(lambda *_: None)", 1), ("sys.modules['ipykernel'] = sys", 1)],
+    ids=["editor", "debugger", "notebook"],
 )
-def test_a_process_that_cannot_restart_grades_with_fixed_hashes_too(handout, script):
-    solve(handout, 1, "\nimport sys\nassert not sys.flags.hash_randomization\n")
+def test_pytest_main_grades_with_fixed_hashes_unless_its_own_process_is_needed(
+    handout, start, has_random_hashes
+):
+    solve(handout, 1, f"\nimport sys\nassert sys.flags.hash_randomization == {has_random_hashes}\n")
+    run_with_random_hashes(
+        handout,
+        f"import sys, pytest; {start}\n"
+        f"assert not pytest.main(['--lecture=1', '-k', 'ring_is_respected', '{SEEDS}'])",
+    )
+
+
+@slow
+def test_a_script_can_replay_what_its_own_grading_has_recorded(handout):
+    (handout / "exercises" / "exercise1.py").write_text(
+        "from emulators.Device import Device\n"
+        "from emulators.MessageStub import MessageStub\n"
+        "class Gossip(Device):\n"
+        "    def run(self): self.medium.send(Letters(self.index, 0)); raise ValueError\n"
+        "class Letters(MessageStub):\n"
+        "    def __init__(self, *ends): super().__init__(*ends); self.text = ''.join(ALPHABET)\n"
+        "ALPHABET = set('abcdefghijklm')\n"
+    )
+    run_with_random_hashes(
+        handout,
+        "import glob; from emulators.api.scripts import grade, run\n"
+        "grade(1, algorithm='Gossip', seeds=1)\n"
+        "result = str(run(1, replay=glob.glob('grading/*.jsonl')[0]))\n"
+        "assert 'ValueError' in result and 'something else' not in result, result",
+    )
+
+
+def run_with_random_hashes(folder, script):
     environment = {**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTHONHASHSEED": "1"}
-    subprocess.run([sys.executable, "-c", script], cwd=handout, env=environment, check=True)
+    subprocess.run([sys.executable, "-c", script], cwd=folder, env=environment, check=True)
 
 
 @slow
