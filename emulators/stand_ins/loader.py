@@ -502,6 +502,8 @@ class Loader:
             # A file extracted from a script lists the folders that the script imported from.
             main_module = next(iter(self._loaded.values()))
             other_folders = vars(main_module).get(file_locations.IMPORT_PATHS_GLOBAL, ())
+            import_path = tuple(entry for entry in sys.path if type(entry) is str)  # as in Python
+            other_folders = [*other_folders, *_subfolders_in_path(self.folder, import_path)]
         return [_stem_in(folder, relative_name) for folder in (self.folder, *other_folders)]
 
     def _find_student_file(self, name: str, importer: str) -> Path | None:
@@ -580,6 +582,23 @@ def _file_of_module(stem: str) -> Path | None:
 def _exercise_folders(folders: tuple[str, ...]) -> list[Path]:
     """Return the folders in which an exercise file of a course finds other exercise files."""
     return [Path(folder).resolve() / _EXERCISES_PACKAGE for folder in folders]
+
+
+@lru_cache(maxsize=16)
+def _subfolders_in_path(folder: Path, import_path: tuple[str, ...]) -> list[Path]:
+    """Return the entries of ``sys.path`` below a program's folder, unless pip has filled them.
+
+    If Python imported a helper from there, it would get no stand-ins, and outlive the run.
+    """
+    subfolders = []
+    for entry in import_path:
+        # Python itself may lie below the folder, and is known by its path with unresolved links.
+        if not entry or is_library_file(entry + os.sep):
+            continue
+        subfolder = Path(entry).resolve()
+        if folder in subfolder.parents and not any(subfolder.glob("*.dist-info")):
+            subfolders.append(subfolder)
+    return subfolders
 
 
 def _is_installed(name: str) -> bool:

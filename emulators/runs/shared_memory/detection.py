@@ -36,9 +36,11 @@ _MAX_INSPECTED_MESSAGES = 100
 def watch_shared_variables(lecture: int) -> Iterator[set[str]]:
     """Context manager: collect the names of the variables that runs in the block change.
 
-    The variables that the lecture's template shares are left out.
+    The variables that the lecture's template shares are left out. So are those that a file changes
+    while a function imports it: that happens once in a run, and would not reach each device's copy.
     """
     changed: set[str] = set()
+    changed_by_imports: set[str] = set()
     sample = _RunSample()
     templates: dict[str, list[TemplateVariables]] = {}
 
@@ -52,7 +54,7 @@ def watch_shared_variables(lecture: int) -> Iterator[set[str]]:
         """Start watching a loaded run, if it is part of the sample."""
         if not sample.should_watch(config):
             return None
-        watcher = _Watcher(ProgramVariables(loader), is_provided, changed)
+        watcher = _Watcher(ProgramVariables(loader), is_provided, changed, changed_by_imports)
         loader.observe_imports(watcher)
         return watcher.attach_to
 
@@ -60,6 +62,7 @@ def watch_shared_variables(lecture: int) -> Iterator[set[str]]:
     try:
         yield changed
     finally:
+        changed -= changed_by_imports
         on_load.reset(token)
 
 
@@ -114,10 +117,12 @@ class _Watcher(Observer):
         variables: ProgramVariables,
         is_provided: Callable[[ProgramVariable], bool],
         changed: set[str],
+        changed_by_imports: set[str],
     ) -> None:
         self._variables = variables
         self._is_provided = is_provided
         self._changed = changed
+        self._changed_by_imports = changed_by_imports
         self._step_count = 0
         self._next_check_step = 0
         self._message_count = 0
@@ -143,13 +148,16 @@ class _Watcher(Observer):
 
     @contextmanager
     def around_import(self, late_import: LateImport) -> Iterator[None]:
-        """Watch the variables of a module that a device imports.
-
-        What the import itself changes does not count, since it would happen in every process.
-        """
+        """Watch the variables of a module that a device imports, and note what the import does."""
         self._record_changes(self._watched)
+        snapshots = [_WatchedVariable(variable) for variable in self._variables.existing]
+        module_count = len(self._variables.module_names)
         yield
         self._variables.add_late_import(late_import)
+        if len(self._variables.module_names) > module_count:  # a file of the program was executed
+            self._changed_by_imports.update(
+                snapshot.variable.name for snapshot in snapshots if snapshot.has_changed()
+            )
         self._take_snapshots()
         self._next_check_step = 0
         self._check_steps_if_needed()

@@ -1,5 +1,6 @@
 """Work is graded as if each device were its own process."""
 
+import sys
 from dataclasses import replace
 
 import pytest
@@ -279,6 +280,9 @@ LATE_HARMLESS = {
     "a plugin that registers itself": program(
         before="import shelf; import plugin; assert shelf.items == ['plugin']"
     ),
+    "a registry that a plugin and the devices both add to": program(
+        before="import shelf; shelf.add(self.index); import plugin; assert 'plugin' in shelf.items"
+    ),
     "a second name": program(
         top="STATE = {}",
         after="STATE[self.index] = max(heard); import alias; "
@@ -318,6 +322,22 @@ def test_a_helper_is_watched_wherever_it_is_imported(variable, source, with_help
 def test_harmless_use_of_a_helper_that_a_function_imports_costs_nothing(sharing, with_helpers):
     verdict = verdict_on(LATE_HARMLESS[sharing], with_helpers)
     assert verdict.outcome is Outcome.PASSED, verdict.happened
+
+
+@pytest.mark.parametrize("is_installed", [False, True])
+def test_a_helper_on_sys_path_is_watched_unless_pip_has_put_it_there(
+    is_installed, tmp_path, monkeypatch
+):
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    (tmp_path / "lib").mkdir()
+    (tmp_path / "lib" / "far_shelf.py").write_text("items = []")
+    if is_installed:
+        (tmp_path / "lib" / "far_shelf-1.0.dist-info").mkdir()
+    top = f"import sys; sys.path.insert(0, {str(tmp_path / 'lib')!r}); import far_shelf"
+    source = through("far_shelf.items", top=top, init="far_shelf.items.clear()")
+    verdict = verdict_on(source, tmp_path, evidence=False)
+    assert (sys.modules.pop("far_shelf", None) is not None) == is_installed
+    assert ("devices share far_shelf.items;" in verdict.happened) != is_installed
 
 
 @pytest.mark.parametrize("where", ["top", "before"])
