@@ -74,7 +74,9 @@ def _mask_hidden_cases(report: Report) -> Iterator[Verdict]:
             masked_case = replace(
                 verdict.case, name=f"hidden_{hidden_count}", sentence=f"Hidden case {hidden_count}"
             )
-            yield Verdict(masked_case, verdict.outcome, seconds=verdict.seconds)
+            yield Verdict(
+                masked_case, verdict.outcome, seconds=verdict.seconds, only_rule=verdict.only_rule
+            )
         else:
             yield verdict
 

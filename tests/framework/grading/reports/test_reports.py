@@ -139,6 +139,17 @@ def test_classroom_has_the_reason_and_the_total_in_the_field_that_its_reporter_p
     assert "Your result: 0 of 2 points" in last["test_code"]
 
 
+@pytest.mark.parametrize("form", ["classroom", "classroom50"])
+def test_a_hidden_case_keeps_its_points_for_breaking_only_a_rule(failed, form):
+    def scores(hidden):
+        verdict = failed.verdicts[0]
+        verdict = replace(verdict, case=replace(verdict.case, hidden=hidden), only_rule=True)
+        tests = values(replace(failed, verdicts=(verdict,)), form)["tests"]
+        return [test["score"] for test in tests]
+
+    assert scores(hidden=True) == scores(hidden=False) != [0]
+
+
 def test_classroom50_has_all_fields_and_no_other(passed, monkeypatch):
     names = ("CLASSROOM", "ASSIGNMENT", "OWNER", "SUBMISSION_TAG", "COMMIT_URL", "RELEASE_URL")
     for name in names:
