@@ -195,6 +195,8 @@ Deadlock(): ask 0*; send 0 1 1; receive 0 1 1; ask 1* |
     and nothing has happened for 997 rounds
 MessageBudget(2): send 0 1 1; send 0 1 2; send 0 1 3*
     device 0 sends message number 3; 2 are enough for 3 devices
+MessageBudget(3 / 2): send 0 1 1; send 0 1 2*
+    device 0 sends message number 2; 1.5 are enough for 3 devices
 """
 """Properties, histories with a star at each guilty event, and the reason."""
 
