@@ -29,12 +29,14 @@ if TYPE_CHECKING:
     from emulators.simulation.faults.fault_injector import FaultInjector
     from emulators.simulation.port import Port
     from emulators.simulation.servers import ServerMonitor
+    from emulators.simulation.timing.interface import Timing
     from emulators.simulation.transport import Transport
 
     class _WatchedRun(Protocol):
         """What the deadlock detector needs of its `Simulation`."""
 
         scheduler: Scheduler
+        timing: Timing
         transport: Transport
         lifecycle: DeviceLifecycle
         diagnostics: Diagnostics
@@ -76,6 +78,9 @@ class DeadlockDetector:
         it reports one only where its recording has a failure."""
         self.standstill = False
         """Whether all devices were found to wait forever, be it in a deadlock or as servers."""
+        self.is_stuck = False
+        """Whether that standstill is a deadlock, even if `may_stop` has kept it from ending the
+        run."""
         self.deadlocked = False
         """Whether a deadlock has been reported as a failure of the run."""
         self._last_activity = (0, 0)  # the messages sent and the inputs read, at the last check
@@ -104,7 +109,8 @@ class DeadlockDetector:
         Return whether the run is deadlocked.
         """
         self.standstill = True
-        if self.has_stuck_device() and self.may_stop():
+        self.is_stuck = self.has_stuck_device()
+        if self.is_stuck and self.may_stop():
             self.report()
             self._run.scheduler.stop("deadlock")
         return self.deadlocked
@@ -116,7 +122,8 @@ class DeadlockDetector:
         if run.diagnostics.todos or (awaits_user and section.inside):
             return False
         requesting = [] if section.requests is None else section.requests.waiting_devices
-        active_ports = {task.owner for task in run.scheduler.tasks if not _is_blocked(task)}
+        tasks = run.scheduler.tasks
+        active_ports = {task.owner for task in tasks if not run.timing.is_blocked(task)}
         return any(
             is_stuck(
                 has_work=port.index in requesting or getattr(port.device, "_has_work", False),
@@ -270,18 +277,6 @@ class DeadlockDetector:
 
         inbox_sizes = [len(port.inbox) for port in run.ports.values()]
         return calls, shared_values, devices, inbox_sizes
-
-
-def _is_blocked(task: Task) -> bool:
-    """Return whether a task waits without a timeout, in a run that is at a standstill."""
-    if task.wait_reason:
-        return True
-    # In rounds, the framework waits for particular senders by polling on the task's behalf.
-    frames = [] if task.coroutine is None else task.coroutine.frames()
-    framework_code = [
-        frame.f_code for frame in frames if is_framework_file(frame.f_code.co_filename)
-    ]
-    return any(code.co_name == "await_from" for code in framework_code)
 
 
 def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:

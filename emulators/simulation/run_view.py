@@ -72,6 +72,10 @@ class RunView(Protocol):
         """Whether the scenario says which devices are connected."""
 
     @property
+    def is_stuck(self) -> bool:
+        """Whether the `standstill` is a deadlock. The replay of an old recording may go on."""
+
+    @property
     def is_altered(self) -> bool:
         """Whether the user has intervened in the run."""
 

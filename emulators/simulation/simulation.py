@@ -773,6 +773,11 @@ class Simulation(EmulatorStub):
         return self.deadlock_detector.standstill
 
     @property
+    def is_stuck(self) -> bool:
+        """Whether the `standstill` is a deadlock. The replay of an old recording may go on."""
+        return self.deadlock_detector.is_stuck
+
+    @property
     def is_settled(self) -> bool:
         """Whether the system can be taken to be at rest as soon as no message is in transit.
 

@@ -2,11 +2,13 @@
 
 import io
 import json
+import re
 from unittest import mock
 
 import pytest
 
 from emulators.explore import run_search
+from emulators.simulation.deadlock import DeadlockDetector
 from tests.framework.command_line import command
 
 SOLUTIONS = ("--exercises", "tests/solutions")
@@ -30,6 +32,18 @@ class OneBlocks(Idle):
         while self.index == 0:
             self.medium.wait_for_message()
         super().wait()
+
+
+class AllBlock(Idle):
+    def wait(self):
+        while True:
+            self.medium.wait_for_message()
+
+
+class FailsOnReceipt(Idle):
+    def wait(self):
+        self.medium.wait_for_message()
+        raise ValueError("too late")
 
 
 class OneAwaitsSender(Idle):
@@ -85,7 +99,7 @@ def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(w
 
 
 @pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
-@pytest.mark.parametrize("algorithm", ["OneBlocks", "Silent"])
+@pytest.mark.parametrize("algorithm", ["OneBlocks", "AllBlock", "Silent"])
 def test_a_deadlock_is_one_for_every_command_and_in_its_replay(
     waiting, recording, words, algorithm
 ):
@@ -95,6 +109,35 @@ def test_a_deadlock_is_one_for_every_command_and_in_its_replay(
     replayed = command("--replay", recording, *waiting[:2])
     assert (found.status, replayed.status) == (1, 1)
     assert last_line(replayed).startswith("Deadlock")
+
+
+@pytest.mark.parametrize("network", ["sync", "async"])
+@pytest.mark.parametrize("algorithm", ["OneBlocks", "AllBlock", "Silent"])
+def test_the_schedule_of_a_deadlock_shows_it_again(waiting, network, algorithm):
+    words = ("explore", "--type", network, *waiting, algorithm)
+    [schedule] = re.findall(r'--schedule "(.*)"', command(*words).out)
+    assert last_line(command(*words, "--schedule", schedule)).startswith("Deadlock")
+
+
+def test_a_failure_after_the_end_of_a_schedule_is_reported_and_recorded(waiting, recording):
+    found = command(
+        "explore", *waiting, "FailsOnReceipt", "--schedule", "0 1", "--record", recording
+    )
+    for answer in found, command("--replay", recording, *waiting[:2]):
+        assert answer.status == 1
+        assert "too late" in last_line(answer)
+
+
+def test_no_delay_is_said_to_prevent_a_deadlock_that_every_run_has(waiting):
+    assert "does not happen if" not in command("explore", *waiting, "OneBlocks").out
+
+
+def test_a_recording_that_went_on_after_a_deadlock_still_violates_the_property(waiting, recording):
+    with mock.patch.object(DeadlockDetector, "has_stuck_device", return_value=False):
+        command(*COMMANDS["sync"].split(), *waiting, "OneBlocks", "--record", recording)
+    replayed = command("--replay", recording, *waiting[:2], "--check", "deadlock")
+    assert replayed.status == 1
+    assert last_line(replayed).startswith("Stopped after 300 rounds")
 
 
 @pytest.mark.parametrize("name", ["sync", "async", "explore"])

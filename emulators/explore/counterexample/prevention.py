@@ -71,6 +71,14 @@ def find_preventing_delay(example: Counterexample, checks: RunChecks) -> Prevent
     config = replace(example.config, decisions=())
     original_steps = example.parsed_schedule.steps
     descriptions = _describe_received_messages(example)
+
+    # A run without a violation shows nothing if the unchanged schedule has none either. That
+    # happens when only the search can prove it.
+    unchanged = FairReplayPolicy(config, original_steps)
+    moves = len(original_steps) + CONTINUATION_MOVES
+    if not ScheduledRun(config, checks, unchanged, moves, program=program).violations:
+        return None
+
     for delay in islice(_delayed_variants(original_steps), _MAX_TRIALS):
         if budget.is_grace_over():
             break

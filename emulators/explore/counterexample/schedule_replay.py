@@ -243,7 +243,10 @@ class ScheduledRun(Observer):
 
     def replay_config(self) -> RunConfig:
         """Return a configuration that repeats this run, which must have been recorded."""
-        config = _config_for_policy(self._config_with_losses(), self.schedule.length)
+        length = self.schedule.length
+        if self._policy.in_rounds and self.reached_end:
+            length += 1  # A limit on rounds would stop the run before it notices that it is over.
+        config = _config_for_policy(self._config_with_losses(), length)
         return with_decisions(config, self._decisions.taken)
 
     def _config_with_losses(self) -> RunConfig:
@@ -330,6 +333,7 @@ def _config_for_policy(config: RunConfig, length: int | None) -> RunConfig:
     decision. `length` limits the number of rounds or moves. Without it, a synchronous run has
     `DEFAULT_MAX_ROUNDS`, and an asynchronous run has no limit on its moves.
     """
+    config = replace(config, finding=None)  # A stored violation belongs to another schedule.
     takeover = config.takeover
     if takeover is not None:
         if takeover.in_rounds:
@@ -362,10 +366,10 @@ def _config_to_record(example: Counterexample, checks: Iterable[str]) -> RunConf
     """Return the configuration that the recording of a counterexample has, and a replay follows."""
     from emulators.runs.recorded_violation import serialize_violation
 
-    config = example.config
-    if not example.is_ordinary_run:  # An ordinary run is complete already, with its checks.
-        scheduled = _config_for_policy(config, example.parsed_schedule.length)
-        config = with_decisions(replace(scheduled, checks=tuple(checks)), example.decisions)
+    if example.replay_config is None:  # An ordinary run is complete already, with its checks.
+        config = example.config
+    else:
+        config = replace(example.replay_config, checks=tuple(checks))
 
     # The recording has to store what a replay cannot find by itself: a violation of something that
     # only the search checks, and one that rests on the search's proof that nothing more can happen.

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from emulators.base.deadlock_rules import QUIET_ROUNDS
 from emulators.explore.answer import UNVIOLATED, VIOLATED, ExploreAnswer
 from emulators.explore.counterexample.policies import ReplayPolicy
 from emulators.explore.counterexample.schedule_notation import StepSchedule
@@ -17,11 +18,14 @@ from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import FAULT_STEP_KINDS, ScheduleStep
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import EnabledAction
+from emulators.simulation.timing.untimed_standstill import StandstillDetector
 
 CONTINUATION_MOVES = 700
 """The moves after the end of a schedule: at least the 50 rounds for which some properties wait."""
 _MAX_HOLD_MOVES = 100
 """For how many of these moves a message is held back at most."""
+_CONTINUATION_ROUNDS = 2 * QUIET_ROUNDS + 10
+"""The rounds after a synchronous schedule. It takes two quiet periods to prove a standstill."""
 
 
 class FairReplayPolicy(ReplayPolicy):
@@ -40,6 +44,7 @@ class FairReplayPolicy(ReplayPolicy):
         self._held = held
         """The step whose message is being held back, or None."""
         self._hold_moves_left = _MAX_HOLD_MOVES
+        self._standstill_detector: StandstillDetector | None = None
 
     def choose_after_schedule(self, menu: Sequence[EnabledAction]) -> int:
         """Choose an action of the device whose turn it is, and return its index in `menu`.
@@ -47,6 +52,10 @@ class FairReplayPolicy(ReplayPolicy):
         No fault is ever chosen. The message that is held back is chosen only if nothing else can
         happen. The hold ends when its device receives a message, or after `_MAX_HOLD_MOVES` moves.
         """
+        if self._standstill_detector is None:
+            self._standstill_detector = StandstillDetector(self.emulator.timing)
+        self._standstill_detector.check()
+
         candidates = [action for action in menu if action.kind not in FAULT_STEP_KINDS]
         if self._held is not None:
             held_action = self.action_of(self._held)
@@ -99,14 +108,15 @@ def _check_schedule(config: RunConfig, checks: RunChecks, schedule: StepSchedule
     if run.mismatch:
         reason = f"this schedule no longer fits the program: {run.mismatch}"
         return ExploreAnswer(UNVIOLATED, [reason])
-    if not schedule.rounds:
-        policy = FairReplayPolicy(config, schedule.steps)
-        moves = schedule.length + CONTINUATION_MOVES
-        continued_run = ScheduledRun(config, checks, policy, moves, record=True)
-        # The short run may violate a property only because it was cut off. So the continued run
-        # decides, and the short one is shown only if both have a violation.
-        if not (run.violations and continued_run.violations):
-            run = continued_run
+    policy = FairReplayPolicy(config, schedule.steps)
+    length = schedule.length + (_CONTINUATION_ROUNDS if schedule.rounds else CONTINUATION_MOVES)
+    continued_run = ScheduledRun(config, checks, policy, length, record=True)
+    # The short run may violate a property only because it was cut off. So the continued run
+    # decides, and the short one is shown only if it agrees.
+    short_names = [violation.property for violation in run.violations]
+    continued_names = [violation.property for violation in continued_run.violations]
+    if not continued_names or continued_names[:1] != short_names[:1]:
+        run = continued_run
     if not run.violations:
         return ExploreAnswer(UNVIOLATED, ["this schedule violates nothing"])
     example = replace(run.to_counterexample(run.violations[0]), parsed_schedule=schedule)

@@ -100,7 +100,7 @@ class Deadlock(Property):
         self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
         if are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks):
             self._report_stuck_requests(quiet_ticks // ROUND)
-        elif run.deadlocked:
+        elif run.deadlocked or (run.standstill and run.is_stuck):
             # `run.standing` has the devices that have not ended, other than servers.
             self.violated(
                 f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, "

@@ -11,6 +11,7 @@ The other two models serve the searches, and the replays of their counterexample
 - `untimed`, for `explore`: there is no shared clock, and a schedule chooses each next action.
   `scenarios.schedule_options` has the limits on those choices.
   With `schedule_takeover`, such a schedule continues a run that began under any other model.
+  `untimed_standstill` notices when the devices of such a run poll in vain.
 - `own_clocks`, for `stress`: each device has its own clock, and a list of steps drives the run.
 
 The models for real processes are in `emulators.processes`.

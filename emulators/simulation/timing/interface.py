@@ -196,6 +196,10 @@ class Timing:
         """Wait for a message from one of `sources`; messages from others stay in the inbox."""
         raise NotImplementedError
 
+    def is_blocked(self, task: Task) -> bool:
+        """Return whether a task waits without a timeout, in a run that has no timer left."""
+        return bool(task.wait_reason)
+
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Call `callback` as device `index` after `delay` rounds or virtual seconds."""
         raise NotImplementedError

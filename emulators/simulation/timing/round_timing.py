@@ -68,6 +68,7 @@ class RoundTiming(Timing):
         self._living_devices = 0
         self._long_sleeps: set[int] = set()  # serial numbers of the timers that end long sleeps
         self._listeners: list[tuple[Port, Task]] = []  # tasks awaiting a message with no timeout
+        self._awaiting_senders: set[Task] = set()
         self._hooks: list[tuple[Port, str]] = []  # each `before_round` and `after_round` to call
 
     # -- messages
@@ -558,12 +559,19 @@ class RoundTiming(Timing):
     def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
         """Wait for a message from one of `sources`, by checking for one in each round."""
         while (message := port.receive_from(sources)) is None:
+            task = port.current_task()
+            self._awaiting_senders.add(task)
             port.wait_for_next_round()
+            self._awaiting_senders.discard(task)
             # If another timing model has taken over, the wait continues there. The framework's
             # first release stayed in this loop, so replays of its recordings do too.
             if self.simulation.timing is not self and not self.simulation.first_release:
                 return self.simulation.timing.await_from(port, sources)
         return message
+
+    def is_blocked(self, task: Task) -> bool:
+        """Also count a task that waits for particular senders, although that is done by polling."""
+        return super().is_blocked(task) or task in self._awaiting_senders
 
     def _listen(self, port: Port, task: Task) -> None:
         """Suspend the running task until a round starts in which its device has a message."""

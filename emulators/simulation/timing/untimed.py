@@ -415,6 +415,10 @@ class UntimedTiming(EventTiming):
             return self.simulation.timing.await_from(port, sources)
         return None if envelope is None else port.deliver(envelope)
 
+    def is_blocked(self, task: Task) -> bool:
+        """Return whether only a message or another task can end the wait of a task."""
+        return self.scheduler.wait_reasons.get(task) in (None, _AWAITING_MESSAGE)
+
     @property
     def _is_replaced(self) -> bool:
         """Whether the run has moved on to another timing model, in which waits have to continue."""
