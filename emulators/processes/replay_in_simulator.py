@@ -10,13 +10,14 @@ simulated run has: messages that a crash has lost, and an end that the simulator
 from __future__ import annotations
 
 import sys
+from collections import Counter
 from collections.abc import Callable, Collection
 from functools import partial
 from heapq import heapify, heappush
 from typing import Any, NamedTuple
 
 from emulators.base.deadlock_rules import QUIET_PERIOD
-from emulators.base.time_units import DEFAULT_LATENCY, ticks
+from emulators.base.time_units import DEFAULT_LATENCY, ROUND, ticks
 from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope
 from emulators.events.header_schema import StopReason
 from emulators.events.model import CALL, RawEvent
@@ -31,8 +32,10 @@ from emulators.scenarios.network import Network, only_clocks
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.simulation.timing.event_timing import POLL_DELAY_RANGE
+from emulators.simulation.timing.event_timing import POLL_DELAY_RANGE, ROUND_WAIT_RANGE
 
+_MAX_INSTANT_WAITS = 1_000
+"""After this many waits for a round at one time, a device is taken to do nothing but wait."""
 _UNCOUNTED_KINDS = frozenset({"todo", "crash", "restart", "lose", "duplicate"})
 """The kinds of events that do not count as entries in the history of a device."""
 
@@ -125,6 +128,7 @@ class ReplayedTiming(ProcessTiming):
             if incarnation.number == 0
         }
         self._has_left_recording = False
+        self._round_waits_by_time: Counter[int] = Counter()
         self._down: set[int] = set()
         self._cut_off: set[int] = set()  # the devices that would go on, if their history did
 
@@ -287,9 +291,11 @@ class ReplayedTiming(ProcessTiming):
         scheduler = self.scheduler
         choices = Seeded(self.simulation.seed + step)
         scheduler.choices = choices
-        # Waits now take as long as requested, and the wait for the next round takes no time.
+        # Waits now take as long as requested.
         scheduler.actual_duration = int  # the scheduler's default, which returns its argument
-        self.round_duration = lambda: 0
+        self.round_duration = choices.between(*ROUND_WAIT_RANGE)
+        if self._is_old_recording:
+            self.round_duration = self._old_round_duration
         min_latency, max_latency = DEFAULT_LATENCY
         self.latency = choices.between(ticks(min_latency), ticks(max_latency))
         self.poll_duration = choices.between(*POLL_DELAY_RANGE)
@@ -299,6 +305,12 @@ class ReplayedTiming(ProcessTiming):
         end_time = self._end_time if time_limit is None else ticks(time_limit)
         scheduler.deadline = max(scheduler.now, end_time)
         self.simulation.connect_ports()
+
+    def _old_round_duration(self) -> int:
+        """Return 0, as earlier releases did after an action, unless time would never pass."""
+        now = self.scheduler.now
+        self._round_waits_by_time[now] += 1
+        return ROUND if self._round_waits_by_time[now] > _MAX_INSTANT_WAITS else 0
 
     # -- the end of a device's history
 

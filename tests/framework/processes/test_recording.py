@@ -224,6 +224,20 @@ def test_whoever_acts_in_a_real_run_goes_on_in_a_simulated_one(recorded, file):
     replayed(file)
 
 
+@pytest.mark.parametrize("is_old", [False, True])
+def test_time_passes_for_a_device_that_is_paused_in_a_real_run(recorded, file, is_old):
+    header, _, events = recorded.read_text("utf-8").partition("\n")
+    if is_old:
+        header = re.sub(r',"stopped":"\w+"', "", header)
+    file.write_text(f"{header}\n{events}", encoding="utf-8")
+    _, stepper = open_recording(file, TALKERS)
+    stepper.go_to(4)
+    stepper.act("pause", 1, seconds=0.3)
+    stepper.go_to(60)
+    assert (stepper.position, stepper.emulator.failures) == (60, [])
+    stepper.close()
+
+
 def test_a_recording_ends_before_a_message_whose_sender_was_killed_too_early():
     histories = {}
     told = DeviceHistory(1, 2, histories.setdefault((1, 0), []).append)
