@@ -200,7 +200,9 @@ class Trial:
         for checker in sorted(self._checkers, key=lambda checker: checker.name == "termination"):
             if checker.violation is not None and not self._config.waives(checker.name):
                 return Defect((checker.name,), checker.violation, is_safety=False)
-        if self.emulator.failures:  # Only a deadlock is left.
+        # Only a deadlock is left. As in `explore`, a search for particular properties ignores it.
+        is_default_search = not self._checkers or self._config.checks == self._config.promises
+        if self.emulator.failures and is_default_search:
             return _defect_from_failure(self.emulator.failures[0])
         return None
 

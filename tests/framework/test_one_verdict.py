@@ -8,6 +8,7 @@ from unittest import mock
 import pytest
 
 from emulators.explore import run_search
+from emulators.runs.config import RunConfig
 from emulators.simulation.deadlock import DeadlockDetector
 from tests.framework.command_line import command
 
@@ -153,9 +154,9 @@ def test_a_wrong_address_is_a_failure_for_every_command(waiting, words):
     assert "it sent a message to device 7" in last_line(answer)
 
 
-def test_stress_reports_a_deadlock_although_the_named_properties_hold(waiting):
-    words = COMMANDS["stress"].split()
-    answer = command(*words, *waiting, "OneBlocks", "--check", "message_budget=5")
+def test_stress_reports_a_deadlock_although_the_promised_properties_hold(waiting):
+    with mock.patch.object(RunConfig, "promises", ("message_budget=5",)):
+        answer = command(*COMMANDS["stress"].split(), *waiting, "OneBlocks")
     assert answer.status == 1
     assert "wait forever" in last_line(answer)
 
