@@ -97,7 +97,6 @@ class _Options(msgspec.Struct):
     end: _Count | msgspec.UnsetType = msgspec.UNSET
     stopped: StopReason | msgspec.UnsetType = msgspec.UNSET
     follow: bool = False
-    random_hashes: bool = False
     first_release: bool = False
     second_release: bool = False
     third_release: bool = False

@@ -199,8 +199,8 @@ def _replay_story(
     if result.departure:
         problem = f"the program does not reproduce the run in {path}"
         with closing(Recorded(path)) as recorded:
-            if other_hashes := describe_other_hashes(recorded):
-                problem += f" (if it is the same program, {other_hashes})"
+            if other_hashes := describe_other_hashes(result.config, recorded):
+                problem += f" (a possible cause: {other_hashes})"
         raise UsageError(f"{problem}: name the recorded one with --exercises DIR or --file FILE")
 
     is_cut_short = result.config.steps is not None

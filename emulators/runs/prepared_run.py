@@ -347,12 +347,14 @@ def _prepare_replay(config: RunConfig, recorded: Recorded) -> tuple[RunConfig, R
     release with other rules has made it.
     """
     from emulators.runs.release_rules import COMPATIBILITY_OPTIONS, detect_release_rules
-    from emulators.runs.replay import Replay
+    from emulators.runs.replay import Replay, describe_other_hashes
 
     # This stores the options in the recording's header.
     detect_release_rules(recorded, partial(replay_silently, recorded, config.exercises))
     rules = {name: recorded.header.options[name] for name in COMPATIBILITY_OPTIONS}
-    return replace(config, **rules), Replay(recorded)
+    replay = Replay(recorded)
+    replay.other_hashes = describe_other_hashes(config, recorded)
+    return replace(config, **rules), replay
 
 
 def _stop_diverged_run(scheduler: Scheduler) -> None:

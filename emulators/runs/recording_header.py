@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import re
-import sys
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
@@ -90,8 +89,6 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
         options["finding"] = config.finding
     if config.records_checks and (checks := recordable_checks(config.checks)):
         options["checks"] = checks
-    if sys.flags.hash_randomization and config.real_run is None:  # real processes have fixed ones
-        options["random_hashes"] = True
     return options
 
 

@@ -114,11 +114,9 @@ def raise_if_damaged(config: RunConfig, recorded: Recorded) -> None:
     To find out, record the same program with the same seed again, and compare the files. A program
     that has changed, or that is not deterministic, seldom differs in so few lines.
     """
-    from emulators.runs.replay import describe_other_hashes
-
     is_same_program = program_digest(config) == recorded.header.program
     follows_from_seed = not recorded.header.has_explicit_schedule and config.plan is None
-    if not is_same_program or not follows_from_seed or describe_other_hashes(recorded):
+    if not is_same_program or not follows_from_seed:
         return
     rerun_config = _limit_to_recording(replace(config, checks=()), recorded)
     with temporary_folder() as folder:

@@ -9,7 +9,6 @@ decisions that came before the event.
 from __future__ import annotations
 
 import re
-import sys
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
@@ -29,6 +28,7 @@ from emulators.kernel.decisions import (
     ReplayDiverged,
     Replayed,
 )
+from emulators.runs.config import RunConfig, program_digest
 
 _EXCEPTION_NAME = re.compile(r"([A-Z]\w*)(:|$)")
 """Matches the class at the start of a failure's text, as in ``KeyError: 3``."""
@@ -39,17 +39,13 @@ class ReplayDivergence(ReplayDiverged):
     """Raised if a replayed program behaves differently from its recording. The text says where."""
 
 
-def describe_other_hashes(recorded: Recorded) -> str | None:
-    """Return why the same program may diverge, if strings had other hashes in the recorded run."""
-    if recorded.header.options.get("random_hashes"):
-        process = "the process that recorded the run"
-    elif sys.flags.hash_randomization:
-        process = "this process"
-    else:
+def describe_other_hashes(config: RunConfig, recorded: Recorded) -> str | None:
+    """Return why a replay may diverge although its exercise file is unchanged, if it is."""
+    if program_digest(config) != recorded.header.program:
         return None
     return (
-        f"sets of strings have a different order in {process}, which lacks PYTHONHASHSEED=0: "
-        "loop over sorted(…) of such a set, or call fix_hashes() at the top of a script"
+        "sets of strings have another order in a process without PYTHONHASHSEED=0, such as a "
+        "notebook: loop over sorted(…) of such a set, or call fix_hashes() at the top of a script"
     )
 
 
@@ -76,7 +72,8 @@ class Replay(Observer):
         self._is_over = False
         self._adds_conclusions = "stopped" in recorded.header.options
         """Whether the recording is of real processes, whose replay adds what they cannot know."""
-        self._other_hashes = describe_other_hashes(recorded)
+        self.other_hashes: str | None = None
+        """The result of `describe_other_hashes`, for the report of a divergence."""
 
     def decision_source(self) -> DecisionSource:
         """Return a source of the recorded decisions, which stops the replay if one does not fit."""
@@ -178,8 +175,8 @@ class Replay(Observer):
             f"  recorded: {recorded}\n"
             f"  now:      {now}"
         )
-        if self._other_hashes:
-            text += f"\n  if you have not changed it: {self._other_hashes}"
+        if self.other_hashes:
+            text += f"\n  a possible cause: {self.other_hashes}"
         return text
 
     def finish_comparison(self) -> str:

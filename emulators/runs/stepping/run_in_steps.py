@@ -40,16 +40,21 @@ class OtherProgram(UsageError):
     `problem` is the error message without the advice at its end.
     """
 
-    def __init__(self, recorded: Recorded, file: Path, event: int, has_story: bool = False) -> None:
+    def __init__(
+        self,
+        recording: Path,
+        file: Path,
+        event: int,
+        has_story: bool = False,
+        cause: str | None = None,
+    ) -> None:
         """Say that the program in `file` departs from the recording at the event of this number."""
-        from emulators.runs.replay import describe_other_hashes
-
         self.problem = (
-            f"{recorded.path} is not a run of {display_path(str(file))}, "
+            f"{recording} is not a run of {display_path(str(file))}, "
             f"which does something else from event {event} on"
         )
-        if other_hashes := describe_other_hashes(recorded):
-            self.problem += f" (if it is the same program, {other_hashes})"
+        if cause:
+            self.problem += f" (a possible cause: {cause})"
         if has_story:
             self.problem += " (the command watch plays it without its program)"
         super().__init__(
@@ -214,7 +219,10 @@ def open_recording(
             stepper.close()
             raise_if_damaged(header_config, recorded)
             file = exercise_file(header_config)
-            raise OtherProgram(recorded, file, event_number, has_story=bool(bookmarked.story))
+            from emulators.runs.replay import describe_other_hashes
+
+            cause = describe_other_hashes(header_config, recorded)
+            raise OtherProgram(recorded.path, file, event_number, bool(bookmarked.story), cause)
     stepper.bookmarks = Bookmarks(bookmarked.bookmarks)
     return config, stepper
 
