@@ -130,12 +130,15 @@ def _choose_violation_to_store(
 ) -> StoredViolation | None:
     """Return the counterexample's violation if the new branch must be told of it, or else None.
 
-    The branch finds a device's failure by itself, and also an event that breaks a property which
-    the run checks. It misses the conditions and properties that only the search has checked. It
-    also stops where the schedule ends, so it cannot tell that something will never happen.
+    The branch finds by itself a device's failure, a deadlock in which all devices block, and an
+    event that breaks a property which the run checks. It misses the conditions and properties that
+    only the search has checked. It also stops where the schedule ends, so it cannot tell that
+    something will never happen.
     """
     violation = example.violation
     if violation.property == "no_failure":
+        return None
+    if violation.property == "deadlock" and not example.is_cut_off:
         return None
     checked_names = {guard.name for guard in stepper.emulator.properties}
     if violation.property in checked_names and violation.events and not violation.at_end:

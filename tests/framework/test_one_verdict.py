@@ -120,6 +120,14 @@ def test_the_schedule_of_a_deadlock_shows_it_again(waiting, network, algorithm):
     assert last_line(command(*words, "--schedule", schedule)).startswith("Deadlock")
 
 
+@pytest.mark.parametrize("algorithm", ["OneBlocks", "AllBlock"])
+def test_the_branch_of_a_typed_search_ends_in_its_deadlock(waiting, monkeypatch, algorithm):
+    monkeypatch.setattr("sys.stdin", io.StringIO("explore\n"))
+    answer = command(*COMMANDS["stepping"].split(), *waiting, algorithm)
+    assert "see the new branch" in answer.out
+    assert last_line(answer).startswith("Deadlock")
+
+
 def test_a_failure_after_the_end_of_a_schedule_is_reported_and_recorded(waiting, recording):
     found = command(
         "explore", *waiting, "FailsOnReceipt", "--schedule", "0 1", "--record", recording
