@@ -13,12 +13,13 @@ from lectures.lecture18_raft.messages import (
     AppendEntries,
     AppendReply,
     InstallSnapshot,
+    Request,
     RequestVote,
     Vote,
 )
 from lectures.lecture18_raft.server_property import ServerProperty
 from lectures.lecture18_raft.server_state import ServerState, as_entries
-from lectures.lecture18_raft.tasks import ELECTION, find_task_for_request
+from lectures.lecture18_raft.tasks import ELECTION, STORE, find_task_for_request
 
 LeaderRequest = AppendEntries | InstallSnapshot
 _Channel = tuple[int, int, bool]
@@ -40,6 +41,8 @@ class MessageReceipt(NamedTuple):
     @property
     def task(self) -> int:
         """The first task in which a server can receive such a message."""
+        if isinstance(self.message, Request):  # It comes from a client, and has no term.
+            return STORE
         if self.is_stale:  # It has to be refused, whatever the logs contain.
             return ELECTION
         return find_task_for_request(self.receiver, self.message)

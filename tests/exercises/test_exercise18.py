@@ -257,3 +257,8 @@ def test_a_correct_read_index_has_no_stale_read(mistake, repairs, tmp_path):
     assert verdict.points == case.points
     assert "schedules of 5 devices after the story" in verdict.looked_at
     assert "inconclusive" not in verdict.looked_at
+
+
+def test_a_follower_that_ignores_a_client_breaks_a_rule_of_the_store(tmp_path):
+    folder = changed(tmp_path, ("            self.refuse(operation)", "            pass"))
+    assert broken(folder, "Store", "reactions=4", devices=5) == ["reactions"]
