@@ -9,8 +9,9 @@ import pytest
 from tests.framework.combinations.cases import KINDS
 from tests.framework.command_line import ROOT
 
-BATCH_SIZE = len(KINDS)
-BATCH_COUNT = 13 if os.environ.get("ALL_COMBINATIONS") else 1
+BATCH_SIZE = 16
+"""The first batch is just large enough to have each kind of case."""
+BATCH_COUNT = 19 if os.environ.get("ALL_COMBINATIONS") else 1
 """`bash .ci/run all` sets the variable."""
 
 
