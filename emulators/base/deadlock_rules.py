@@ -22,7 +22,7 @@ def is_stuck(*, has_work: bool, is_blocked: bool, must_act: bool, awaits_user: b
 
     - `has_work`: it wants to enter the critical section, or to leave it.
     - `is_blocked`: all its tasks wait without a timeout, as opposed to polling.
-    - `must_act`: its algorithm promises to terminate, or no device has sent anything.
+    - `must_act`: its algorithm promises to end or to make progress, or nothing was sent at all.
     - `awaits_user`: the run is live, so the device may just be waiting for a request.
     """
     if awaits_user:

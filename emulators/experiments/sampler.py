@@ -16,7 +16,7 @@ from emulators.properties.guard import raise_first_mistake
 from emulators.properties.tally import TallyEntry
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.runs.prepared_run import Result, prepared
-from emulators.runs.verdict import verdict_of
+from emulators.runs.verdict import unfinished_parts, verdict_of
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 
@@ -93,7 +93,7 @@ def _build_sample(result: Result, reader: MeasureReader, property_count: int) ->
     values = reader.read(result)
     sample = Sample(
         values,
-        todos=list(result.todos),
+        todos=list(unfinished_parts(result)),
         unknown=reader.unknown_measures,
         flaws=reader.warnings,
         # Only the error message for an unknown measure needs the list of alternatives.

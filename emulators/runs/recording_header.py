@@ -207,13 +207,16 @@ def with_recorded_checks(config: RunConfig, header: RecordingHeader) -> RunConfi
 
 def with_recorded_violation(config: RunConfig, header: RecordingHeader) -> RunConfig:
     """Return a configuration whose replay reports the violation stored in the header, if any."""
-    if "finding" not in header.options or config.checks == (NO_CHECKS,):
+    if "finding" not in header.options:
         return config
     import msgspec
 
     from emulators.events.header_schema import StoredViolation
 
-    return replace(config, finding=msgspec.convert(header.options["finding"], StoredViolation))
+    finding = msgspec.convert(header.options["finding"], StoredViolation)
+    if config.checks == (NO_CHECKS,) and finding.name != "deadlock":  # every run reports that
+        return config
+    return replace(config, finding=finding)
 
 
 def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConfig:

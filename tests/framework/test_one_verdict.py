@@ -162,6 +162,18 @@ def test_a_wrong_address_is_a_failure_for_every_command(waiting, words):
     assert "it sent a message to device 7" in last_line(answer)
 
 
+def test_devices_that_promise_progress_may_not_stay_idle(waiting):
+    with mock.patch.object(RunConfig, "promises", ("deadlock",)):
+        answer = command(*COMMANDS["sync"].split(), *waiting, "Idle")
+    assert last_line(answer).startswith("Deadlock")
+
+
+def test_a_replay_without_checks_still_shows_the_deadlock_of_a_search(waiting, recording):
+    command("explore", *waiting, "OneBlocks", "--record", recording)
+    answer = command("--replay", recording, *waiting[:2], "--check", "none")
+    assert last_line(answer).startswith("Deadlock")
+
+
 def test_stress_reports_a_deadlock_although_the_promised_properties_hold(waiting):
     with mock.patch.object(RunConfig, "promises", ("message_budget=5",)):
         answer = command(*COMMANDS["stress"].split(), *waiting, "OneBlocks")
