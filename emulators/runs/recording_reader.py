@@ -112,8 +112,11 @@ def raise_if_damaged(config: RunConfig, recorded: Recorded) -> None:
     """Raise `UsageError` if a replay diverged because a line was edited or two were swapped.
 
     To find out, record the same program with the same seed again, and compare the files. A program
-    that has changed, or that is not deterministic, seldom differs in so few lines.
+    that has changed, or that is not deterministic, seldom differs in so few lines. But a small set
+    in another order looks just like two swapped lines, so the error names that cause too.
     """
+    from emulators.runs.replay import describe_other_hashes
+
     is_same_program = program_digest(config) == recorded.header.program
     follows_from_seed = not recorded.header.has_explicit_schedule and config.plan is None
     if not is_same_program or not follows_from_seed:
@@ -126,7 +129,8 @@ def raise_if_damaged(config: RunConfig, recorded: Recorded) -> None:
         # One line more than the maximum is enough to know that there are too many.
         differing_lines = _find_differing_lines(recorded.path, new_path, _MAX_DAMAGED_LINES + 1)
     if 0 < len(differing_lines) <= _MAX_DAMAGED_LINES:
-        raise recorded.damaged_line_error(differing_lines[0])
+        damage = recorded.damaged_line_error(differing_lines[0])
+        raise UsageError(f"{damage} (if it is intact: {describe_other_hashes(config, recorded)})")
 
 
 def _limit_to_recording(config: RunConfig, recorded: Recorded) -> RunConfig:

@@ -9,6 +9,7 @@ decisions that came before the event.
 from __future__ import annotations
 
 import re
+import sys
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
@@ -43,6 +44,8 @@ def describe_other_hashes(config: RunConfig, recorded: Recorded) -> str | None:
     """Return why a replay may diverge although its exercise file is unchanged, if it is."""
     if program_digest(config) != recorded.header.program:
         return None
+    if config.real_run is not None and not sys.flags.hash_randomization:
+        return None  # real processes have fixed hashes too
     return (
         "sets of strings have another order in a process without PYTHONHASHSEED=0, such as a "
         "notebook: loop over sorted(…) of such a set, or call fix_hashes() at the top of a script"

@@ -19,6 +19,12 @@ class Words(Device):
         print("hash of text:", hash("word"), hash(("a", 1)))
         print("argv:", sys.argv)
         print("hashes:", os.environ["PYTHONHASHSEED"])
+
+class TwoWords(Device):
+    def run(self):
+        if self.index == 0:  # The hashes decide only the order of two lines of the recording.
+            for word in sorted(WORDS[:2], reverse=os.environ.get("PYTHONHASHSEED") == "1"):
+                self.medium.log(word)
 """
 
 
@@ -54,9 +60,10 @@ def test_whoever_keeps_the_hashes_has_other_sets_but_the_same_hash_of_a_text(tmp
 
 
 @pytest.mark.slow
-def test_a_replay_says_that_a_script_has_recorded_the_run_with_random_hashes(tmp_path):
+@pytest.mark.parametrize("algorithm", ["Words", "TwoWords"])
+def test_a_replay_says_that_a_script_has_recorded_the_run_with_random_hashes(tmp_path, algorithm):
     recording = tmp_path / "run.jsonl"
-    given = [*write_exercise(tmp_path, EXERCISE), "--algorithm", "Words", "--record", recording]
+    given = [*write_exercise(tmp_path, EXERCISE), "--algorithm", algorithm, "--record", recording]
     script = "import sys; from emulators.__main__ import main; main(sys.argv[1:])"
     process("-c", script, *map(str, given), environment={"PYTHONHASHSEED": "1"})
     for replay in (["--replay"], ["--type", "stepping", "--no-gui", "--replay"]):
