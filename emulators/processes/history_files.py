@@ -176,6 +176,10 @@ class HistoryPart(msgspec.Struct):
     pieces: list[bytes]
     format: str = ""
     version: int = 0
+    pieces_after_restarts: dict[int, list[bytes]] = {}
+    """The histories of the later incarnations, by their number."""
+    kill_times: dict[int, int] = {}
+    """When incarnations crashed, by their number."""
 
 
 def write_history_part(file: BinaryIO, part: HistoryPart) -> None:
@@ -201,13 +205,19 @@ def read_history_part(path: Path) -> HistoryPart:
     return part
 
 
-def join_history_parts(
-    paths: list[Path],
-) -> tuple[RecordingHeader, str, dict[tuple[int, int], list[bytes]]]:
-    """Read the parts of all machines of a run.
+def is_history_part(path: Path) -> bool:
+    """Return whether `read_history_part` can read a file."""
+    try:
+        read_history_part(path)
+    except UsageError:
+        return False
+    return True
 
-    Return the header of the run, why it ended, and the histories by (device, incarnation). Raise
-    `UsageError` if a part is missing, appears twice, or is from a different run.
+
+def join_history_parts(paths: list[Path]) -> tuple[RecordingHeader, str, GlobalHistory]:
+    """Read the parts of all machines of a run, and return its header, its end and its history.
+
+    Raise `UsageError` if a part is damaged, is missing, appears twice, or is from a different run.
     """
     parts = [read_history_part(path) for path in paths]
     header = parts[0].header
@@ -224,8 +234,17 @@ def join_history_parts(
             raise UsageError(f"the part of device {device} is missing")
     # The run counts as "done" only if every machine says so. Otherwise the first other reason wins.
     ended = next((part.ended for part in parts if part.ended != "done"), "done")
-    histories = {(part.index, 0): part.pieces for part in parts}  # each is incarnation 0
-    return header, ended, histories
+    histories = {}
+    kills = []
+    for part in parts:
+        for incarnation, pieces in {0: part.pieces, **part.pieces_after_restarts}.items():
+            histories[part.index, incarnation] = pieces
+        for incarnation, time in part.kill_times.items():
+            kills.append((part.index, incarnation, time))
+    try:
+        return header, ended, GlobalHistory(histories, header.devices, kills)
+    except CORRUPTION_ERRORS:
+        raise UsageError("join: a part is damaged: record the run again") from None
 
 
 def _run_identity(header: RecordingHeader) -> tuple[Any, ...]:

@@ -401,12 +401,8 @@ class PropertyGuard(Observer):
         return CannotTell("the run is too large to be checked by default", f"--check {self.name}")
 
     def mark_inconclusive(self, reason: str, hint: str) -> None:
-        """Make the verdict *cannot tell*, because the devices in this run were not the real ones.
-
-        This affects only a property that is given copies, because it is `sealed` or watches the
-        devices. An earlier error is kept.
-        """
-        if self._needs_copies and self.error is None:
+        """Make the verdict *cannot tell*, unless there is a violation or an error already."""
+        if self.error is None:
             self.error = CannotTell(reason, hint)
 
     # -- the start and the end of the run

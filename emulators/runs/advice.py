@@ -23,8 +23,7 @@ class FirstTodoObserver(Observer):
 def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]:
     """Return a hint and a line of code for the problem that leads the verdict of a run.
 
-    The hint may be empty, and the line may be None. `run` may also be a `RealRun`, which knows
-    neither where its devices wait nor which of them reached the message limit.
+    The hint may be empty, and the line may be None. `run` may also be a `RealRun`.
     """
     if run.todos:
         return "", _first_todo_location(run)
@@ -32,7 +31,8 @@ def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]
     if run.failures:
         failure = run.failures[0]
         if failure.problem == DEADLOCK_PROBLEM:
-            return failure.hint, _first_waiting_location(run)
+            waiting_locations = (location for location in run.standing.values() if location)
+            return failure.hint, next(waiting_locations, None)
         return failure.hint, failure.place
 
     violations = [guard.checker.violation for guard in run.properties if guard.checker.violation]
@@ -50,19 +50,6 @@ def _first_todo_location(run: Simulation) -> SourceLocation | None:
     for observer in run.observers:
         if isinstance(observer, FirstTodoObserver):
             return observer.location
-    return None
-
-
-def _first_waiting_location(run: object) -> SourceLocation | None:
-    """Return the line at which the first unfinished device is waiting, or None.
-
-    A run in real processes does not know these lines, so it always gives None.
-    """
-    if isinstance(run, Simulation):
-        waiting_locations = run.standing  # maps each unfinished device to its line, if known
-        for location in waiting_locations.values():
-            if location is not None:
-                return location
     return None
 
 

@@ -417,7 +417,10 @@ def _refuse_other_file(path: Path) -> None:
     try:
         has_content = path.is_file() and path.stat().st_size > 0
         if has_content and not is_recording(path):
-            raise UsageError(f"{path} exists and is not a recording: choose another name")
+            from emulators.processes.history_files import is_history_part  # few runs need it
+
+            if not is_history_part(path):
+                raise UsageError(f"{path} exists and is not a recording: choose another name")
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
 

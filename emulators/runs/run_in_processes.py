@@ -23,6 +23,7 @@ from emulators.base import input_limits
 from emulators.base.device_names import Names
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, UsageError
 from emulators.base.files import AtomicWriter, temporary_folder
+from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import DEFAULT_LATENCY, ticks
 from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.Device import Device
@@ -146,6 +147,7 @@ class _NotReplayed:
     properties: list[PropertyGuard] = field(default_factory=list)
     warnings: list[Failure] = field(default_factory=list)
     standstill: bool = False
+    standing: dict[int, SourceLocation | None] = field(default_factory=dict)
     liars: set[int] = field(default_factory=set)
     observers: list[object] = field(default_factory=list)
     devices: list[Device] = field(default_factory=list)
@@ -248,7 +250,9 @@ class RealRun:
         """Whether every device except the servers has ended, and none has failed."""
         if self._replay is not None:
             return self._replay.emulator.all_terminated and not self.failures
-        return not self.supervisor.stopped_by and not self.failures
+        clients = (child for child in self.supervisor.children.values() if child.lingers is None)
+        have_ended = not self.supervisor.stopped_by or all(child.ended for child in clients)
+        return have_ended and not self.failures
 
     # -- running
 
@@ -389,9 +393,12 @@ class RealRun:
             self._write_merged_histories(file, outcome)
             return
         index = self._local_device.index
-        first_incarnation = 0
-        records = self.supervisor.histories.get((index, first_incarnation), [])
-        write_history_part(file, HistoryPart(index, self._provisional_header(), outcome, records))
+        histories = {number: pieces for (_, number), pieces in self.supervisor.histories.items()}
+        first_history = histories.pop(0, [])
+        part = HistoryPart(index, self._provisional_header(), outcome, first_history)
+        part.pieces_after_restarts = histories
+        part.kill_times = {number: time for _, number, time in self.supervisor.crashes}
+        write_history_part(file, part)
 
     def _write_merged_histories(self, file: BinaryIO, outcome: str) -> None:
         header = self._provisional_header()

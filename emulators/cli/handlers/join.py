@@ -11,8 +11,7 @@ from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.cli.options.parser import CommandParser, build_simple_parser
 from emulators.events.header_schema import StopReason
 from emulators.events.recorder import write_recording
-from emulators.processes.history import GlobalHistory
-from emulators.processes.history_files import CORRUPTION_ERRORS, join_history_parts
+from emulators.processes.history_files import join_history_parts
 from emulators.runs.prepared_run import open_recording_for_writing
 
 _STOP_REASONS: dict[str, StopReason] = {"done": "ended", "interrupted": "interrupted"}
@@ -23,11 +22,7 @@ def main(arguments: list[str]) -> int:
     options = _build_parser().read(arguments)
     if any(is_same_file(options.file, part) for part in options.parts):
         raise UsageError(f"join: {options.file} is a part; name the recording to write first")
-    header, run_end, device_histories = join_history_parts(options.parts)
-    try:
-        history = GlobalHistory(device_histories, header.devices, kills=[])
-    except CORRUPTION_ERRORS:
-        raise UsageError("join: a part is damaged: record the run again") from None
+    header, run_end, history = join_history_parts(options.parts)
     if problem := history.find_inconsistency():
         raise UsageError(f"join: the parts do not fit together: {problem}")
     header.options |= history.header_options(_STOP_REASONS.get(run_end, "limit"))

@@ -3,6 +3,7 @@
 Here all machines are this one: every device is a command of its own, and they meet on loopback.
 """
 
+import json
 import os
 import re
 import socket
@@ -83,6 +84,29 @@ def test_devices_with_keys_find_each_other_and_their_parts_are_joined_to_one_rec
         ((), "the following arguments are required"),
     ):
         assert says in refusal("join", *arguments)
+
+
+@pytest.mark.slow
+def test_a_joined_recording_has_the_crashes_and_restarts_of_its_parts(tmp_path):
+    parts = [tmp_path / f"part-{index}" for index in range(2)]
+    crashes = ("--crash", "0@0:0.1s", "--crash", "1@0:0.1s")
+    with everybody(hosts_file(tmp_path), [0, 1], *PING, *crashes, parts=parts) as runs:
+        for run in runs:
+            run.rest()
+    recording = tmp_path / "run.jsonl"
+    assert command("join", recording, *parts).status == 0
+    replay = json.loads(command("--exercises", TALKERS, "--replay", recording, "--json").out)
+    assert (replay["ended"], replay["departure"]) == ("done", "")
+    assert (replay["statistics"]["crashes"], replay["statistics"]["restarts"]) == (2, 2)
+
+
+@pytest.mark.slow
+def test_a_part_can_be_recorded_again_under_the_same_name(tmp_path):
+    file = hosts_file(tmp_path)
+    for _ in range(2):
+        with everybody(file, [0], *PING, "--crash", "0@0", parts=[tmp_path / "part"]) as [run]:
+            status, _, err = run.rest()
+        assert (status, err) == (0, "")
 
 
 @pytest.mark.slow

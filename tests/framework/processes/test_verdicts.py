@@ -5,6 +5,9 @@ import json
 import pytest
 
 from emulators.processes import replay_in_simulator, supervisor
+from emulators.runs.advice import find_hint_and_location
+from emulators.runs.config import RunConfig
+from emulators.runs.run_in_processes import prepared_in_processes
 from emulators.simulation import deadlock
 from tests.framework.command_line import command, write_exercise
 from tests.framework.processes.real import real
@@ -79,6 +82,9 @@ class Unrepeatable(Device):
     def run(self):
         self.medium.log(f"process {os.getpid()}")
         self.medium.wait_for_message()
+
+class UnrepeatableServer(Unrepeatable):
+    serves = True
 """
 
 
@@ -165,3 +171,27 @@ def test_a_standstill_that_cannot_be_replayed_still_says_who_waits(folder):
     answer = real("Unrepeatable", "--devices", 2, folder=folder)
     assert answer.status == 1
     assert "device 1 waits at" in answer.err
+
+
+def test_a_named_property_cannot_tell_if_the_run_cannot_be_replayed(folder):
+    options = ("--devices", 2, "--check", "termination", "--max-time", 2)
+    answer = real("UnrepeatableServer", *options, folder=folder)
+    assert "termination: cannot tell: the simulator could not repeat this run" in answer.out
+    assert "sets of strings" not in answer.out
+    assert answer.status == 1
+
+
+def run_in_processes(folder, algorithm):
+    config = RunConfig(0, algorithm, devices=2, type="process", exercises=folder)
+    with prepared_in_processes(config, quiet=True) as run:
+        run.go()
+    return run
+
+
+def test_idle_servers_count_as_terminated_without_a_replay(folder):
+    assert run_in_processes(folder, "UnrepeatableServer").all_terminated
+
+
+def test_the_advice_on_a_deadlock_has_the_line_that_waits(folder):
+    _, location = find_hint_and_location(run_in_processes(folder, "Waits"))
+    assert "self.answer" in location.source
