@@ -18,12 +18,13 @@ from typing import Any, NamedTuple
 
 from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.time_units import DEFAULT_LATENCY, ROUND, ticks
-from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope
+from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope, as_envelope
 from emulators.events.header_schema import StopReason
 from emulators.events.model import CALL, RawEvent
 from emulators.kernel.decisions import Decision, InterceptedDecisions, Seeded
 from emulators.kernel.scheduler import Task
 from emulators.MessageStub import MessageStub
+from emulators.processes.codec import Codec
 from emulators.processes.process_timing import LOST_LATENCY, ProcessTiming
 from emulators.processes.real_time_scheduler import NEVER
 from emulators.processes.real_timing import restore_stable_storage
@@ -129,6 +130,7 @@ class ReplayedTiming(ProcessTiming):
         }
         self._has_left_recording = False
         self._round_waits_by_time: Counter[int] = Counter()
+        self._encoded_messages: dict[int, tuple[Codec, bytes]] = {}  # in transit, by serial
         self._down: set[int] = set()
         self._cut_off: set[int] = set()  # the devices that would go on, if their history did
 
@@ -394,6 +396,7 @@ class ReplayedTiming(ProcessTiming):
         # The envelope stays the same, except for the class and the fields of the message.
         cls, fields, is_plain = self.unpack(target.index, self.outgoing_bytes)
         decoded = (arrives, serial, sender, destination, cls, fields, is_plain, sent)
+        self._encoded_messages[serial] = (self.codecs[target.index], self.outgoing_bytes)
         is_following = not self._has_left_recording and not self._is_old_recording
         if is_following and arrives >= NEVER and target.index in self._down:
             self.simulation.record_loss(target.index, decoded, f"device {target.index} is down")
@@ -412,8 +415,19 @@ class ReplayedTiming(ProcessTiming):
 
     def _unless_beyond_history(self, port: Port, taken: RawEnvelope | None) -> RawEnvelope | None:
         """Return a message, or put it back and suspend a device that never got to receive it."""
-        if taken is None or not self._is_history_used_up(port.index):
+        if taken is None:
+            return None
+        if self._is_history_used_up(port.index):
+            heappush(port.inbox, taken)
+            self._stop_at_end_of_history(port.index)
+            return None
+
+        # A device that has restarted since the message was sent has new copies of its classes.
+        # After an action of the user, earlier releases overlooked that.
+        envelope = as_envelope(taken)
+        codec, data = self._encoded_messages.pop(envelope.serial, (None, b""))
+        keeps_old_classes = self._is_old_recording and self._has_left_recording
+        if codec is None or codec is self.codecs[port.index] or keeps_old_classes:
             return taken
-        heappush(port.inbox, taken)
-        self._stop_at_end_of_history(port.index)
-        return None
+        cls, fields, _ = self.unpack(port.index, data)
+        return envelope._replace(cls=cls, fields=fields)

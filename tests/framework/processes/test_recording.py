@@ -333,3 +333,29 @@ def test_a_link_can_be_cut_in_the_replay_of_a_real_run(recorded):
         failure.problem for failure in walked.emulator.failures if failure.device is not None
     ] == []
     walked.close()
+
+
+RECOGNIZES = """
+from emulators.api.students import Device, MessageStub
+
+class Note(MessageStub):
+    pass
+
+class Recognizes(Device):
+    def run(self):
+        if self.index == 0:
+            self.medium.send(Note(0, 1))
+        else:
+            self.is_note = isinstance(self.medium.wait_for_message(), Note)
+"""
+
+
+def test_a_restarted_device_recognizes_a_message_that_was_sent_before_its_restart(tmp_path, file):
+    program = (*write_exercise(tmp_path, RECOGNIZES), "--algorithm", "Recognizes", "--devices", 2)
+    command(*program, "--type", "process", "--record", file)
+    _, stepper = open_recording(file, tmp_path)
+    stepper.go_to(1)
+    stepper.act("restart", 1)
+    stepper.finish()
+    assert stepper.emulator.devices[1].is_note
+    stepper.close()
