@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from math import inf
 from time import perf_counter, process_time
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
@@ -39,7 +40,8 @@ class _Reading(NamedTuple):
 
 # Threads replace this as a whole, without a lock, which an interrupt or a fork could leave locked.
 # If one of them puts back a reading from before a pause, the next call finds that pause again.
-_last_reading = _Reading(perf_counter(), process_time(), paused_seconds=0.0)
+# It is kept in an object, because grading takes a changed global for the work of a student's file.
+_last = SimpleNamespace(reading=_Reading(perf_counter(), process_time(), paused_seconds=0.0))
 
 
 def running_time() -> float:
@@ -59,8 +61,7 @@ def device_time() -> float:
 
 
 def _read() -> tuple[float, _Reading]:
-    global _last_reading
-    reading = _last_reading
+    reading: _Reading = _last.reading
     now = perf_counter()
     if now - reading.real_time >= _MIN_READING_INTERVAL:
         cpu_time = process_time()
@@ -69,7 +70,7 @@ def _read() -> tuple[float, _Reading]:
         pause = max(0.0, idle_seconds - MAX_IDLE_SECONDS)
         pause_count = reading.pause_count + 1 if pause else reading.pause_count
         reading = _Reading(now, cpu_time, reading.paused_seconds + pause, pause_count)
-        _last_reading = reading
+        _last.reading = reading
     return now, reading
 
 

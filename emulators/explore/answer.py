@@ -82,6 +82,8 @@ class Counterexample:
     """Whether the seed in `config` determines the run, which then has no schedule."""
     is_cut_off: bool = False
     """Whether the run stops with its schedule, and not because all devices have ended or block."""
+    is_seen_by_run: bool = True
+    """Whether the run's own checks have found the violation, and not only the search."""
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""

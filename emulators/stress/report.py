@@ -412,7 +412,9 @@ def format_range(numbers: Iterable[int]) -> str:
 def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
     """Return what a search has tried, as a dictionary for JSON."""
     tally = answer.tally
-    fault_kinds = sorted(tally.faults.keys() | answer.models[0].faults)
+    fault_kinds = {*tally.faults, *answer.models[0].faults}
+    if "delay" in fault_kinds:  # An early timeout stands for a delay.
+        fault_kinds.add("timeout")
     properties = [
         {"name": name, "judged": runs, "why_not": "" if runs else why_not}
         for name, (runs, why_not) in _coverage_by_property(answer).items()
@@ -424,7 +426,7 @@ def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
         "eased": tally.eased,
         "devices": sorted(tally.sizes),
         "messages": tally.messages,
-        "faults": {kind: tally.faults[kind] for kind in fault_kinds},
+        "faults": {kind: tally.faults[kind] for kind in sorted(fault_kinds)},
         "longest_delay": seconds(tally.extremes.delay),
         "longest_outage": seconds(tally.extremes.outage),
         "properties": properties,

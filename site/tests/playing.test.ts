@@ -18,7 +18,7 @@ test("a run that a search has found goes on with its own program, although that 
   await student.waitForPython();
   assert.match(
     await student.type("explore --lecture 0 --algorithm PingPong --losses 1"),
-    /termination is violated/,
+    /Deadlock: devices 0 and 2 wait/,
   );
 
   await student.page.focus("#editor .cm-content");

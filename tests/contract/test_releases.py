@@ -26,6 +26,11 @@ from tests.framework.command_line import ROOT, command
 COMMITS = sorted(file.name.partition(".")[0] for file in RELEASES.glob("*.tar.xz"))
 OF_THE_RELEASE = "the release that made this recording was at fault"
 READ_TWICE = "more was read than sent"
+# The status of a new run where the recorded one is a wrong result. The recording replays as it was.
+CORRECTED_STATUS = {
+    # Two swaps stalled the FIFO channels, so the run was over before the user crashed two devices.
+    "Bank-steps-4": 1,
+}
 
 
 def members(commit: str) -> dict[str, bytes]:
@@ -149,7 +154,7 @@ def test_a_recorded_run_replays_opens_in_steps_and_is_made_again(commit, program
                 status, _, said = run(f"{replay(commit, name)} {more}")
                 assert (status, "something else" in said) == (then["status"], False), said
             if "--lecture" in then["line"] and OF_THE_RELEASE not in said:
-                assert run(then["line"]).status == then["status"]
+                assert run(then["line"]).status == CORRECTED_STATUS.get(name, then["status"])
 
 
 @pytest.mark.sampled(every=3)

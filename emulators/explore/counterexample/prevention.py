@@ -67,6 +67,8 @@ def find_preventing_delay(example: Counterexample, checks: RunChecks) -> Prevent
 
     Returns None if none of the delays that were tried prevents the violation.
     """
+    if example.is_ordinary_run:  # It has no schedule to change.
+        return None
     program = ProgramCode()
     config = replace(example.config, decisions=())
     original_steps = example.parsed_schedule.steps

@@ -281,6 +281,7 @@ class ScheduledRun(Observer):
             decisions=tuple(self._decisions.taken),
             delay_warning=describe_excessive_delay(self.config, *find_longest_count(emulator)),
             is_cut_off=not self.reached_end,
+            is_seen_by_run=self.violation_of(violation.property) is not None,
             replay_config=replace(self.replay_config(), checks=self.checks.checks),
         )
 
@@ -375,10 +376,14 @@ def _config_to_record(example: Counterexample, checks: Iterable[str]) -> RunConf
     # only the search checks, and one that rests on the search's proof that nothing more can happen.
     violation = example.violation
     checked_names = [factory.kind.name for factory, _ in config.chosen_properties(config.checks)]
-    is_checked = violation.property in (*checked_names, "deadlock", NoFailure.name)
-    needs_end = example.is_cut_off and (violation.at_end or violation.property == "deadlock")
+    if violation.property == "deadlock":
+        needs_storing = example.is_cut_off
+    elif violation.property in checked_names:
+        needs_storing = not example.is_seen_by_run or (example.is_cut_off and violation.at_end)
+    else:
+        needs_storing = violation.property != NoFailure.name and not example.is_goal
     stored_violation = None
-    if (needs_end or not is_checked) and not example.is_goal:
+    if needs_storing:
         stored_violation = serialize_violation(violation, program_digest(config))
     return replace(config, finding=stored_violation, records_checks=True)
 

@@ -36,7 +36,7 @@ def machine(monkeypatch):
     machine = Machine()
     monkeypatch.setattr(clock, "perf_counter", lambda: machine.real_time)
     monkeypatch.setattr(clock, "process_time", lambda: machine.cpu_time)
-    monkeypatch.setattr(clock, "_last_reading", clock._Reading(1000.0, 10.0, 0.0))
+    monkeypatch.setattr(clock._last, "reading", clock._Reading(1000.0, 10.0, 0.0))
     return machine
 
 
@@ -68,10 +68,10 @@ def test_waiting_counts_in_full_while_the_clock_is_read(machine):
 
 
 def test_a_thread_that_was_suspended_while_it_read_the_clock_does_not_undo_the_pause(machine):
-    stale_reading = clock._last_reading
+    stale_reading = clock._last.reading
     machine.idle(60)
     after_pause = running_time()
-    clock._last_reading = stale_reading
+    clock._last.reading = stale_reading
     assert running_time() == after_pause
 
 

@@ -216,7 +216,7 @@ def test_a_suite_that_sleeps_forever_is_a_suite_error(tmp_path, monkeypatch):
 
 def test_a_suite_is_not_blamed_for_the_time_that_the_process_was_suspended(monkeypatch):
     timer = suite_time.SuiteTimer([__file__])
-    monkeypatch.setattr(clock, "_last_reading", clock._last_reading)  # restores it afterward
+    monkeypatch.setattr(clock._last, "reading", clock._last.reading)  # restores it afterward
     monkeypatch.setattr(clock, "perf_counter", lambda: time.perf_counter() + 3600)
     timer.sample(inspect.currentframe(), is_in_run=False)
     timer.sample(inspect.currentframe(), is_in_run=False)

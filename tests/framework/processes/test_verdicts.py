@@ -1,6 +1,7 @@
 """A run in real processes gets the verdict that the simulator gives to its replay."""
 
 import json
+import sys
 
 import pytest
 
@@ -177,7 +178,8 @@ def test_a_named_property_cannot_tell_if_the_run_cannot_be_replayed(folder):
     options = ("--devices", 2, "--check", "termination", "--max-time", 2)
     answer = real("UnrepeatableServer", *options, folder=folder)
     assert "termination: cannot tell: the simulator could not repeat this run" in answer.out
-    assert "sets of strings" not in answer.out
+    # Real processes have fixed hashes, so only those of this process can be the cause.
+    assert ("sets of strings" in answer.out) == bool(sys.flags.hash_randomization)
     assert answer.status == 1
 
 
