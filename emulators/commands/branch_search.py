@@ -14,14 +14,13 @@ from emulators.base.usage_error import UsageError
 from emulators.commands.explore_options import build_search_options
 from emulators.commands.explore_request import ExploreRequest
 from emulators.commands.situations import get_current_situation
-from emulators.events.header_schema import StoredViolation
 from emulators.explore import budget
 from emulators.explore.answer import UNVIOLATED, Counterexample, ExploreAnswer
+from emulators.explore.counterexample.schedule_replay import choose_violation_to_store
 from emulators.explore.report import format_state_count, format_verdict
 from emulators.explore.run_search import run_search
 from emulators.explore.search.strategies import ProgressCallback
-from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
-from emulators.runs.recorded_violation import serialize_violation
+from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.stepping.breakpoints import violated_property_names
 from emulators.runs.stepping.stepper import Stepper
 from emulators.stand_ins.output_capture import suppress_output
@@ -115,32 +114,12 @@ def search_from_here(
 def open_counterexample(config: RunConfig, stepper: Stepper, example: Counterexample) -> None:
     """Continue the run with the schedule of a counterexample, in a new branch, up to its end."""
     assert example.replay_config is not None  # Only a search from the start can lack one.
+    checked_names = [guard.name for guard in stepper.emulator.properties]
     with suppress_output():
-        violation = _choose_violation_to_store(config, stepper, example)
+        violation = choose_violation_to_store(example, config, checked_names)
         stepper.follow_search(example.replay_config.actions, violation)
 
 
 def _has_gone_wrong(stepper: Stepper) -> bool:
     emulator = stepper.emulator
     return bool(emulator.failures or violated_property_names(emulator))
-
-
-def _choose_violation_to_store(
-    config: RunConfig, stepper: Stepper, example: Counterexample
-) -> StoredViolation | None:
-    """Return the counterexample's violation if the new branch must be told of it, or else None.
-
-    The branch finds by itself a device's failure, a deadlock in which all devices block, and an
-    event that breaks a property which the run checks. It misses the conditions and properties that
-    only the search has checked. It also stops where the schedule ends, so it cannot tell that
-    something will never happen.
-    """
-    violation = example.violation
-    if violation.property == "no_failure":
-        return None
-    if violation.property == "deadlock" and not example.is_cut_off:
-        return None
-    checked_names = {guard.name for guard in stepper.emulator.properties}
-    if violation.property in checked_names and violation.events and not violation.at_end:
-        return None
-    return serialize_violation(violation, program_digest(config))

@@ -19,6 +19,7 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation, location_of_method
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.events.event_text import EventDescriber
+from emulators.events.header_schema import StoredViolation
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.explore.answer import Counterexample, EventLine
 from emulators.explore.counterexample.policies import EndOfSchedule, ReplayPolicy, SchedulingPolicy
@@ -363,29 +364,35 @@ def replay_schedule(config: RunConfig, checks: RunChecks, schedule: StepSchedule
     return ScheduledRun(config, checks, policy, schedule.length, record=True)
 
 
-def _config_to_record(example: Counterexample, checks: Iterable[str]) -> RunConfig:
-    """Return the configuration that the recording of a counterexample has, and a replay follows."""
+def choose_violation_to_store(
+    example: Counterexample, config: RunConfig, checked_names: Collection[str]
+) -> StoredViolation | None:
+    """Return the violation if a replay that checks these properties cannot find it by itself.
+
+    That is true of a violation of something that only the search checks, and of one that rests on
+    the search's proof that nothing more can happen.
+    """
     from emulators.runs.recorded_violation import serialize_violation
 
-    if example.replay_config is None:  # An ordinary run is complete already, with its checks.
-        config = example.config
-    else:
-        config = replace(example.replay_config, checks=tuple(checks))
-
-    # The recording has to store what a replay cannot find by itself: a violation of something that
-    # only the search checks, and one that rests on the search's proof that nothing more can happen.
     violation = example.violation
-    checked_names = [factory.kind.name for factory, _ in config.chosen_properties(config.checks)]
     if violation.property == "deadlock":
         needs_storing = example.is_cut_off
     elif violation.property in checked_names:
         needs_storing = not example.is_seen_by_run or (example.is_cut_off and violation.at_end)
     else:
         needs_storing = violation.property != NoFailure.name and not example.is_goal
-    stored_violation = None
-    if needs_storing:
-        stored_violation = serialize_violation(violation, program_digest(config))
-    return replace(config, finding=stored_violation, records_checks=True)
+    return serialize_violation(violation, program_digest(config)) if needs_storing else None
+
+
+def _config_to_record(example: Counterexample, checks: Iterable[str]) -> RunConfig:
+    """Return the configuration that the recording of a counterexample has, and a replay follows."""
+    if example.replay_config is None:  # An ordinary run is complete already, with its checks.
+        config = example.config
+    else:
+        config = replace(example.replay_config, checks=tuple(checks))
+    checked_names = [factory.kind.name for factory, _ in config.chosen_properties(config.checks)]
+    violation = choose_violation_to_store(example, config, checked_names)
+    return replace(config, finding=violation, records_checks=True)
 
 
 def confirm_by_replay(example: Counterexample, checks: Iterable[str]) -> Result | None:

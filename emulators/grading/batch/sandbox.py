@@ -40,9 +40,11 @@ def find_memory_for_worker() -> int | None:
     for membership in memberships:
         _, controllers, group = membership.split(":", 2)
         if not controllers:  # version 2 of control groups
-            root, file = _CGROUP_ROOT, "memory.max"
+            root = _CGROUP_ROOT
+            file = "memory.max"
         elif "memory" in controllers.split(","):
-            root, file = _CGROUP_ROOT / "memory", "memory.limit_in_bytes"
+            root = _CGROUP_ROOT / "memory"
+            file = "memory.limit_in_bytes"
         else:
             continue
         path = PurePosixPath(group.lstrip("/"))
