@@ -130,7 +130,7 @@ class ReplayedTiming(ProcessTiming):
         }
         self._has_left_recording = False
         self._round_waits_by_time: Counter[int] = Counter()
-        self._encoded_messages: dict[int, tuple[Codec, bytes]] = {}  # in transit, by serial
+        self._encoded_messages: dict[int, tuple[Codec, bytes]] = {}  # by serial
         self._down: set[int] = set()
         self._cut_off: set[int] = set()  # the devices that would go on, if their history did
 
@@ -145,6 +145,7 @@ class ReplayedTiming(ProcessTiming):
         for kind, listeners in simulation.observers.listeners.items():
             if kind not in _UNCOUNTED_KINDS:
                 listeners.insert(0, self._count_event)
+        simulation.observers.listeners["duplicate"].append(self._share_encoding)
         if not self._is_old_recording:
             self._report_task_end = scheduler.on_task_end
             scheduler.on_task_end = self._on_task_end
@@ -403,6 +404,12 @@ class ReplayedTiming(ProcessTiming):
         else:
             self.simulation.transmit(target, decoded)
 
+    def _share_encoding(self, event: RawEvent) -> None:
+        """Let a duplicate be decoded like its original. Only the user's is not packed itself."""
+        _, _, _, duplicate = event
+        if duplicate.original in self._encoded_messages:
+            self._encoded_messages[duplicate.serial] = self._encoded_messages[duplicate.original]
+
     def take(self, port: Port) -> RawEnvelope | None:
         """Remove and return the message that arrived first, or None if there is none."""
         if self._is_old_recording:
@@ -425,7 +432,7 @@ class ReplayedTiming(ProcessTiming):
         # A device that has restarted since the message was sent has new copies of its classes.
         # After an action of the user, earlier releases overlooked that.
         envelope = as_envelope(taken)
-        codec, data = self._encoded_messages.pop(envelope.serial, (None, b""))
+        codec, data = self._encoded_messages.get(envelope.serial, (None, b""))
         keeps_old_classes = self._is_old_recording and self._has_left_recording
         if codec is None or codec is self.codecs[port.index] or keeps_old_classes:
             return taken

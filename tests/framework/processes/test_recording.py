@@ -350,11 +350,16 @@ class Recognizes(Device):
 """
 
 
-def test_a_restarted_device_recognizes_a_message_that_was_sent_before_its_restart(tmp_path, file):
+@pytest.mark.parametrize("actions", [(), ("duplicate", "lose")], ids=["original", "duplicate"])
+def test_a_restarted_device_recognizes_a_message_that_was_sent_before_its_restart(
+    tmp_path, file, actions
+):
     program = (*write_exercise(tmp_path, RECOGNIZES), "--algorithm", "Recognizes", "--devices", 2)
     command(*program, "--type", "process", "--record", file)
     _, stepper = open_recording(file, tmp_path)
     stepper.go_to(1)
+    for action in actions:
+        stepper.act(action, 1)
     stepper.act("restart", 1)
     stepper.finish()
     assert stepper.emulator.devices[1].is_note
