@@ -31,7 +31,7 @@ def describe_untolerated_faults(
     devices. `too_late` are the kinds of events that first happened after the run had already gone
     wrong, and so cannot be to blame.
     """
-    if config.lecture == NO_LECTURE or _is_run_of_story(config):
+    if config.lecture == NO_LECTURE or is_run_of_story(config):
         return ""
     declared = config.declared_algorithm
     late_faults = {FAULT_BY_EVENT[kind].name for kind in too_late if kind in FAULT_BY_EVENT}
@@ -69,7 +69,7 @@ def describe_untolerated_action(config: RunConfig, action: Action) -> str:
     return f"{config.algorithm} is not meant to survive {FAULT_KINDS[fault_name].label}"
 
 
-def _is_run_of_story(config: RunConfig) -> bool:
+def is_run_of_story(config: RunConfig) -> bool:
     """Return whether a run is exactly as the story of a test case has directed it.
 
     The test case demands that the program copes with the faults of this particular run, even if it

@@ -44,7 +44,7 @@ from emulators.properties.property_verdict import (
 )
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
-from emulators.runs.untolerated_faults import describe_untolerated_faults
+from emulators.runs.untolerated_faults import describe_untolerated_faults, is_run_of_story
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
@@ -365,7 +365,7 @@ def _describe_untolerated(
     notes = [
         describe_untolerated_faults(config, result.statistics, result.emulator.liars, blameless)
     ]
-    if config.becomes_untimed:
+    if config.becomes_untimed and not is_run_of_story(config):
         from emulators.runs import counted_rounds
 
         rounds, device = counted_rounds.find_longest_count(result.emulator)

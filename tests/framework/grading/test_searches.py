@@ -350,6 +350,12 @@ def running_timer(stage):
     held("a")(stage)
 
 
+def test_a_replay_does_not_blame_the_early_timeout_that_a_story_asks_for(search, tmp_path):
+    grade = search(running_timer, invariants=never_heard(1, "t"), timeouts=True)
+    status, out, _ = command("--replay", grade.evidence.recording, "--exercises", tmp_path)
+    assert (status, "not meant to survive" in out) == (1, False)
+
+
 @pytest.mark.parametrize(("timers", "outcome"), [(1, Outcome.FAILED), (0, Outcome.PASSED)])
 def test_a_running_timer_fires_unless_timers_are_ruled_out(search, timers, outcome):
     assert search(running_timer, invariants=never_heard(1, "at"), timers=timers).outcome is outcome
