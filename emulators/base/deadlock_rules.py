@@ -17,12 +17,20 @@ QUIET_PERIOD = QUIET_ROUNDS * ROUND
 """The same time in ticks."""
 
 
+def forbids_idling(promises: Collection[str], has_workers: bool) -> bool:
+    """Return whether an algorithm's promises are broken if its devices poll forever.
+
+    A `WorkerDevice` shows whether it has work, so one without any does not lack progress.
+    """
+    return "termination" in promises or ("deadlock" in promises and not has_workers)
+
+
 def is_stuck(*, has_work: bool, is_blocked: bool, must_act: bool, awaits_user: bool) -> bool:
     """Return whether a device makes a standstill a deadlock. A declared server never does.
 
     - `has_work`: it wants to enter the critical section, or to leave it.
     - `is_blocked`: all its tasks wait without a timeout, as opposed to polling.
-    - `must_act`: its algorithm promises to end or to make progress, or nothing was sent at all.
+    - `must_act`: its algorithm `forbids_idling`, or nothing was sent at all.
     - `awaits_user`: the run is live, so the device may just be waiting for a request.
     """
     if awaits_user:

@@ -438,7 +438,7 @@ def _copy_statistics(search: SearchStrategy, answer: ExploreAnswer) -> None:
 
 def _list_doubts(search: SearchStrategy) -> list[str]:
     """Return the reasons, if any, why finding no violation proves nothing in this search."""
-    doubts = []
+    doubts = [search.system.program.abstraction.asymmetry]
     if search.symmetry is not None:
         doubts.append(search.symmetry.describe_asymmetry())
     doubts.append(search.checker.doubt)

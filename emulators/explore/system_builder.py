@@ -76,9 +76,6 @@ class SystemBuilder:
         factory, byzantine = fault_model.device_factory(device_class, config.devices)
 
         graph = fault_model.topology_graph(config.devices) if situation is None else situation.graph
-        # If the devices are not as symmetric as claimed, they seem to wait for each other. The
-        # search would then start over without symmetry, instead of saying what is wrong.
-        must_end = config.promises_to_end and not options.symmetric
         program = ProgramModel(
             factory,
             config.devices,
@@ -100,7 +97,7 @@ class SystemBuilder:
             reached_todos=self.reached_todos,
             work_limit=WorkLimit(self._states_that_limit_work),
             minds_addresses=options.minds_addresses,
-            must_end=must_end,
+            promises=config.liveness_promises,
             max_timeouts=options.timers,
         )
         system_class = RoundBasedSystem if options.in_rounds else TransitionSystem

@@ -182,6 +182,8 @@ class Abstraction(NamedTuple):
     """Whether a device counts while it waits, in a search that allows no timeouts."""
     symmetric: bool = True
     """Whether the devices named in ``--symmetric`` may be treated as interchangeable."""
+    asymmetry: str = ""
+    """Why they may not, if that is because they differ."""
     inspects_devices: bool = False
     """Whether a property reads the attributes of devices."""
     late_imports: tuple[LateImport, ...] = ()

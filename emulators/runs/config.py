@@ -149,6 +149,11 @@ class RunConfig(ConfigOptions):
         """Whether the devices have to terminate, so that they cannot pass for idle servers."""
         return self.must_end or "termination" in self.promises
 
+    @property
+    def liveness_promises(self) -> tuple[str, ...]:
+        """The promises by which the rules for a deadlock tell stuck devices from idle ones."""
+        return ("termination",) if self.promises_to_end else self.promises
+
     def waives(self, check: str) -> bool:
         """Return whether a property does not apply, because the user replaces the clients."""
         name, _, _ = check.partition("=")

@@ -133,10 +133,7 @@ class LoadedRun:
             run_options=config,
             **options,
         )
-        # Devices that promise to end, or to keep making progress, cannot pass for idle servers.
-        emulator.deadlock_detector.must_end = (
-            config.promises_to_end or "deadlock" in config.promises
-        )
+        emulator.deadlock_detector.promises = config.liveness_promises
         emulator.operation_steps = config.counts_operations
         emulator.declared_workload = config.workload
         for attach in self._attach_hooks:

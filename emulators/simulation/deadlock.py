@@ -13,11 +13,11 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base import phrases
-from emulators.base.deadlock_rules import QUIET_PERIOD, are_requests_stuck, is_stuck
+from emulators.base.deadlock_rules import QUIET_PERIOD, are_requests_stuck, forbids_idling, is_stuck
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure
 from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
 from emulators.base.time_units import NEVER, ticks
-from emulators.Device import serves
+from emulators.Device import WorkerDevice, serves
 from emulators.events.envelopes import as_envelope
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
@@ -71,8 +71,8 @@ class DeadlockDetector:
         self._run = run
         self.next_check_time = QUIET_PERIOD if run.detects_deadlock else NEVER
         """The time, in ticks, at which the timing model should call `check`."""
-        self.must_end = False
-        """Whether the devices are required to end, so that they cannot pass for idle servers."""
+        self.promises: tuple[str, ...] = ()
+        """The names of the properties that the algorithm must satisfy."""
         self.may_stop: Callable[[], bool] = lambda: True
         """Returns whether a deadlock may be reported now. A replay replaces this function, so that
         it reports one only where its recording has a failure."""
@@ -124,11 +124,12 @@ class DeadlockDetector:
         requesting = [] if section.requests is None else section.requests.waiting_devices
         tasks = run.scheduler.tasks
         active_ports = {task.owner for task in tasks if not run.timing.is_blocked(task)}
+        has_workers = any(isinstance(device, WorkerDevice) for device in run.lifecycle.devices)
         return any(
             is_stuck(
                 has_work=port.index in requesting or getattr(port.device, "_has_work", False),
                 is_blocked=port not in active_ports,
-                must_act=self.must_end or run.transport.sent == 0,
+                must_act=forbids_idling(self.promises, has_workers) or run.transport.sent == 0,
                 awaits_user=awaits_user,
             )
             for port in run.running_ports()
@@ -221,7 +222,7 @@ class DeadlockDetector:
             return None
         from emulators.simulation.state_bytes import serialize_state  # few runs come this far
 
-        state = serialize_state(self._collect_state(with_library_globals=not is_live))
+        state = serialize_state(self._collect_state())
         if state is None:
             return None
         if serial is None:
@@ -252,7 +253,7 @@ class DeadlockDetector:
                 return True
         return False
 
-    def _collect_state(self, *, with_library_globals: bool) -> object:
+    def _collect_state(self) -> object:
         """Return everything on which the future behavior of the devices depends.
 
         That is the position and the variables of each suspended function, the variables of their
@@ -268,8 +269,8 @@ class DeadlockDetector:
             (id(frame.f_code), position_in_code(frame), local_variables(frame)) for frame in frames
         ]
 
-        if not with_library_globals:
-            frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
+        # The variables of a library such as `threading` are not the program's, and do not pickle.
+        frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
         modules = {id(frame.f_globals): frame.f_globals for frame in frames}
         classes = {cls for device in devices for cls in type(device).__mro__ if cls is not object}
         shared_values = [_defined_values(namespace) for namespace in modules.values()]

@@ -14,7 +14,9 @@ from tests.framework.command_line import command
 
 SOLUTIONS = ("--exercises", "tests/solutions")
 WAITING = """
-from emulators.api.students import Device, MessageStub
+import threading
+
+from emulators.api.students import Device, MessageStub, WorkerDevice
 
 
 class Idle(Device):
@@ -28,10 +30,21 @@ class Idle(Device):
             self.medium.wait_for_next_round()
 
 
+class WithoutWork(Idle, WorkerDevice):
+    pass
+
+
 class OneBlocks(Idle):
     def wait(self):
         while self.index == 0:
             self.medium.wait_for_message()
+        super().wait()
+
+
+class AwaitsEvent(Idle):
+    def wait(self):
+        if self.index == 0:
+            threading.Event().wait()
         super().wait()
 
 
@@ -100,7 +113,7 @@ def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(w
 
 
 @pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
-@pytest.mark.parametrize("algorithm", ["OneBlocks", "AllBlock", "Silent"])
+@pytest.mark.parametrize("algorithm", ["OneBlocks", "AwaitsEvent", "AllBlock", "Silent"])
 def test_a_deadlock_is_one_for_every_command_and_in_its_replay(
     waiting, recording, words, algorithm
 ):
@@ -162,9 +175,18 @@ def test_a_wrong_address_is_a_failure_for_every_command(waiting, words):
     assert "it sent a message to device 7" in last_line(answer)
 
 
-def test_devices_that_promise_progress_may_not_stay_idle(waiting):
+@pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
+@pytest.mark.parametrize(("algorithm", "status"), [("Idle", 1), ("WithoutWork", 0)])
+def test_devices_that_promise_progress_may_stay_idle_only_as_workers_without_work(
+    waiting, words, algorithm, status
+):
     with mock.patch.object(RunConfig, "promises", ("deadlock",)):
-        answer = command(*COMMANDS["sync"].split(), *waiting, "Idle")
+        assert command(*words.split(), *waiting, algorithm).status == status
+
+
+def test_symmetry_does_not_hide_devices_that_promise_to_end_and_poll_forever(waiting):
+    with mock.patch.object(RunConfig, "promises", ("termination",)):
+        answer = command("explore", *waiting, "Idle", "--check", "deadlock", "--symmetric", "0,1")
     assert last_line(answer).startswith("Deadlock")
 
 

@@ -15,7 +15,7 @@ from math import inf
 from typing import Any, NamedTuple, NoReturn
 
 from emulators.base.clock import running_time
-from emulators.Device import serves
+from emulators.Device import WorkerDevice, serves
 from emulators.explore import budget
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint
@@ -154,6 +154,7 @@ class ProcessAutomaton:
         self.deadline = inf
 
         # What has been seen of the device so far, in any of its states.
+        self.can_have_work = False
         self.is_worker = False
         self.is_server = False
         self.has_drawn_float = False
@@ -457,6 +458,8 @@ class ProcessAutomaton:
         )
         if fingerprint is None:
             self.opaque_state_count += 1
+        if isinstance(isolated.device, WorkerDevice):
+            self.can_have_work = True
         if has_work:
             self.is_worker = True
         if serves(isolated.device):

@@ -53,8 +53,8 @@ class ProgramModel(NamedTuple):
     reached_todos: dict[str, None]
     """An ordered set that collects the unimplemented parts that devices have reached."""
     work_limit: WorkLimit
-    must_end: bool = False
-    """Whether the algorithm promises that its devices terminate."""
+    promises: tuple[str, ...] = ()
+    """The names of the properties that the algorithm must satisfy."""
     minds_addresses: bool = False
     """Whether a message to a wrong address is a failure."""
     max_timeouts: int | None = None

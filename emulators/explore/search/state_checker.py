@@ -11,7 +11,7 @@ from collections.abc import Collection
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
-from emulators.base.deadlock_rules import is_stuck
+from emulators.base.deadlock_rules import forbids_idling, is_stuck
 from emulators.base.outcomes import describe_violated
 from emulators.base.phrases import devices, wait_or_waits
 from emulators.Device import Device, serves
@@ -288,10 +288,12 @@ def _no_device_has_sent(system: TransitionSystem) -> bool:
 
 def _is_deadlocked(system: TransitionSystem, state: AutomatonState) -> bool:
     """Return whether a device in this state is deadlocked if nothing more happens."""
+    has_workers = any(automaton.can_have_work for automaton in system.automata)
+    must_act = forbids_idling(system.program.promises, has_workers) or _no_device_has_sent(system)
     return not state.has_ended and is_stuck(
         has_work=state.has_work,
         is_blocked=state.is_waiting,
-        must_act=system.program.must_end or _no_device_has_sent(system),
+        must_act=must_act,
         awaits_user=system.situation is not None and system.situation.awaits_requests,
     )
 

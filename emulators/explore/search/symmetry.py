@@ -222,7 +222,9 @@ class SymmetryReduction:
         for successor in successors:
             if self.representative(pack_state(successor)) == representative:
                 return successor
-        raise RestartSearch(self.system.program.abstraction._replace(symmetric=False))
+        abstraction = self.system.program.abstraction
+        asymmetry = self.describe_asymmetry()
+        raise RestartSearch(abstraction._replace(symmetric=False, asymmetry=asymmetry))
 
     def describe_asymmetry(self) -> str:
         """Return a sentence on why the devices are not symmetric, or "" if they are.

@@ -27,10 +27,10 @@ class Deadlock(Property):
 
     A run is deadlocked if all devices are waiting, nothing can arrive, and one of them is stuck. A
     device is stuck if it waits without a timeout, or wants the critical section. A device that
-    keeps polling an empty inbox is merely idle, unless its algorithm promises `termination` or
-    `deadlock`, or no message was sent at all. A declared server is never stuck. A run is also
-    deadlocked if devices want to enter the critical section, none is inside, no message is in
-    transit, and nothing has happened for 50 rounds.
+    keeps polling an empty inbox is merely idle, unless no message was sent at all, or its
+    algorithm promises `termination`, or it promises `deadlock` and has no `WorkerDevice`. A
+    declared server is never stuck. A run is also deadlocked if devices want to enter the critical
+    section, none is inside, no message is in transit, and nothing has happened for 50 rounds.
 
     If a limit stops the run, the property holds only *up to the limit of the run*. If no device
     sends a message or asks to enter the critical section, there is nothing to check.
