@@ -116,7 +116,7 @@ class FaultModel:
         """Return the model for a synchronous network, in which a search injects no faults."""
         if not self.faults:
             return self
-        note = "the scenario's losses, duplicates and crashes are not explored in rounds"
+        note = "the scenario's losses, cuts, duplicates and crashes are not explored in rounds"
         return replace(self, faults=Faults(), scope=ANYWHERE, left_out=(*self.left_out, note))
 
     def recorded_network(self, config: RunConfig) -> Network | None:
@@ -172,7 +172,7 @@ def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: 
     """Return the fault model for the scenario `network` and the limits `faults`.
 
     If the scenario has a kind of fault for which `faults` sets no limit, the model allows one loss,
-    one duplicate, or as many crashes as the scenario has.
+    one duplicate, or as many crashes and restarts as the scenario has.
     """
     if network is None:
         return FaultModel(faults)
@@ -186,17 +186,18 @@ def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: 
         duplicates=duplicating_channels or None,
         crashes=crashing_devices or None,
     )
+    recoveries = sum(crash.recovery is not None for crash in network.crashes)
     limits = Faults(
         losses=faults.losses or (1 if lossy_channels else 0),
         duplicates=faults.duplicates or (1 if duplicating_channels else 0),
-        crashes=faults.crashes or min(len(network.crashes), devices),
-        restarts=faults.restarts,
+        crashes=faults.crashes or min(len(network.crashes) - recoveries, devices),
+        restarts=faults.restarts or recoveries,
     )
     untimed = without_timing(network)
     if untimed is not None:
         byzantine = tuple(_with_both_outcomes(entry) for entry in untimed.byzantine)
         untimed = replace(untimed, byzantine=byzantine)
-    return FaultModel(limits, scope, untimed, tuple(_describe_unmodeled(network, faults)))
+    return FaultModel(limits, scope, untimed, tuple(_describe_unmodeled(network)))
 
 
 def _channel_has_fault(network: Network, fault: str, source: int, destination: int) -> bool:
@@ -279,7 +280,7 @@ def _with_both_outcomes(entry: Byzantine) -> Byzantine:
     return replace(entry, probability=representative_probability(entry.probability))
 
 
-def _describe_unmodeled(network: Network, faults: Faults) -> Iterator[str]:
+def _describe_unmodeled(network: Network) -> Iterator[str]:
     """Yield a description of each fault of a scenario that the search omits or simplifies."""
     arbitrary = [int(entry.device) for entry in network.byzantine if entry.behaviour == ANYTHING]
     if arbitrary:
@@ -288,9 +289,7 @@ def _describe_unmodeled(network: Network, faults: Faults) -> Iterator[str]:
             "devices were seen to send"
         )
     recoveries = [crash for crash in network.crashes if crash.recovery is not None]
-    if recoveries and not faults.restarts:
-        yield "a device that crashes does not restart here, although it does in the scenario"
-    elif any(crash.storage != "stable" or crash.inbox == "lost" for crash in recoveries):
+    if any(crash.storage != "stable" or crash.inbox == "lost" for crash in recoveries):
         yield "a device that restarts here keeps its stable attributes and its waiting messages"
     if network.corruptions:
         yield "messages that the scenario corrupts in transit are left unchanged"

@@ -71,11 +71,11 @@ def _candidate_options(recorded: Recorded) -> list[str]:
     has_steps = header.type == "stepping"
     candidates = []
 
-    # Up to the fifth release, a swap left times in the unit of the other timing model, and a
-    # link could not be exempted from a scenario's FIFO channels.
+    # Up to the fifth release, a swap left times in the unit of the other timing model, a link
+    # could not be exempted from a scenario's FIFO channels, and some deadlocks were noticed later.
     has_swap = any(Action.parse(action).kind == "swap" for action in header.actions)
     links = (header.options.get("network") or {}).get("link", ())
-    if has_swap or any(link.get("fifo") is False for link in links):
+    if has_swap or recorded.has_deadlock or any(link.get("fifo") is False for link in links):
         candidates.append("fifth_release")
 
     # Up to the third release, a device that the user crashed lost no messages, and servers did not

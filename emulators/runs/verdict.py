@@ -5,8 +5,9 @@ and none of them forms its own. The searches confirm their counterexamples with 
 `verdict_of`.
 
 The headline names the problem that is most likely to have caused the others. In order, these are an
-interruption, a diverged replay, a violation stored in the recording, an unfinished part of the
-exercise, a failure, a deadlock, and a violated property. Everything else goes into the notes.
+interruption, a diverged replay, a violation other than a deadlock that the recording stores, an
+unfinished part of the exercise, a failure, a deadlock, and a violated property. Everything else
+goes into the notes.
 """
 
 from __future__ import annotations
@@ -183,7 +184,7 @@ def _base_verdict(result: Result) -> RunVerdict:
     if result.departure:
         return RunVerdict(BAD, "The replay departs from its recording", violation_notes, judgements)
     recorded = _recorded_violation(result, judgements)
-    if todos and recorded is None:
+    if todos and (recorded is None or recorded.name == "deadlock"):
         return _unfinished_verdict(result, judgements, todos)
 
     excuse = _describe_untolerated(result.config, result, violated)

@@ -19,15 +19,15 @@ from emulators.base.source_locations import SourceLocation, is_framework_file, i
 from emulators.base.time_units import NEVER, ticks
 from emulators.Device import WorkerDevice, serves
 from emulators.events.envelopes import as_envelope
-from emulators.kernel.scheduler import Scheduler, Task
+from emulators.kernel.scheduler import Resumable, Scheduler, Task
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
+from emulators.simulation.port import Port
 
 if TYPE_CHECKING:
     from emulators.simulation.critical_section import CriticalSection
     from emulators.simulation.device_lifecycle import DeviceLifecycle
     from emulators.simulation.diagnostics import Diagnostics
     from emulators.simulation.faults.fault_injector import FaultInjector
-    from emulators.simulation.port import Port
     from emulators.simulation.servers import ServerMonitor
     from emulators.simulation.timing.interface import Timing
     from emulators.simulation.transport import Transport
@@ -45,13 +45,14 @@ if TYPE_CHECKING:
         fault_injector: FaultInjector | None
         ports: dict[Any, Port]
         detects_deadlock: bool
+        fifth_release: bool
 
         def running_ports(self) -> list[Port]: ...
         def describe_time(self) -> str: ...
 
 
 _SNAPSHOT_GAP = ticks(0.2)
-"""Ticks between two snapshots that are compared. Every polling device polls within that time."""
+"""The least number of ticks between two snapshots that are compared."""
 _MAX_DESCRIBED_WAITS = 20
 _A_MESSAGE = "a message"
 """What a device waits for, unless its task names something else."""
@@ -86,6 +87,7 @@ class DeadlockDetector:
         self._last_activity = (0, 0)  # the messages sent and the inputs read, at the last check
         self._check_interval = QUIET_PERIOD
         self._first_snapshot: tuple[int, bytes] | None = None  # from `snapshot_state`
+        self._first_snapshot_time = 0
 
     def schedule_check(self) -> None:
         """Have the scheduler call `check` at the current time, when no device is running."""
@@ -124,6 +126,7 @@ class DeadlockDetector:
         requesting = [] if section.requests is None else section.requests.waiting_devices
         tasks = run.scheduler.tasks
         active_ports = {task.owner for task in tasks if not run.timing.is_blocked(task)}
+        active_ports.update(_find_waiting_port(item) for _, _, item in run.scheduler.timers)
         has_workers = any(isinstance(device, WorkerDevice) for device in run.lifecycle.devices)
         return any(
             is_stuck(
@@ -175,36 +178,40 @@ class DeadlockDetector:
     def _check_for_repetition(self) -> bool:
         """Return whether all devices are proven to repeat themselves, and set `next_check_time`.
 
-        The proof takes two calls in a quiet period: one takes a snapshot, and the next compares it.
-        Snapshots are expensive, so the interval doubles with every attempt while the run is quiet.
+        In a quiet period, one call takes a snapshot. A later one compares it, once every task that
+        was asleep has run. Snapshots are expensive, so the interval doubles with every attempt.
         """
-        scheduler = self._run.scheduler
+        run = self._run
+        scheduler = run.scheduler
         first_snapshot = self._first_snapshot
         self._first_snapshot = None
         # An input is a random draw or a look at the clock. Either may change what a device does.
-        activity = (self._run.transport.sent, scheduler.input_count)
+        activity = (run.transport.sent, scheduler.input_count)
         if activity != self._last_activity:
             self._last_activity = activity
             self._check_interval = QUIET_PERIOD
         elif first_snapshot is None:
             self._first_snapshot = self.snapshot_state()
+            self._first_snapshot_time = scheduler.now
             self._check_interval *= 2
-        elif self._has_returned_to(first_snapshot):
-            self.next_check_time = NEVER
-            return True
+        else:
+            serial, _state = first_snapshot
+            if self._is_any_task_asleep_since(serial, self._first_snapshot_time):
+                self._first_snapshot = None if run.fifth_release else first_snapshot
+            elif self.snapshot_state(serial) == first_snapshot:
+                self.next_check_time = NEVER
+                return True
         delay = self._check_interval if self._first_snapshot is None else _SNAPSHOT_GAP
         self.next_check_time = scheduler.now + delay
         return False
 
-    def _has_returned_to(self, snapshot: tuple[int, bytes]) -> bool:
-        """Return whether all sleeping tasks have run since a snapshot, yet the state is equal.
-
-        `snapshot` is an earlier result of `snapshot_state`.
-        """
-        snapshot_serial, _state = snapshot
+    def _is_any_task_asleep_since(self, serial: int, time: int) -> bool:
+        """Return whether a sleep or a timeout has lasted since a snapshot with these values."""
+        if any(start < time for start in self._run.timing.list_timeout_starts()):
+            return True
         # Serial numbers only grow, so a task that has slept again since then has a higher one.
-        all_have_run = all(serial > snapshot_serial for _, serial, _ in self._run.scheduler.timers)
-        return all_have_run and self.snapshot_state(snapshot_serial) == snapshot
+        older = [item for _, number, item in self._run.scheduler.timers if number <= serial]
+        return any(self._run.fifth_release or not item.is_done for item in older)
 
     def snapshot_state(
         self, serial: int | None = None, is_live: bool = False
@@ -233,11 +240,14 @@ class DeadlockDetector:
         """Return whether a timer or a message is about to change the state.
 
         `is_live` says that the run stays open for the user, who may hold a message back forever.
-        Then messages do not count, and neither do canceled timers.
+        Then messages do not count.
         """
         timers = [item for _, _, item in self._run.scheduler.timers if type(item) is not Task]
         if is_live:
             return not all(timer.is_done for timer in timers)
+        if not self._run.fifth_release:
+            # A timeout changes no more than the end of a sleep does.
+            timers = [item for item in timers if not (item.is_done or _find_waiting_port(item))]
         return bool(timers) or self._expects_message()
 
     def _expects_message(self) -> bool:
@@ -278,6 +288,17 @@ class DeadlockDetector:
 
         inbox_sizes = [len(port.inbox) for port in run.ports.values()]
         return calls, shared_values, devices, inbox_sizes
+
+
+def _find_waiting_port(item: Resumable) -> Port | None:
+    """Return the port of the device whose wait a pending timer ends, or None for any other item."""
+    if item.is_done:
+        return None
+    if hasattr(item, "task"):  # the timeout of a wait for a lock or the like
+        owner: Port | None = item.task.owner
+        return owner
+    receiver = getattr(item.resume, "__self__", None)
+    return receiver if isinstance(receiver, Port) and item.resume == receiver.wake else None
 
 
 def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:

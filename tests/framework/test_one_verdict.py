@@ -3,6 +3,7 @@
 import io
 import json
 import re
+from itertools import product
 from unittest import mock
 
 import pytest
@@ -10,11 +11,14 @@ import pytest
 from emulators.explore import run_search
 from emulators.runs.config import RunConfig
 from emulators.simulation.deadlock import DeadlockDetector
+from emulators.simulation.simulation import Simulation
 from tests.framework.command_line import command
 
 SOLUTIONS = ("--exercises", "tests/solutions")
 WAITING = """
+import random
 import threading
+import time
 
 from emulators.api.students import Device, MessageStub, WorkerDevice
 
@@ -46,6 +50,67 @@ class AwaitsEvent(Idle):
         if self.index == 0:
             threading.Event().wait()
         super().wait()
+
+
+class IdleWithTimeout(Idle):
+    def wait(self):
+        while True:
+            self.medium.wait_for_message(timeout=1)
+
+
+class OtherTimesOut(Idle):
+    def wait(self):
+        while True:
+            self.medium.wait_for_message(timeout=self.index or None)
+
+
+class OtherSleeps(Idle):
+    def wait(self):
+        while self.index == 0:
+            self.medium.wait_for_message()
+        while True:
+            self.medium.receive()
+            time.sleep(0.5)
+
+
+class CancelsTimer(OneBlocks):
+    def wait(self):
+        self.medium.set_timer(1000, print).cancel()
+        super().wait()
+
+
+class SendsLate(Device):
+    time_unit = "seconds"
+
+    def run(self):
+        if self.index == 0:
+            self.hesitate()
+        else:
+            self.medium.wait_for_message()
+
+    def hesitate(self):
+        self.medium.wait_for_message(timeout=25)
+        self.send()
+
+    def send(self):
+        self.medium.send(MessageStub(0, 1))
+
+
+class RollsDie(SendsLate):
+    def hesitate(self):
+        while random.randint(1, 6) != 5:
+            self.medium.wait_for_next_round()
+        self.send()
+
+
+class LeavesTimer(SendsLate):
+    def hesitate(self):
+        self.medium.set_timer(1, self.send)
+
+
+class LeavesThread(SendsLate):
+    def hesitate(self):
+        threading.Timer(1, self.send).start()
 
 
 class AllBlock(Idle):
@@ -108,8 +173,64 @@ def last_line(answer):
 
 
 @pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
-def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(waiting, words):
-    assert command(*words.split(), *waiting, "Idle", "--check", "deadlock").status == 0
+@pytest.mark.parametrize("algorithm", ["Idle", "IdleWithTimeout"])
+def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(
+    waiting, words, algorithm
+):
+    assert command(*words.split(), *waiting, algorithm, "--check", "deadlock").status == 0
+
+
+@pytest.mark.parametrize("run", ["sync", "async"])
+def test_a_long_timeout_is_no_deadlock(waiting, run):
+    assert last_line(command(*COMMANDS[run].split(), *waiting, "SendsLate")).startswith("Finished")
+
+
+@pytest.mark.parametrize(
+    ("run", "algorithm"),
+    [
+        *product(["sync", "async", "stepping"], ["OtherTimesOut", "CancelsTimer"]),
+        ("async", "OtherSleeps"),
+    ],
+)
+def test_a_plain_run_finds_a_deadlock_however_the_other_device_polls(waiting, run, algorithm):
+    assert last_line(command(*COMMANDS[run].split(), *waiting, algorithm)).startswith("Deadlock")
+
+
+def test_a_deadlock_that_a_release_has_noticed_later_still_replays(waiting, recording):
+    program = (*waiting, "CancelsTimer", "--type", "async", "--max-time", 2000, "--quiet")
+    with mock.patch.object(Simulation, "fifth_release", property(lambda _: True, lambda *_: None)):
+        command(*program, "--record", recording)
+    assert last_line(command("--replay", recording, *waiting[:2])).startswith("Deadlock")
+
+
+@pytest.mark.parametrize("network", ["sync", "async"])
+def test_a_search_that_tries_only_some_draws_cannot_tell_a_deadlock(waiting, network):
+    words = ("explore", "--type", network, *waiting, "RollsDie")
+    assert last_line(command(*words)).startswith("Cannot tell: device 0 waits in a loop that draws")
+    assert command(*words, "--draws", 6).status == 0
+
+
+@pytest.mark.parametrize("algorithm", ["LeavesTimer", "LeavesThread"])
+def test_a_search_blames_no_deadlock_on_work_that_it_has_dropped(waiting, algorithm):
+    answer = command("explore", *waiting, algorithm)
+    assert last_line(answer).startswith("Cannot tell: a search drops the threads and timers")
+
+
+def test_a_search_names_the_work_that_it_has_dropped(waiting):
+    answer = command("explore", *waiting, "LeavesTimer", "--check", "device[0].index == 0")
+    assert "drops the threads and timers of device 0" in answer.out
+
+
+def test_a_search_restarts_a_device_whose_crash_has_a_recovery(waiting):
+    assert command("explore", *waiting, "SendsLate", "--crash", "0@0:1").status == 0
+    assert command("explore", *waiting, "SendsLate", "--crash", "0@0").status == 1
+
+
+def test_the_deadlock_of_a_template_is_unfinished_work_in_its_replay_too(recording):
+    words = "explore --lecture 1 --algorithm Gossip --devices 3 --crashes 1 --check deadlock"
+    found = command(*words.split(), "--record", recording)
+    assert last_line(found).startswith("Not implemented yet")
+    assert last_line(command("--replay", recording)) == last_line(found)
 
 
 @pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)

@@ -101,6 +101,7 @@ class ScheduledRun(Observer):
         self._source: DecisionSource = self._decisions if record else source
         self._lost: list[int] = []
         self._is_policy_attached = False
+        self._has_dropped_work = False
         self._ends_at_violation = length is None
         run_config = replace(_config_for_policy(config, length), checks=checks.checks)
         self._takeover = run_config.takeover
@@ -131,6 +132,8 @@ class ScheduledRun(Observer):
         # A run that a limit has cut off has no end at which properties could be checked.
         is_cut_off = length is None and bool(self._emulator.stopped_by)
         self.violations = [] if is_cut_off else self._violations_so_far()
+        if self._has_dropped_work:  # Its end is not that of an ordinary run either.
+            self.violations = [violation for violation in self.violations if not violation.at_end]
         rounds = max(1, self._rounds) if policy.in_rounds else 0
         self.schedule = StepSchedule(policy.steps, rounds)
         """The steps that really happened."""
@@ -157,8 +160,12 @@ class ScheduledRun(Observer):
             policy.limit_work()
         else:
             policy.emulator.timing.on_quiescent = self._check_conditions
+            policy.emulator.before_close.append(self._note_dropped_work)
         if self._ends_at_violation:
             policy.should_end = self._violations_so_far  # A non-empty list counts as true.
+
+    def _note_dropped_work(self) -> None:
+        self._has_dropped_work = self._emulator.timing.has_dropped_work()
 
     def _execute(self, run: Run) -> None:
         """Run the simulation until it ends by itself, reaches a limit, or the policy ends it."""

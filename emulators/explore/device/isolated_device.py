@@ -162,6 +162,7 @@ class IsolatedDevice(EmulatorStub):
         self.has_read_clock = False
         self.has_seen_time = False  # by the program's own code, and not only by `request`
         self.has_slept_in_round = False
+        self.has_dropped_work = False
         self.left_lazy_loop = False
 
         self._has_begun = False
@@ -395,7 +396,8 @@ class IsolatedDevice(EmulatorStub):
             if not isinstance(error, errors.Refusal):
                 self._record_failure(explain_missing_init(error))
         if task is self.main_task:
-            # The threads and timers of a device end with it.
+            # Here the threads and timers of a device end with it, unlike in an ordinary run.
+            self.has_dropped_work = error is None and bool(self.requests or self.scheduler.alarms)
             self.requests.clear()
             self.scheduler.alarms.clear()
             if error is None:

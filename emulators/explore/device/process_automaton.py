@@ -157,6 +157,7 @@ class ProcessAutomaton:
         self.can_have_work = False
         self.is_worker = False
         self.is_server = False
+        self.has_dropped_work = False  # It has ended with a thread or a timer left.
         self.has_drawn_float = False
         self.has_slept_in_round = False
         self.has_seen_time = False
@@ -462,6 +463,8 @@ class ProcessAutomaton:
             self.can_have_work = True
         if has_work:
             self.is_worker = True
+        if isolated.has_dropped_work:
+            self.has_dropped_work = True
         if serves(isolated.device):
             self.is_server = True
         if isolated.scheduler.bounded_decisions.has_drawn_float:

@@ -38,6 +38,9 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
         yield "a device that sleeps or reads a clock of the time module waits for the next round"
     if _has_reached_timeout_limit(system):
         yield f"each device timed out at most {plural(system.program.max_timeouts or 0, 'time')}"
+    cut_short = [automaton.index for automaton in system.automata if automaton.has_dropped_work]
+    if cut_short:
+        yield describe_dropped_work(cut_short)
     yield from _describe_bounds_of_each_device(system)
 
 
@@ -61,6 +64,11 @@ def _describe_bounds_of_each_device(system: TransitionSystem) -> Iterator[str]:
             )
 
 
+def describe_dropped_work(indices: list[int]) -> str:
+    """Say that a search has not followed what some devices do after `run` has returned."""
+    return f"a search drops the threads and timers of {devices(indices)} when run() returns"
+
+
 def has_gaps(system: TransitionSystem) -> bool:
     """Return whether the search has simplified or skipped some behavior of the devices.
 
@@ -70,6 +78,8 @@ def has_gaps(system: TransitionSystem) -> bool:
     if _has_truncated_draw(system) or _has_drawn_float(system):
         return True
     if _has_simplified_clock(system) or _has_slept_in_round(system):
+        return True
+    if any(automaton.has_dropped_work for automaton in system.automata):
         return True
     if _has_assumed_order_of_timers(system):
         return True

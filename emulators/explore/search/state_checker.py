@@ -16,8 +16,10 @@ from emulators.base.outcomes import describe_violated
 from emulators.base.phrases import devices, wait_or_waits
 from emulators.Device import Device, serves
 from emulators.explore.device.process_automaton import ABSENT, AutomatonState
-from emulators.explore.search.global_states import MONITOR_FIELD, TransitionSystem
+from emulators.explore.device.requests import PARKED
+from emulators.explore.search.global_states import CONTEXT_FIELD, MONITOR_FIELD, TransitionSystem
 from emulators.explore.search.graphs import nodes_not_reaching
+from emulators.explore.search.limitations import describe_dropped_work
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, QUIESCENT_CHECKS
 from emulators.explore.transition import GlobalState, Transition
 from emulators.properties import subjects
@@ -50,7 +52,7 @@ class StateChecker:
         """Return the name of a property that is violated if the run ends in this state, or "".
 
         The state counts as a completed run, unless a device is in a loop too long to follow. A
-        violation is then uncertain, and is usually recorded as a `doubt` instead of returned.
+        violation is recorded as a `doubt` instead of returned if a device might still act.
         """
         final_paths = self._final_paths(state)
         if self._would_go_on_after_timeout(state):
@@ -64,14 +66,46 @@ class StateChecker:
         if not counting_devices:
             self.completed_runs += 1
         name = self._property_violated_at_end(state, final_paths)
-        if not name or not counting_devices:
-            return name
-        # This starts the search anew, unless it already follows counts as far as it can.
-        self.system.program.abstraction.require(follows_counting_loops=True)
+        if not name:
+            return ""
+        if counting_devices:
+            # This starts the search anew, unless it already follows counts as far as it can.
+            self.system.program.abstraction.require(follows_counting_loops=True)
+            doubt = _describe_endless_count(name, counting_devices)
+        else:
+            doubt = self._describe_untried_behavior(name, state, final_paths)
         # As in an ordinary run, a long silence while a worker waits to enter is a deadlock.
-        if name == "deadlock" and self._has_waiting_worker(state, final_paths):
+        if not doubt or (name == "deadlock" and self._has_waiting_worker(state, final_paths)):
             return name
-        self._note_endless_count(name, counting_devices)
+        self.doubt = self.doubt or doubt
+        return ""
+
+    def _describe_untried_behavior(
+        self, name: str, state: GlobalState, final_paths: _FinalPaths
+    ) -> str:
+        """Say how a device could still prevent a violation of `name` in an ordinary run, or ""."""
+        system = self.system
+        _, shared = system.contexts.by_number[state[CONTEXT_FIELD]]
+        have_all_ended = all(
+            system.local_states[device].device_state(path.target).has_ended
+            for device, path in final_paths.items()
+        )
+        if have_all_ended:  # An ordinary run stops here too.
+            return ""
+        for device, local_states in enumerate(system.local_states):
+            final_state, _ = local_states.contents[final_paths[device].target]
+            automaton = local_states.automaton
+            has_returned = final_state != ABSENT and automaton.states[final_state].has_ended
+            if has_returned and automaton.has_dropped_work:
+                return (
+                    f"{describe_dropped_work([device])}; without them, {_describe_outcome(name)}. "
+                    "Let run() wait until their work is done"
+                )
+            if local_states.has_untried_draw_when_idle(state[device], shared):
+                return (
+                    f"device {device} waits in a loop that draws random numbers; with the values "
+                    f"that were tried, {_describe_outcome(name)}. --draws tries more of them"
+                )
         return ""
 
     def _would_go_on_after_timeout(self, state: GlobalState) -> bool:
@@ -100,19 +134,6 @@ class StateChecker:
         return any(
             self.system.local_states[device].device_state(path.target).has_work
             for device, path in paths.items()
-        )
-
-    def _note_endless_count(self, name: str, counting_devices: list[int]) -> None:
-        """Set `doubt`, unless it is set already, because a possible violation cannot be confirmed.
-
-        The property `name` is violated only if the loops of the `counting_devices` never end.
-        """
-        if self.doubt:
-            return
-        outcome = "there is a deadlock" if name == "deadlock" else describe_violated(name)
-        self.doubt = (
-            f"the search could not follow a loop of {devices(counting_devices)} to its end; if it "
-            f"never ends, {outcome}. Make the loop count to a smaller number, or not count at all"
         )
 
     def device_states(self, state: GlobalState) -> list[AutomatonState]:
@@ -204,7 +225,7 @@ class StateChecker:
             # The way to finish may lie beyond a long count. Start the search anew to follow such
             # counts, or report the search as inconclusive if it follows them already.
             system.program.abstraction.require(follows_counting_loops=True)
-            self._note_endless_count(CAN_FINISH, counting_devices)
+            self.doubt = self.doubt or _describe_endless_count(CAN_FINISH, counting_devices)
             return None
         return unable_to_finish[0]
 
@@ -230,7 +251,7 @@ class StateChecker:
             return self._violation_at_end(state, final_paths), list(final_paths.values())
         stuck = self._stuck_devices(name, state)
         final_paths.update(stuck)
-        return self._build_stuck_violation(name, list(stuck)), list(final_paths.values())
+        return self._build_stuck_violation(name, stuck), list(final_paths.values())
 
     def _build_can_finish_violation(self, state: GlobalState) -> Violation:
         """Return the violation of ``can_finish``, naming the devices that cannot finish."""
@@ -247,12 +268,20 @@ class StateChecker:
         about = tuple(subjects.device(device) for device in culprits)
         return Violation(CAN_FINISH, GRAPH_CHECKS[CAN_FINISH], reason, about=about)
 
-    def _build_stuck_violation(self, name: str, stuck: list[int]) -> Violation:
+    def _build_stuck_violation(self, name: str, stuck: _FinalPaths) -> Violation:
         """Return the violation of ``deadlock`` or ``termination`` by the `stuck` devices."""
         about = []
         if name == "deadlock":
-            awaited = "each other" if len(stuck) > 1 else "a message that never comes"
-            reason = f"{devices(stuck)} {wait_or_waits(stuck)} for {awaited}"
+            requests = [
+                request
+                for device, path in stuck.items()
+                for request in self.system.local_states[device].device_state(path.target).requests
+            ]
+            if PARKED in requests or 1 < len(stuck) < self.system.devices:
+                awaited = "forever"
+            else:
+                awaited = "for each other" if len(stuck) > 1 else "for a message that never comes"
+            reason = f"{devices(stuck)} {wait_or_waits(stuck)} {awaited}"
         else:
             verb = "ends" if len(stuck) == 1 else "end"
             reason = f"{devices(stuck)} never {verb}, and nothing more can happen"
@@ -277,6 +306,18 @@ _END_TIME = 10**15
 """The time at the end of a run, in ticks. It is later than any timeout."""
 _ADVERTISED_MEMBERS = ("devices", "ids", "standing", "deadlocked")
 """The members of `_FinalRun` that are suggested to a property that asks for a missing one."""
+
+
+def _describe_outcome(name: str) -> str:
+    return "there is a deadlock" if name == "deadlock" else describe_violated(name)
+
+
+def _describe_endless_count(name: str, counting_devices: list[int]) -> str:
+    return (
+        f"the search could not follow a loop of {devices(counting_devices)} to its end; if it "
+        f"never ends, {_describe_outcome(name)}. Make the loop count to a smaller number, or not "
+        "count at all"
+    )
 
 
 def _no_device_has_sent(system: TransitionSystem) -> bool:

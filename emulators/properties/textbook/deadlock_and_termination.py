@@ -32,8 +32,10 @@ class Deadlock(Property):
     declared server is never stuck. A run is also deadlocked if devices want to enter the critical
     section, none is inside, no message is in transit, and nothing has happened for 50 rounds.
 
-    If a limit stops the run, the property holds only *up to the limit of the run*. If no device
-    sends a message or asks to enter the critical section, there is nothing to check.
+    If a limit stops the run, the property holds only *up to the limit of the run*. A single run
+    cannot tell that devices wait forever while they count, draw random numbers, read the clock or
+    set timers. If no device sends a message or asks to enter the critical section, there is nothing
+    to check.
     """
 
     # [CDK] 16.4.1

@@ -80,6 +80,8 @@ class EventTiming(Timing):
         now = self.scheduler.now
         if inbox and inbox[0][0] <= now:
             return heappop(inbox)
+        if now >= self.deadlock_detector.next_check_time:
+            self._check_after_empty_poll()
         if port.polled_at == now and self.scheduler.current_task() is not None:
             self.pause_between_polls(port)
             if self.simulation.timing.is_scheduled:  # a schedule has taken over during the pause
@@ -93,10 +95,17 @@ class EventTiming(Timing):
 
     def record_empty_poll(self, port: Port) -> None:
         """Let a little virtual time pass if the device has already polled in vain at this time."""
+        if self.scheduler.now >= self.deadlock_detector.next_check_time:
+            self._check_after_empty_poll()
         if port.polled_at == self.scheduler.now and self.scheduler.current_task() is not None:
             self.pause_between_polls(port)
             self._reproduce_first_release_polling_bug(port)
         port.polled_at = self.scheduler.now
+
+    def _check_after_empty_poll(self) -> None:
+        """Look for a deadlock also among devices that never wait for a round."""
+        if not self.simulation.fifth_release:
+            self.deadlock_detector.schedule_check()
 
     def pause_between_polls(self, port: Port) -> None:
         """Suspend the running task for a short random time, between two empty polls."""

@@ -197,8 +197,12 @@ class Timing:
         raise NotImplementedError
 
     def is_blocked(self, task: Task) -> bool:
-        """Return whether a task waits without a timeout, in a run that has no timer left."""
+        """Return whether only a message, another task or a timer can end the wait of a task."""
         return bool(task.wait_reason)
+
+    def list_timeout_starts(self) -> list[int]:
+        """Return when each wait began whose timeout is counted down without a timer."""
+        return []
 
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Call `callback` as device `index` after `delay` rounds or virtual seconds."""

@@ -361,6 +361,18 @@ class UntimedTiming(EventTiming):
         super().finish_run()
         self.on_quiescent(self.surviving_devices)
 
+    def has_dropped_work(self) -> bool:
+        """Return whether an ordinary run would go on with threads or timers of an ended device."""
+        if self.simulation.lifecycle.all_ended():
+            return False
+        scheduler = self.scheduler
+        owners = {alarm.owner for alarm in scheduler.alarms}
+        for task in scheduler.tasks:
+            if task.owner is not None and (task.owner.inbox or not self.is_blocked(task)):
+                owners.add(task.owner)
+        survivors = (self.ports[index] for index in self.surviving_devices)
+        return any(port.ended and port in owners for port in survivors)
+
     @property
     def surviving_devices(self) -> dict[int, Device]:
         """The devices that have not crashed, by index."""
