@@ -185,6 +185,7 @@ def replay_does_not_depart(shell: Shell, output: Output) -> None:
     """Every program that is drawn is deterministic, and many commands replay a run on their own."""
     assert_no_line("departs from|does something else|could not repeat", output)
     assert_no_line("not deterministic|diverge", output)
+    assert_no_line("the violation does not happen|something other than the schedule", output)
 
 
 @law
@@ -361,6 +362,17 @@ def search_has_the_status_of_its_verdict(shell: Shell, search: Result) -> None:
 def fruitless_search_leaves_the_file_alone(shell: Shell, recording: str, content: bytes) -> None:
     assert Path(recording).exists(), f"{recording} is gone"
     assert Path(recording).read_bytes() == content, f"{recording} has changed"
+
+
+@law
+def failing_run_can_be_shrunk(shell: Shell, step: Step, search: Result) -> None:
+    """`stress --replay` gives up on a run only if it passes, or if others have to check it."""
+    recording = re.search(r"--replay (\S+)", step.subject)
+    assume(recording)
+    header, _, _ = Path(recording[1]).read_text("utf-8").partition("\n")
+    assume('"finding"' not in header)  # a violation that a test case or a search has stored
+    replay = call_replay(shell, step, recording[1])
+    assert replay.data["verdict"]["tone"] != "bad", contrast(search, replay)
 
 
 @law

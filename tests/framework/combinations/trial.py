@@ -149,6 +149,8 @@ def try_search(shell: Shell, step: Step, recording: str) -> str | None:
     laws.search_has_the_status_of_its_verdict(shell, search)
     if search.output.status != 1:
         laws.fruitless_search_leaves_the_file_alone(shell, recording, earlier_content)
+        if step.kind == "stress":
+            laws.failing_run_can_be_shrunk(shell, step, search)
         return None
     try:
         replay = laws.call_replay(shell, step, recording)
