@@ -24,6 +24,7 @@ KINDS = (
     *("run", "stepping", "explore", "stepping", "process", "run", "stepping", "stress"),
 )
 """The first commands take turns, so that any 24 seeds in a row have each kind."""
+FOLLOW_UPS = ("export", "explore", "stepping", "stress")
 REAL_PROCESSES = ("process", "zeromq")
 """Without --hosts, both stay on this machine."""
 
@@ -139,7 +140,7 @@ def draw_case(seed: int) -> list[Step]:
         folder_option = program.folder_option
 
     for _ in range(rng.choice([1, 1, 2])):
-        (kind,) = rng.choices(["export", "explore", "stepping", "stress"], [3, 3, 3, 1])
+        (kind,) = rng.choices(FOLLOW_UPS, [3, 3, 3, 1])
         if kind == "export":
             step = Step(kind, f"{folder_option} --to out/export.{rng.choice(EXPORT_FORMATS)}")
         elif kind == "explore":

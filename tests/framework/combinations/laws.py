@@ -32,6 +32,13 @@ FENCE = "look"
 """This is no command. The terminal's complaint about it divides the output into parts."""
 SEARCH_HAS_FOUND = "Yes, this can go wrong"
 SAVED_RUN = Path("out/saved.jsonl")
+EXPECTED_REFUSALS = (
+    "a search cannot continue .*a run in real processes",
+    "a search can start at step 0 to",
+    "are not explored in rounds",
+    "timers cannot be limited in rounds",
+)
+"""The reasons to refuse a follow-up, which is drawn before its recording is known."""
 
 LAW_NAMES: list[str] = []
 
@@ -191,6 +198,11 @@ def replay_does_not_depart(shell: Shell, output: Output) -> None:
 @law
 def json_is_written(shell: Shell, path: Path, output: Output) -> None:
     assert path.exists(), output.last_line
+
+
+@law
+def follow_up_is_refused_for_a_reason(shell: Shell, refusal: Refused) -> None:
+    assert re.search("|".join(EXPECTED_REFUSALS), str(refusal)), f"refused: {refusal}"
 
 
 @law

@@ -1,12 +1,13 @@
 """Random combinations of features keep the laws of laws.py."""
 
 import os
+import re
 import subprocess
 import sys
 
 import pytest
 
-from tests.framework.combinations.cases import KINDS
+from tests.framework.combinations.cases import FOLLOW_UPS, KINDS
 from tests.framework.command_line import ROOT
 
 BATCH_SIZE = 16
@@ -26,4 +27,6 @@ def test_the_laws_hold(first_seed):
 
     if first_seed == 0:  # It would not be "most cases" if all of one kind were refused.
         (steps,) = (line for line in batch.stdout.splitlines() if line.startswith("Steps:"))
-        assert {*KINDS, "export"} <= set(steps.split()), batch.stdout
+        done = set(re.findall(r"[:,] (\D+) \d+", steps))
+        follow_ups = {f"{kind} of a recording" for kind in FOLLOW_UPS}
+        assert {*KINDS, *follow_ups} <= done, batch.stdout

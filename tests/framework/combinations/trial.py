@@ -87,14 +87,16 @@ def try_case(shell: Shell, steps: list[Step]) -> Trial:
         history_length = len(shell.history)
         recording = None
         try:
-            recording = TRY_BY_KIND[step.kind](shell, step, f"out/{number}.jsonl")
+            try:
+                recording = TRY_BY_KIND[step.kind](shell, step, f"out/{number}.jsonl")
+                trial.done.append(kind)
+            except Refused as refusal:
+                trial.refused.append(kind)
+                if number > 0:
+                    laws.follow_up_is_refused_for_a_reason(shell, refusal)
         except Fault as fault:
             trial.fault = fault
             break
-        except Refused:
-            trial.refused.append(kind)
-        else:
-            trial.done.append(kind)
         if recording is None:
             del shell.history[history_length:]  # No later step builds on this one.
         else:
