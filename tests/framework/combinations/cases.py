@@ -138,6 +138,8 @@ def draw_case(seed: int) -> list[Step]:
         devices = max(2, rng.choice(program.device_counts))
         steps = [draw_first_step(rng, kind, program, devices)]
         folder_option = program.folder_option
+    if kind == "sweep":  # It leaves no recording.
+        return steps
 
     for _ in range(rng.choice([1, 1, 2])):
         (kind,) = rng.choices(FOLLOW_UPS, [3, 3, 3, 1])
