@@ -107,6 +107,8 @@ class Step:
     """What is typed while stepping. A word in capitals stands for one of `laws.ROUND_TRIPS`."""
     submission: str | None = None
     """What is graded: "template", "solution" or the name of a mutant."""
+    must_fail: bool = False
+    """Whether the grading includes the seed that shows the mutant's mistake."""
 
     @property
     def arguments(self) -> str:
@@ -306,14 +308,17 @@ def draw_typing(rng: Random, lecture: int, devices: int, only_looks: bool) -> tu
 def draw_grading(rng: Random, lecture: int) -> Step:
     cases = [case for case in load_cases(lecture) if not case.given]
     submission = rng.choice(["template", "solution", "mutant", "mutant"])
+    seeds = rng.choice([1, 1, 2])
+    must_fail = False
     if submission == "mutant":
         mutant = rng.choice(list(load_mutants(lecture)))
         submission = mutant.name
+        must_fail = mutant.seed <= seeds
         cases = [case for case in load_cases(lecture) if case.name in mutant.caught_by]
     subject = f"--lecture {lecture}"
     if lecture in SLOW_SUITES and submission != "template" and rng.random() < 0.8:
         subject += f" --algorithm {rng.choice(cases).algorithm}"
-    return Step("grade", subject, (f"--seeds {rng.choice([1, 1, 2])}",), submission=submission)
+    return Step("grade", subject, (f"--seeds {seeds}",), submission=submission, must_fail=must_fail)
 
 
 def draw_some(rng: Random, *options: str) -> tuple[str, ...]:

@@ -461,10 +461,24 @@ def grade_adds_up(shell: Shell, grade: Result) -> None:
 
 
 @law
-def only_a_mutant_fails(shell: Shell, step: Step, grade: Result) -> None:
-    assume(step.submission in ("template", "solution"))
+def template_does_not_fail(shell: Shell, step: Step, grade: Result) -> None:
+    assume(step.submission == "template")
     for case in grade.data["cases"]:
         assert case["outcome"] != "failed", f"{case['name']}: {case['happened']}"
+
+
+@law
+def solution_passes(shell: Shell, step: Step, grade: Result) -> None:
+    assume(step.submission == "solution")
+    for case in grade.data["cases"]:
+        assert case["outcome"] == "passed", f"{case['name']}: {case['outcome']}: {case['happened']}"
+    assert grade.data["points"] > 0, grade.output.last_line
+
+
+@law
+def mutant_fails(shell: Shell, step: Step, grade: Result) -> None:
+    assume(step.must_fail)
+    assert any(case["outcome"] == "failed" for case in grade.data["cases"]), grade.output.last_line
 
 
 @law

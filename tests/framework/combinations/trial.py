@@ -200,7 +200,9 @@ def try_grading(shell: Shell, step: Step, recording: str) -> str | None:
     grade = call_for_json(shell, f"grade {step.arguments} --jobs 1 {files}")
 
     laws.grade_adds_up(shell, grade)
-    laws.only_a_mutant_fails(shell, step, grade)
+    laws.template_does_not_fail(shell, step, grade)
+    laws.solution_passes(shell, step, grade)
+    laws.mutant_fails(shell, step, grade)
     evidence_recording = None
     for case in grade.data["cases"]:
         if case["outcome"] == "failed" and case["evidence"] and case["evidence"]["recording"]:
