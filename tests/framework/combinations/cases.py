@@ -90,6 +90,8 @@ LIMITS = {
 }
 SLOW_LECTURES = (8, 9, 10, 15)
 """They are drawn a third as often as the others."""
+SMALL_LECTURES = (0, 1, 4, 4)
+"""Hardly any other lecture has a program that a short search covers completely."""
 SLOW_SUITES = (4, 5, 6, 9, 10, 12, 15, 17, 18, 19, 20)
 """Of these lectures, usually only one algorithm is graded."""
 
@@ -135,6 +137,12 @@ def draw_case(seed: int) -> list[Step]:
         steps = [draw_grading(rng, lecture)]
         folder_option = f"--exercises {SUBMISSION}"
         devices = 2  # The run that a report shows has at least these.
+    elif kind == "explore" and rng.random() < 0.5:
+        lecture = rng.choice(SMALL_LECTURES)
+        program = rng.choice(list_programs()[lecture])
+        devices = rng.choice([2, 3])
+        steps = [draw_small_search(rng, program, devices)]
+        folder_option = program.folder_option
     else:
         program = rng.choice(list_programs()[lecture])
         devices = max(2, rng.choice(program.device_counts))
@@ -207,6 +215,15 @@ def draw_first_step(rng: Random, kind: str, program: Program, devices: int) -> S
     if kind == "explore" and not in_rounds:
         options += draw_some(rng, *SEARCH_OPTIONS)
     return Step(kind, draw_subject(rng, kind, program, devices, options), tuple(options))
+
+
+def draw_small_search(rng: Random, program: Program, devices: int) -> Step:
+    """Return a search with a good chance to try every schedule."""
+    choices = ["--fifo", "--timeouts", "--losses 1", "--duplicates 1", "--crashes 1", "--crashes 1"]
+    if devices == 3:
+        choices += ["--symmetric 1,2"] * 2
+    options = ["--type async", rng.choice(choices), *draw_some(rng, "--check none")]
+    return Step("explore", draw_subject(rng, "explore", program, devices, options), tuple(options))
 
 
 def draw_stepping(rng: Random, program: Program, devices: int) -> Step:

@@ -9,16 +9,24 @@ from __future__ import annotations
 import csv
 import functools
 import json
+import math
 import re
 import xml.etree.ElementTree as ET
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from random import Random
 from typing import Any
 
 from emulators.grading.outcome import Outcome
 from emulators.scenarios.fault_kinds import FAULT_KINDS
-from tests.framework.combinations.cases import REAL_PROCESSES, SOLUTIONS, SUBMISSION, Step
+from tests.framework.combinations.cases import (
+    REAL_PROCESSES,
+    SEARCH_OPTIONS,
+    SOLUTIONS,
+    SUBMISSION,
+    Step,
+)
 from tests.framework.combinations.shell import RUNNER, Output, Shell
 
 EXCUSE = r"not meant to|may assume|meant for"
@@ -32,6 +40,8 @@ FENCE = "look"
 """This is no command. The terminal's complaint about it divides the output into parts."""
 SEARCH_HAS_FOUND = "Yes, this can go wrong"
 SAVED_RUN = Path("out/saved.jsonl")
+PLAIN_RUNS = 6
+"""This many runs are compared with a complete search."""
 EXPECTED_REFUSALS = (
     "a search cannot continue .*a run in real processes",
     "a search can start at step 0 to",
@@ -374,6 +384,49 @@ def search_has_the_status_of_its_verdict(shell: Shell, search: Result) -> None:
 def fruitless_search_leaves_the_file_alone(shell: Shell, recording: str, content: bytes) -> None:
     assert Path(recording).exists(), f"{recording} is gone"
     assert Path(recording).read_bytes() == content, f"{recording} has changed"
+
+
+@law
+def complete_search_covers_plain_runs(shell: Shell, step: Step, search: Result) -> None:
+    """What holds in every schedule holds in a run that has nothing of what was `not_tried`."""
+    assume(search.data["verdict"] == "holds in every schedule")
+    not_tried = "; ".join(search.data["not_tried"])
+    assume(not re.search("timeouts that expire|early timeouts|later requests", not_tried))
+    assume("leaves out the scenario's delays" not in search.output.text)
+    assume("--topology random" not in step.arguments)  # Each seed has another one.
+    limits = {name: int(limit) for name, limit in re.findall(r"more (\w+) than (\d+)", not_tried)}
+    proven = {entry["name"] for entry in search.data["properties"] if entry["holds"]}
+    options = [
+        option
+        for option in step.options
+        if option not in SEARCH_OPTIONS and not option.startswith(("--symmetric", "--check"))
+    ]
+    devices = int(re.search(r"--devices (\d+)", step.arguments)[1])
+    rng = Random(step.arguments)
+
+    covered_count = 0
+    for seed in range(PLAIN_RUNS):
+        words = [re.sub(r"--seed \d+", "", step.subject), *options, f"--seed {seed} --check all"]
+        words.append(f"--max-rounds 200 --max-messages {rng.choice([8, 200, 200])}")
+        if not re.search("other channels|other victims", not_tried):
+            crash = f"--crash {rng.randrange(devices)}@{rng.randint(0, 4)}r"
+            faults = {"losses": "--loss 0.2", "duplicates": "--duplicate 0.2", "crashes": crash}
+            words += [option for name, option in faults.items() if name in limits]
+        run = call_for_json(shell, " ".join(words))
+
+        counts = {**run.data["statistics"]}
+        counts.update(losses=counts["lost"], duplicates=counts["duplicated"])
+        entries = re.findall(r"entries (\d+)", " ".join(run.data["results"]))
+        counts["entries"] = max(map(int, entries), default=math.inf) + 1  # One may be under way.
+        if any(counts[name] > limit for name, limit in limits.items()):
+            continue
+        covered_count += 1
+        violated = set(run.violated)
+        if run.data["ended"].startswith("limit"):  # The search has no such limit.
+            violated.discard("termination")
+        assert not run.data["failures"], contrast(search, run)
+        assert not violated & proven, contrast(search, run)
+    assume(covered_count)
 
 
 @law

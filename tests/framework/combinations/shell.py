@@ -35,8 +35,10 @@ CPU_SECONDS_OF_LONG_COMMANDS = 120
 """The same for grading, and for a typed `explore` that has its usual budget."""
 WALL_SECONDS = 300
 SEARCH_STATES = 30
+SEARCH_STATES_FROM_THE_START = 1000
+"""States are cheaper there, and a small program should be searched completely."""
 SEARCH_SECONDS = 3
-"""This ends only the few searches that `SEARCH_STATES` does not. No law asks how far one gets."""
+"""This ends the searches that a limit on states does not. No law demands that one gets far."""
 
 
 @dataclass(frozen=True)

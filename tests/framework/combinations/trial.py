@@ -18,7 +18,12 @@ from tests.framework.combinations.cases import (
     draw_case,
 )
 from tests.framework.combinations.laws import Fault, Refused, call, call_for_json
-from tests.framework.combinations.shell import SEARCH_SECONDS, SEARCH_STATES, Shell
+from tests.framework.combinations.shell import (
+    SEARCH_SECONDS,
+    SEARCH_STATES,
+    SEARCH_STATES_FROM_THE_START,
+    Shell,
+)
 
 # Follow-ups on a run that is longer than this would take most of the time.
 MAX_MESSAGES = 400
@@ -141,7 +146,8 @@ def try_run(shell: Shell, step: Step, recording: str) -> str | None:
 
 def try_search(shell: Shell, step: Step, recording: str) -> str | None:
     if step.kind == "explore":
-        bounds = f"--states {SEARCH_STATES} --budget {SEARCH_SECONDS}"
+        states = SEARCH_STATES if "--replay" in step.subject else SEARCH_STATES_FROM_THE_START
+        bounds = f"--states {states} --budget {SEARCH_SECONDS}"
     else:
         bounds = "--jobs 1" if "--replay" in step.subject else "--jobs 1 --runs 3"
     call(shell, f"--lecture 0 --algorithm PingPong --seed 1 --check none --record {recording}")
@@ -153,6 +159,8 @@ def try_search(shell: Shell, step: Step, recording: str) -> str | None:
         laws.fruitless_search_leaves_the_file_alone(shell, recording, earlier_content)
         if step.kind == "stress":
             laws.failing_run_can_be_shrunk(shell, step, search)
+        else:
+            laws.complete_search_covers_plain_runs(shell, step, search)
         return None
     try:
         replay = laws.call_replay(shell, step, recording)
