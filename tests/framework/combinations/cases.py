@@ -219,7 +219,8 @@ def draw_first_step(rng: Random, kind: str, program: Program, devices: int) -> S
 
 def draw_small_search(rng: Random, program: Program, devices: int) -> Step:
     """Return a search with a good chance to try every schedule."""
-    choices = ["--fifo", "--timeouts", "--losses 1", "--duplicates 1", "--crashes 1", "--crashes 1"]
+    crash = f"--crash {rng.randrange(devices)}@{rng.randint(0, 3)}r"
+    choices = ["--fifo", "--timeouts", "--losses 1", "--duplicates 1", "--crashes 1", crash, crash]
     if devices == 3:
         choices += ["--symmetric 1,2"] * 2
     options = ["--type async", rng.choice(choices), *draw_some(rng, "--check none")]
