@@ -24,6 +24,7 @@ KINDS = (
     *("run", "stepping", "explore", "stepping", "process", "run", "stepping", "stress"),
 )
 """The first commands take turns, so that any 24 seeds in a row have each kind."""
+FOLLOW_UPS = ("export", "explore", "stepping", "stress")
 REAL_PROCESSES = ("process", "zeromq")
 """Without --hosts, both stay on this machine."""
 
@@ -89,6 +90,8 @@ LIMITS = {
 }
 SLOW_LECTURES = (8, 9, 10, 15)
 """They are drawn a third as often as the others."""
+SMALL_LECTURES = (0, 1, 4, 4)
+"""Hardly any other lecture has a program that a short search covers completely."""
 SLOW_SUITES = (4, 5, 6, 9, 10, 12, 15, 17, 18, 19, 20)
 """Of these lectures, usually only one algorithm is graded."""
 
@@ -106,6 +109,8 @@ class Step:
     """What is typed while stepping. A word in capitals stands for one of `laws.ROUND_TRIPS`."""
     submission: str | None = None
     """What is graded: "template", "solution" or the name of a mutant."""
+    must_fail: bool = False
+    """Whether the grading includes the seed that shows the mutant's mistake."""
 
     @property
     def arguments(self) -> str:
@@ -132,14 +137,22 @@ def draw_case(seed: int) -> list[Step]:
         steps = [draw_grading(rng, lecture)]
         folder_option = f"--exercises {SUBMISSION}"
         devices = 2  # The run that a report shows has at least these.
+    elif kind == "explore" and rng.random() < 0.5:
+        lecture = rng.choice(SMALL_LECTURES)
+        program = rng.choice(list_programs()[lecture])
+        devices = rng.choice([2, 3])
+        steps = [draw_small_search(rng, program, devices)]
+        folder_option = program.folder_option
     else:
         program = rng.choice(list_programs()[lecture])
         devices = max(2, rng.choice(program.device_counts))
         steps = [draw_first_step(rng, kind, program, devices)]
         folder_option = program.folder_option
+    if kind == "sweep":  # It leaves no recording.
+        return steps
 
     for _ in range(rng.choice([1, 1, 2])):
-        (kind,) = rng.choices(["export", "explore", "stepping", "stress"], [3, 3, 3, 1])
+        (kind,) = rng.choices(FOLLOW_UPS, [3, 3, 3, 1])
         if kind == "export":
             step = Step(kind, f"{folder_option} --to out/export.{rng.choice(EXPORT_FORMATS)}")
         elif kind == "explore":
@@ -202,6 +215,16 @@ def draw_first_step(rng: Random, kind: str, program: Program, devices: int) -> S
     if kind == "explore" and not in_rounds:
         options += draw_some(rng, *SEARCH_OPTIONS)
     return Step(kind, draw_subject(rng, kind, program, devices, options), tuple(options))
+
+
+def draw_small_search(rng: Random, program: Program, devices: int) -> Step:
+    """Return a search with a good chance to try every schedule."""
+    crash = f"--crash {rng.randrange(devices)}@{rng.randint(0, 3)}r"
+    choices = ["--fifo", "--timeouts", "--losses 1", "--duplicates 1", "--crashes 1", crash, crash]
+    if devices == 3:
+        choices += ["--symmetric 1,2"] * 2
+    options = ["--type async", rng.choice(choices), *draw_some(rng, "--check none")]
+    return Step("explore", draw_subject(rng, "explore", program, devices, options), tuple(options))
 
 
 def draw_stepping(rng: Random, program: Program, devices: int) -> Step:
@@ -303,14 +326,17 @@ def draw_typing(rng: Random, lecture: int, devices: int, only_looks: bool) -> tu
 def draw_grading(rng: Random, lecture: int) -> Step:
     cases = [case for case in load_cases(lecture) if not case.given]
     submission = rng.choice(["template", "solution", "mutant", "mutant"])
+    seeds = rng.choice([1, 1, 2])
+    must_fail = False
     if submission == "mutant":
         mutant = rng.choice(list(load_mutants(lecture)))
         submission = mutant.name
+        must_fail = mutant.seed <= seeds
         cases = [case for case in load_cases(lecture) if case.name in mutant.caught_by]
     subject = f"--lecture {lecture}"
     if lecture in SLOW_SUITES and submission != "template" and rng.random() < 0.8:
         subject += f" --algorithm {rng.choice(cases).algorithm}"
-    return Step("grade", subject, (f"--seeds {rng.choice([1, 1, 2])}",), submission=submission)
+    return Step("grade", subject, (f"--seeds {seeds}",), submission=submission, must_fail=must_fail)
 
 
 def draw_some(rng: Random, *options: str) -> tuple[str, ...]:

@@ -18,7 +18,12 @@ from tests.framework.combinations.cases import (
     draw_case,
 )
 from tests.framework.combinations.laws import Fault, Refused, call, call_for_json
-from tests.framework.combinations.shell import SEARCH_SECONDS, SEARCH_STATES, Shell
+from tests.framework.combinations.shell import (
+    SEARCH_SECONDS,
+    SEARCH_STATES,
+    SEARCH_STATES_FROM_THE_START,
+    Shell,
+)
 
 # Follow-ups on a run that is longer than this would take most of the time.
 MAX_MESSAGES = 400
@@ -87,14 +92,16 @@ def try_case(shell: Shell, steps: list[Step]) -> Trial:
         history_length = len(shell.history)
         recording = None
         try:
-            recording = TRY_BY_KIND[step.kind](shell, step, f"out/{number}.jsonl")
+            try:
+                recording = TRY_BY_KIND[step.kind](shell, step, f"out/{number}.jsonl")
+                trial.done.append(kind)
+            except Refused as refusal:
+                trial.refused.append(kind)
+                if number > 0:
+                    laws.follow_up_is_refused_for_a_reason(shell, refusal)
         except Fault as fault:
             trial.fault = fault
             break
-        except Refused:
-            trial.refused.append(kind)
-        else:
-            trial.done.append(kind)
         if recording is None:
             del shell.history[history_length:]  # No later step builds on this one.
         else:
@@ -139,7 +146,8 @@ def try_run(shell: Shell, step: Step, recording: str) -> str | None:
 
 def try_search(shell: Shell, step: Step, recording: str) -> str | None:
     if step.kind == "explore":
-        bounds = f"--states {SEARCH_STATES} --budget {SEARCH_SECONDS}"
+        states = SEARCH_STATES if "--replay" in step.subject else SEARCH_STATES_FROM_THE_START
+        bounds = f"--states {states} --budget {SEARCH_SECONDS}"
     else:
         bounds = "--jobs 1" if "--replay" in step.subject else "--jobs 1 --runs 3"
     call(shell, f"--lecture 0 --algorithm PingPong --seed 1 --check none --record {recording}")
@@ -149,6 +157,10 @@ def try_search(shell: Shell, step: Step, recording: str) -> str | None:
     laws.search_has_the_status_of_its_verdict(shell, search)
     if search.output.status != 1:
         laws.fruitless_search_leaves_the_file_alone(shell, recording, earlier_content)
+        if step.kind == "stress":
+            laws.failing_run_can_be_shrunk(shell, step, search)
+        else:
+            laws.complete_search_covers_plain_runs(shell, step, search)
         return None
     try:
         replay = laws.call_replay(shell, step, recording)
@@ -196,7 +208,9 @@ def try_grading(shell: Shell, step: Step, recording: str) -> str | None:
     grade = call_for_json(shell, f"grade {step.arguments} --jobs 1 {files}")
 
     laws.grade_adds_up(shell, grade)
-    laws.only_a_mutant_fails(shell, step, grade)
+    laws.template_does_not_fail(shell, step, grade)
+    laws.solution_passes(shell, step, grade)
+    laws.mutant_fails(shell, step, grade)
     evidence_recording = None
     for case in grade.data["cases"]:
         if case["outcome"] == "failed" and case["evidence"] and case["evidence"]["recording"]:
