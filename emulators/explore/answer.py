@@ -143,6 +143,8 @@ class ExploreAnswer:
     """The properties that only the end of a run can violate."""
     unchecked_end_properties: list[str] = field(default_factory=list)
     """The same properties, if no run has ended."""
+    has_uncertain_end: bool = False
+    """Whether some run ends in a violation, unless a device does what the search has left out."""
     follows_counting_loops: bool = False
     """Whether the verdict depended on what a device does at the end of a long count."""
     left_out: dict[str, str] = field(default_factory=dict)

@@ -432,6 +432,7 @@ def _copy_statistics(search: SearchStrategy, answer: ExploreAnswer) -> None:
     is_systematic = search.options.strategy in ("bfs", "dfs") and not search.options.stages
     has_finished = not (result.stop_reason or result.violated_property or search.checker.doubt)
     answer.is_complete = is_systematic and has_finished and not has_gaps(search.system)
+    answer.has_uncertain_end = bool(search.checker.doubt)
     answer.has_doubts = bool(search.system.monitors.doubts())
     answer.steps = _count_executed_steps(search.system)
 

@@ -186,12 +186,12 @@ def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: 
         duplicates=duplicating_channels or None,
         crashes=crashing_devices or None,
     )
-    recoveries = sum(crash.recovery is not None for crash in network.crashes)
+    restarts = sum(crash.recovery is not None for crash in network.crashes)
     limits = Faults(
         losses=faults.losses or (1 if lossy_channels else 0),
         duplicates=faults.duplicates or (1 if duplicating_channels else 0),
-        crashes=faults.crashes or min(len(network.crashes) - recoveries, devices),
-        restarts=faults.restarts or recoveries,
+        crashes=faults.crashes or min(len(network.crashes) - restarts, devices),
+        restarts=faults.restarts or restarts,
     )
     untimed = without_timing(network)
     if untimed is not None:

@@ -214,7 +214,11 @@ def _may_end_after_limit(result: Result, last_send_time: int, answer: ExploreAns
 def _needs_ordinary_run(config: RunConfig, answer: ExploreAnswer) -> bool:
     """Return whether an ordinary run could decide an end-of-run property that is still open."""
     has_byzantine_devices = bool(fixed_byzantine_devices(config.network, config.devices))
-    if not answer.end_properties or has_byzantine_devices or answer.interrupted:
+    if has_byzantine_devices or answer.interrupted:
+        return False
+    if answer.has_uncertain_end and answer.verdict == UNKNOWN and not answer.todos:
+        return True
+    if not answer.end_properties:
         return False
     if answer.follows_counting_loops:
         # The search has followed the devices' long counting loops further than a run would. So a

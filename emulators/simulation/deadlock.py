@@ -19,15 +19,15 @@ from emulators.base.source_locations import SourceLocation, is_framework_file, i
 from emulators.base.time_units import NEVER, ticks
 from emulators.Device import WorkerDevice, serves
 from emulators.events.envelopes import as_envelope
-from emulators.kernel.scheduler import Resumable, Scheduler, Task
+from emulators.kernel.scheduler import Scheduler, Task
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
-from emulators.simulation.port import Port
 
 if TYPE_CHECKING:
     from emulators.simulation.critical_section import CriticalSection
     from emulators.simulation.device_lifecycle import DeviceLifecycle
     from emulators.simulation.diagnostics import Diagnostics
     from emulators.simulation.faults.fault_injector import FaultInjector
+    from emulators.simulation.port import Port
     from emulators.simulation.servers import ServerMonitor
     from emulators.simulation.timing.interface import Timing
     from emulators.simulation.transport import Transport
@@ -126,12 +126,11 @@ class DeadlockDetector:
         requesting = [] if section.requests is None else section.requests.waiting_devices
         tasks = run.scheduler.tasks
         active_ports = {task.owner for task in tasks if not run.timing.is_blocked(task)}
-        active_ports.update(_find_waiting_port(item) for _, _, item in run.scheduler.timers)
         has_workers = any(isinstance(device, WorkerDevice) for device in run.lifecycle.devices)
         return any(
             is_stuck(
                 has_work=port.index in requesting or getattr(port.device, "_has_work", False),
-                is_blocked=port not in active_ports,
+                is_blocked=port not in active_ports and port.timeout is None,
                 must_act=forbids_idling(self.promises, has_workers) or run.transport.sent == 0,
                 awaits_user=awaits_user,
             )
@@ -206,12 +205,24 @@ class DeadlockDetector:
         return False
 
     def _is_any_task_asleep_since(self, serial: int, time: int) -> bool:
-        """Return whether a sleep or a timeout has lasted since a snapshot with these values."""
-        if any(start < time for start in self._run.timing.list_timeout_starts()):
-            return True
+        """Return whether a task still waits for a time as it did at a snapshot.
+
+        `serial` is the scheduler's serial number at that snapshot, and `time` is when it was taken.
+        """
+        run = self._run
         # Serial numbers only grow, so a task that has slept again since then has a higher one.
-        older = [item for _, number, item in self._run.scheduler.timers if number <= serial]
-        return any(self._run.fifth_release or not item.is_done for item in older)
+        older = [item for _, number, item in run.scheduler.timers if number <= serial]
+        if run.fifth_release:
+            return bool(older)
+        timeouts = [port.timeout for port in run.running_ports() if port.timeout is not None]
+        return any(not item.is_done for item in older) or any(start < time for start, _ in timeouts)
+
+    def knows_timeout_of(self, task: Task) -> bool:
+        """Return whether the detector allows for the timeout with which a task awaits a message."""
+        run = self._run
+        if run.fifth_release or not run.detects_deadlock:
+            return False
+        return task is task.owner.main_task and task.owner.timeout is not None
 
     def snapshot_state(
         self, serial: int | None = None, is_live: bool = False
@@ -242,13 +253,22 @@ class DeadlockDetector:
         `is_live` says that the run stays open for the user, who may hold a message back forever.
         Then messages do not count.
         """
-        timers = [item for _, _, item in self._run.scheduler.timers if type(item) is not Task]
+        run = self._run
+        timers = [item for _, _, item in run.scheduler.timers if type(item) is not Task]
         if is_live:
             return not all(timer.is_done for timer in timers)
-        if not self._run.fifth_release:
-            # A timeout changes no more than the end of a sleep does.
-            timers = [item for item in timers if not (item.is_done or _find_waiting_port(item))]
-        return bool(timers) or self._expects_message()
+        if run.fifth_release:
+            return bool(timers) or self._expects_message()
+
+        # The timeout of a wait for a message changes no more than the end of a sleep does.
+        timeouts = [port.wake for port in run.running_ports() if port.timeout is not None]
+        if any(not timer.is_done and timer.resume not in timeouts for timer in timers):
+            return True
+        soon = run.scheduler.now + _SNAPSHOT_GAP
+        has_long_wait = bool(timeouts) or any(
+            time > soon and not item.is_done for time, _, item in run.scheduler.timers
+        )
+        return self._expects_message() or (has_long_wait and _may_hide_progress(run.scheduler))
 
     def _expects_message(self) -> bool:
         """Return whether a message is on its way, or a restart or a fault is still to come."""
@@ -290,15 +310,17 @@ class DeadlockDetector:
         return calls, shared_values, devices, inbox_sizes
 
 
-def _find_waiting_port(item: Resumable) -> Port | None:
-    """Return the port of the device whose wait a pending timer ends, or None for any other item."""
-    if item.is_done:
-        return None
-    if hasattr(item, "task"):  # the timeout of a wait for a lock or the like
-        owner: Port | None = item.task.owner
-        return owner
-    receiver = getattr(item.resume, "__self__", None)
-    return receiver if isinstance(receiver, Port) and item.resume == receiver.wake else None
+def _may_hide_progress(scheduler: Scheduler) -> bool:
+    """Return whether a few long waits may bring the devices further, although no variable shows it.
+
+    A snapshot has neither the iterator of a loop like ``for delay in (1, 2, 2, 2)``, nor the times
+    by which the waits of two threads drift apart.
+    """
+    from emulators.inspection.frames import is_in_for_loop  # few runs come this far
+
+    if any(task.owner is None or task is not task.owner.main_task for task in scheduler.tasks):
+        return True
+    return any(map(is_in_for_loop, _suspended_frames(scheduler)))
 
 
 def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:

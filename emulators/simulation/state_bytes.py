@@ -6,6 +6,7 @@ this module when it first needs it, because `pickle` would slow down every start
 
 from __future__ import annotations
 
+import gc
 import io
 import pickle
 from types import (
@@ -53,6 +54,9 @@ def serialize_state(state: object) -> bytes | None:
 class _StatePickler(pickle.Pickler):
     """A pickler that writes only the address of code and of the framework's objects."""
 
-    def persistent_id(self, value: Any) -> int | None:
-        """Return the address to write instead of an opaque value, or None to pickle it as usual."""
+    def persistent_id(self, value: Any) -> object:
+        """Return what to write instead of an opaque value, or None to pickle it as usual."""
+        if isinstance(value, FunctionType) and value.__closure__:  # It may count, with `nonlocal`.
+            variables = gc.get_referents(*value.__closure__)  # An empty cell has no referent.
+            return id(value), [number for number in variables if type(number) in (int, float)]
         return id(value) if isinstance(value, _OPAQUE_TYPES) else None

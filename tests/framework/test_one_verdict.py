@@ -70,7 +70,10 @@ class OtherSleeps(Idle):
             self.medium.wait_for_message()
         while True:
             self.medium.receive()
-            time.sleep(0.5)
+            self.pause()
+
+    def pause(self):
+        time.sleep(0.5)
 
 
 class CancelsTimer(OneBlocks):
@@ -94,6 +97,48 @@ class SendsLate(Device):
 
     def send(self):
         self.medium.send(MessageStub(0, 1))
+
+
+class BacksOff(SendsLate):
+    def hesitate(self):
+        for delay in [1, 2, 4, 4, 4, 4, 4]:
+            self.medium.wait_for_message(timeout=delay)
+        self.send()
+
+
+class CountsInClosure(SendsLate):
+    def hesitate(self):
+        def make_counter(count=0):
+            def counter():
+                nonlocal count
+                count += 1
+                return count
+            return counter
+
+        count = make_counter()
+        while count() < 25:
+            self.medium.wait_for_message(timeout=1)
+        self.send()
+
+
+class WaitsTwice(SendsLate):
+    def hesitate(self):
+        threading.Thread(target=self.poll, daemon=True).start()
+        super().hesitate()
+
+    def poll(self):
+        while True:
+            self.medium.wait_for_message(timeout=1)
+
+
+class OtherJitters(OtherSleeps):
+    def pause(self):
+        time.sleep(random.uniform(0.01, 0.02))
+
+
+class LeavesIdleTimer(SendsLate):
+    def hesitate(self):
+        self.medium.set_timer(1, print)
 
 
 class RollsDie(SendsLate):
@@ -181,8 +226,14 @@ def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(
 
 
 @pytest.mark.parametrize("run", ["sync", "async"])
-def test_a_long_timeout_is_no_deadlock(waiting, run):
-    assert last_line(command(*COMMANDS[run].split(), *waiting, "SendsLate")).startswith("Finished")
+@pytest.mark.parametrize("algorithm", ["SendsLate", "BacksOff", "CountsInClosure", "WaitsTwice"])
+def test_waiting_long_with_timeouts_is_no_deadlock(waiting, run, algorithm):
+    assert last_line(command(*COMMANDS[run].split(), *waiting, algorithm)).startswith("Finished")
+
+
+@pytest.mark.parametrize("algorithm", ["OtherJitters", "LeavesIdleTimer"])
+def test_a_search_finds_a_deadlock_beside_draws_and_timers_that_change_nothing(waiting, algorithm):
+    assert last_line(command("explore", *waiting, algorithm)).startswith("Deadlock")
 
 
 @pytest.mark.parametrize(

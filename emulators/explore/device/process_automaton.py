@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Iterable, Sequence
+from functools import cache
 from math import inf
 from typing import Any, NamedTuple, NoReturn
 
@@ -32,6 +33,7 @@ from emulators.explore.device.requests import (
     LISTEN_WITH_TIMEOUT,
     PARKED,
     RECEIVE,
+    RECEIVE_ALL,
     RECEIVE_NEXT,
     SWITCH,
     WAIT,
@@ -53,6 +55,7 @@ from emulators.explore.transition import (
     Unsupported,
 )
 from emulators.explore.work_limit import LOOKUP_COST, STEP_COST
+from emulators.kernel.decisions import Seeded
 
 _MAX_SUSPENDED_DEVICES = 3000
 """How many suspended devices are kept for a next step, and how many more for inspection."""
@@ -74,6 +77,10 @@ Stimulus = tuple[int, ScheduleStep, int]
 """All that determines a transition: a state, a step, and the number of the shared variables'
 values."""
 _CONSTRUCT = ScheduleStep("construct")
+
+_UNTIMED_WAITS = (LISTEN.kind, LISTEN_FROM, PARKED.kind)
+_MOVES_LEFT_TO_CHANCE = 2_000
+"""For how many steps an idle device gets real random numbers, to see whether it stays idle."""
 
 
 class AutomatonState(NamedTuple):
@@ -115,8 +122,7 @@ class AutomatonState(NamedTuple):
 
         Either it has work for the critical section, or all its tasks wait without a timeout.
         """
-        untimed_waits = (LISTEN.kind, LISTEN_FROM, PARKED.kind)
-        return self.has_work or all(request.kind in untimed_waits for request in self.requests)
+        return self.has_work or all(request.kind in _UNTIMED_WAITS for request in self.requests)
 
 
 class ProcessAutomaton:
@@ -152,6 +158,7 @@ class ProcessAutomaton:
         """The transition of each single step that has been executed."""
         self.incarnations = IncarnationTable()
         self.deadline = inf
+        self.acts_by_chance = cache(self._acts_by_chance)
 
         # What has been seen of the device so far, in any of its states.
         self.can_have_work = False
@@ -236,6 +243,31 @@ class ProcessAutomaton:
             self.step_cache[stimulus] = transition
             self._keep_suspended(isolated, transition.device_state)
         return transition
+
+    def _acts_by_chance(self, state: int, shared: int) -> bool:
+        """Return whether the device acts without a message, if it draws real random numbers.
+
+        A search tries few outcomes of a draw, and may miss the one that ends a polling loop.
+        """
+        isolated = self._claim_device(state)
+        isolated.scheduler.choices = Seeded(0)
+        try:
+            for move in range(_MOVES_LEFT_TO_CHANCE):
+                requests = isolated.all_requests
+                task = move % len(requests)
+                if requests[task].kind in (*_UNTIMED_WAITS, ENDED.kind):
+                    continue
+                step = ScheduleStep("go", self.index, task)
+                if requests[task] == RECEIVE_ALL:
+                    step = step._replace(kind="batch", message=())
+                elif requests[task].kind == DRAW:
+                    step = step._replace(kind="draw", draws=(0,))
+                self._execute(isolated, (state, step, shared))
+                if any(output.kind in ("send", "end", "fail") for output in isolated.outputs):
+                    return True
+            return False
+        finally:
+            isolated.stop()
 
     def build_transition(
         self,

@@ -75,11 +75,9 @@ def has_gaps(system: TransitionSystem) -> bool:
     Such a search is not complete, even if it has visited all of its states. Limits that the user
     has set, such as the number of timeouts, are not gaps.
     """
-    if _has_truncated_draw(system) or _has_drawn_float(system):
+    if has_untried_draws(system):
         return True
     if _has_simplified_clock(system) or _has_slept_in_round(system):
-        return True
-    if any(automaton.has_dropped_work for automaton in system.automata):
         return True
     if _has_assumed_order_of_timers(system):
         return True
@@ -129,6 +127,11 @@ def _has_drawn_float(system: TransitionSystem) -> bool:
     byzantine = system.program.byzantine
     honest = [automaton for automaton in system.automata if automaton.index not in byzantine]
     return any(automaton.has_drawn_float for automaton in honest)
+
+
+def has_untried_draws(system: TransitionSystem) -> bool:
+    """Return whether any device has made a random draw that has outcomes which were not tried."""
+    return _has_drawn_float(system) or _has_truncated_draw(system)
 
 
 def _has_truncated_draw(system: TransitionSystem) -> bool:

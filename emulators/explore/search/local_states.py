@@ -43,7 +43,6 @@ from emulators.explore.device.process_automaton import (
     count_sends,
 )
 from emulators.explore.device.requests import (
-    DRAW,
     LISTEN,
     LISTEN_FROM,
     LISTEN_WITH_TIMEOUT,
@@ -517,25 +516,6 @@ class LocalStates:
         for component in bottom_components(closure, self._graph_among(closure)):
             final_states.update(component)
         return [path for target, path in closure.items() if target in final_states]
-
-    def has_untried_draw_when_idle(self, local: int, shared: int) -> bool:
-        """Return whether the device, left alone, makes a draw whose outcomes are not all tried."""
-        automaton = self.automaton
-        pending = [self.contents[path.target][0] for path in self.paths_to_quiescence(local)]
-        seen = set(pending)
-        while pending:
-            state = pending.pop()
-            for request in automaton.states[state].requests:
-                is_partial = request.possible_outcomes > request.tried_outcomes
-                if request.kind == DRAW and (is_partial or automaton.has_drawn_float):
-                    return True
-            empty_polls = [step for step, _ in self.receive_steps(state, inbox=())]
-            for step in automaton.spontaneous_steps(state) + empty_polls:
-                successor = automaton.take_step(state, step, shared).device_state
-                if successor not in seen:
-                    seen.add(successor)
-                    pending.append(successor)
-        return False
 
     # -- timeouts
 

@@ -19,7 +19,7 @@ from emulators.explore.device.process_automaton import ABSENT, AutomatonState
 from emulators.explore.device.requests import PARKED
 from emulators.explore.search.global_states import CONTEXT_FIELD, MONITOR_FIELD, TransitionSystem
 from emulators.explore.search.graphs import nodes_not_reaching
-from emulators.explore.search.limitations import describe_dropped_work
+from emulators.explore.search.limitations import describe_dropped_work, has_untried_draws
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, QUIESCENT_CHECKS
 from emulators.explore.transition import GlobalState, Transition
 from emulators.properties import subjects
@@ -92,16 +92,17 @@ class StateChecker:
         )
         if have_all_ended:  # An ordinary run stops here too.
             return ""
+        may_be_chance = has_untried_draws(system)
         for device, local_states in enumerate(system.local_states):
             final_state, _ = local_states.contents[final_paths[device].target]
             automaton = local_states.automaton
-            has_returned = final_state != ABSENT and automaton.states[final_state].has_ended
-            if has_returned and automaton.has_dropped_work:
+            has_ended = automaton.states[final_state].has_ended
+            if has_ended and final_state != ABSENT and automaton.has_dropped_work:
                 return (
                     f"{describe_dropped_work([device])}; without them, {_describe_outcome(name)}. "
                     "Let run() wait until their work is done"
                 )
-            if local_states.has_untried_draw_when_idle(state[device], shared):
+            if may_be_chance and not has_ended and automaton.acts_by_chance(final_state, shared):
                 return (
                     f"device {device} waits in a loop that draws random numbers; with the values "
                     f"that were tried, {_describe_outcome(name)}. --draws tries more of them"

@@ -200,10 +200,6 @@ class Timing:
         """Return whether only a message, another task or a timer can end the wait of a task."""
         return bool(task.wait_reason)
 
-    def list_timeout_starts(self) -> list[int]:
-        """Return when each wait began whose timeout is counted down without a timer."""
-        return []
-
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Call `callback` as device `index` after `delay` rounds or virtual seconds."""
         raise NotImplementedError

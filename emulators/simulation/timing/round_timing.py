@@ -69,7 +69,6 @@ class RoundTiming(Timing):
         self._long_sleeps: set[int] = set()  # serial numbers of the timers that end long sleeps
         self._listeners: list[tuple[Port, Task]] = []  # tasks awaiting a message with no timeout
         self._awaiting_senders: set[Task] = set()
-        self._timeout_starts: dict[Task, int] = {}
         self._hooks: list[tuple[Port, str]] = []  # each `before_round` and `after_round` to call
 
     # -- messages
@@ -542,17 +541,14 @@ class RoundTiming(Timing):
         deadline = None
         if duration is not None:
             deadline = self.timeout_clock() + port.ticks_ahead + duration
-        start_time = self.scheduler.now
 
         while not port.inbox:
             if deadline is None:
                 self._listen(port, task)
             elif self.timeout_clock() + port.ticks_ahead < deadline:
-                if self.simulation.fifth_release or not self.simulation.detects_deadlock:
-                    self.scheduler.input_count += 1  # so that a live run does not become idle
-                self._timeout_starts[task] = start_time
+                if not self.deadlock_detector.knows_timeout_of(task):
+                    self.scheduler.input_count += 1  # counting down a timeout is not a deadlock
                 port.wait_for_next_round()
-                del self._timeout_starts[task]
             elif self.rounds_timeouts_down:  # old recordings expect no last `receive`
                 return None
             else:
@@ -577,10 +573,6 @@ class RoundTiming(Timing):
     def is_blocked(self, task: Task) -> bool:
         """Also count a task that waits for particular senders, although that is done by polling."""
         return super().is_blocked(task) or task in self._awaiting_senders
-
-    def list_timeout_starts(self) -> list[int]:
-        """Return when each wait for a message began that has a timeout."""
-        return [start for task, start in self._timeout_starts.items() if task.alive]
 
     def _listen(self, port: Port, task: Task) -> None:
         """Suspend the running task until a round starts in which its device has a message."""

@@ -209,10 +209,7 @@ def compare_with_runs(
     run_every_schedule(replace(options, invariants=()), noting(in_runs))
     in_search: Seen = set()
     answer = Explorer(replace(options, invariants=(noting(in_search),))).search()
-    # The runs above drop a device's last threads too, so this gap does not affect the comparison.
-    has_dropped_threads = any("drops the threads" in reason for reason in answer.because)
-    is_finished = answer.is_complete or (has_dropped_threads and not answer.stop_reason)
-    assert is_finished, (situation.description, answer)
+    assert answer.is_complete, (situation.description, answer)
     assert in_search == in_runs, (situation.description, in_search - in_runs, in_runs - in_search)
     return in_search
 
