@@ -233,10 +233,12 @@ FORMER = {
     "explanation.tracer": "explanation.tracing.tracer",
     "explanation.watched_values": "explanation.tracing.watched_values",
     "explore.counted_rounds": "runs.counted_rounds",
+    "explore.device.code_analysis": "inspection.code_analysis",
     "explore.device.counted_rounds": "runs.counted_rounds",
     "explore.default_search": "explore.search.default_search",
     "explore.device.next_life": "explore.device.incarnations",
-    "explore.device.suspended_frame": "explore.device.code_analysis explore.device.value_stack",
+    "explore.device.suspended_frame": "inspection.code_analysis inspection.value_stack",
+    "explore.device.value_stack": "inspection.value_stack",
     "explore.device_fingerprint": "explore.device.fingerprint",
     "explore.global_states": "explore.search.global_states",
     "explore.global_variables": "explore.device.global_variables",
@@ -260,7 +262,7 @@ FORMER = {
     "explore.search.transition_cache": "explore.search.transition_table",
     "explore.search_strategies": "explore.search.strategies",
     "explore.shorten_counterexample": "explore.counterexample.shrink",
-    "explore.suspended_frame": "explore.device.code_analysis explore.device.value_stack",
+    "explore.suspended_frame": "inspection.code_analysis inspection.value_stack",
     "explore.symmetry": "explore.search.symmetry",
     "explore.transition_cache": "explore.search.transition_table",
     "explore.vacuity": "explore.monitors.vacuity",
@@ -1573,15 +1575,6 @@ RENAMED = {
     "explore.counterexample.single_schedule": {
         "AFTERWARDS": "CONTINUATION_MOVES",
     },
-    "explore.device.code_analysis": {
-        "CodeAnalysis.asks_for_next": "advances_iterator",
-        "CodeAnalysis.at": "instruction_index",
-        "CodeAnalysis.check_call": "require_direct_call",
-        "CodeAnalysis.depth": "stack_depth",
-        "CodeAnalysis.names": "variable_names",
-        "CodeAnalysis.under_call": "depth_below_call",
-        "CodeAnalysis.under_yield": "depth_at_yield",
-    },
     "explore.device.fingerprint": {
         "Encoder": "FingerprintEncoder",
         "FingerprintEncoder.frame": "encode_frame",
@@ -1635,10 +1628,6 @@ RENAMED = {
         "NEXT": "RECEIVE_NEXT",
         "OVER": "ENDED",
         "Request": "DeviceRequest",
-    },
-    "explore.device.value_stack": {
-        "EMPTY": "EMPTY_SLOT",
-        "version": "python_version",
     },
     "explore.explorer": {
         "Explorer.answer": "search",
@@ -2349,6 +2338,15 @@ RENAMED = {
         "source_of": "source_with_dependencies",
         "used_parts": "reachable_definitions",
     },
+    "inspection.code_analysis": {
+        "CodeAnalysis.asks_for_next": "advances_iterator",
+        "CodeAnalysis.at": "instruction_index",
+        "CodeAnalysis.check_call": "require_direct_call",
+        "CodeAnalysis.depth": "stack_depth",
+        "CodeAnalysis.names": "variable_names",
+        "CodeAnalysis.under_call": "depth_below_call",
+        "CodeAnalysis.under_yield": "depth_at_yield",
+    },
     "inspection.device_classes": {
         "files_of_module": "candidate_files_of_module",
         "title_of": "docstring_title",
@@ -2387,6 +2385,10 @@ RENAMED = {
     },
     "inspection.tolerant_readers": {
         "missing_in": "missing_attribute_error",
+    },
+    "inspection.value_stack": {
+        "EMPTY": "EMPTY_SLOT",
+        "version": "python_version",
     },
     "kernel.coroutines": {
         "same_thread": "make_same_thread_test",

@@ -9,6 +9,8 @@ executes it. So the rest of the framework inspects programs through this package
 - Source: start with `source`, which reads and parses files. `syntax_trees` links running code to
   its syntax tree. `device_classes`, `lineage`, `class_source` and `imported_files` find out what a
   file defines and imports.
+- Suspended functions: `frames` reads their variables, and `value_stack`, with `code_analysis`, the
+  state of their loops.
 - Cutting a program down to what some names need: `slicing`, which builds on `name_usage`.
 - Comparing two loaded programs: `comparison`. Recognizing known code without loading it, such as
   that of a template: `file_parts` and `fingerprints`.

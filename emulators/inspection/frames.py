@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dis
 import re
 import sys
 from collections.abc import Hashable
@@ -51,12 +50,3 @@ def position_in_code(frame: FrameType) -> Hashable:
         instruction_index = frame.f_lasti // 2  # each instruction takes two bytes
         return next(islice(frame.f_code.co_positions(), instruction_index, None))
     return frame.f_lineno
-
-
-def is_in_for_loop(frame: FrameType) -> bool:
-    """Return whether a frame has stopped inside a ``for`` loop or a comprehension."""
-    return any(
-        instruction.opname == "FOR_ITER"
-        and instruction.offset <= frame.f_lasti < instruction.argval
-        for instruction in dis.get_instructions(frame.f_code)
-    )

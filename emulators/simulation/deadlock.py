@@ -240,7 +240,9 @@ class DeadlockDetector:
             return None
         from emulators.simulation.state_bytes import serialize_state  # few runs come this far
 
-        state = serialize_state(self._collect_state())
+        # Stored runs depend on when a live run becomes idle, and on the rules of their release.
+        with_loops = not (is_live or self._run.fifth_release)
+        state = serialize_state(self._collect_state(with_loops=with_loops))
         if state is None:
             return None
         if serial is None:
@@ -264,11 +266,14 @@ class DeadlockDetector:
         timeouts = [port.wake for port in run.running_ports() if port.timeout is not None]
         if any(not timer.is_done and timer.resume not in timeouts for timer in timers):
             return True
+
+        # The long waits of two threads can drift apart, which no snapshot shows.
         soon = run.scheduler.now + _SNAPSHOT_GAP
         has_long_wait = bool(timeouts) or any(
             time > soon and not item.is_done for time, _, item in run.scheduler.timers
         )
-        return self._expects_message() or (has_long_wait and _may_hide_progress(run.scheduler))
+        has_threads = set(run.scheduler.tasks) - {port.main_task for port in run.ports.values()}
+        return self._expects_message() or (has_long_wait and bool(has_threads))
 
     def _expects_message(self) -> bool:
         """Return whether a message is on its way, or a restart or a fault is still to come."""
@@ -283,14 +288,15 @@ class DeadlockDetector:
                 return True
         return False
 
-    def _collect_state(self) -> object:
+    def _collect_state(self, *, with_loops: bool) -> object:
         """Return everything on which the future behavior of the devices depends.
 
-        That is the position and the variables of each suspended function, the variables of their
-        modules and of the devices' classes, the devices themselves, and the sizes of the inboxes.
+        That is the position, the variables and the loops of each suspended function, the variables
+        of their modules and of the devices' classes, the devices, and the sizes of the inboxes.
         """
         # Imported here, because few runs come this far.
         from emulators.inspection.frames import local_variables, position_in_code
+        from emulators.inspection.value_stack import loop_iterators
 
         run = self._run
         devices = run.lifecycle.devices
@@ -298,6 +304,7 @@ class DeadlockDetector:
         calls = [
             (id(frame.f_code), position_in_code(frame), local_variables(frame)) for frame in frames
         ]
+        loops = [loop_iterators(frame) for frame in frames if with_loops]
 
         # The variables of a library such as `threading` are not the program's, and do not pickle.
         frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
@@ -307,20 +314,7 @@ class DeadlockDetector:
         shared_values += [_defined_values(vars(cls)) for cls in classes]
 
         inbox_sizes = [len(port.inbox) for port in run.ports.values()]
-        return calls, shared_values, devices, inbox_sizes
-
-
-def _may_hide_progress(scheduler: Scheduler) -> bool:
-    """Return whether a few long waits may bring the devices further, although no variable shows it.
-
-    A snapshot has neither the iterator of a loop like ``for delay in (1, 2, 2, 2)``, nor the times
-    by which the waits of two threads drift apart.
-    """
-    from emulators.inspection.frames import is_in_for_loop  # few runs come this far
-
-    if any(task.owner is None or task is not task.owner.main_task for task in scheduler.tasks):
-        return True
-    return any(map(is_in_for_loop, _suspended_frames(scheduler)))
+        return calls, loops, shared_values, devices, inbox_sizes
 
 
 def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:

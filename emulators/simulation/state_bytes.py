@@ -6,9 +6,9 @@ this module when it first needs it, because `pickle` would slow down every start
 
 from __future__ import annotations
 
-import gc
 import io
 import pickle
+from contextlib import suppress
 from types import (
     BuiltinFunctionType,
     CodeType,
@@ -57,6 +57,10 @@ class _StatePickler(pickle.Pickler):
     def persistent_id(self, value: Any) -> object:
         """Return what to write instead of an opaque value, or None to pickle it as usual."""
         if isinstance(value, FunctionType) and value.__closure__:  # It may count, with `nonlocal`.
-            variables = gc.get_referents(*value.__closure__)  # An empty cell has no referent.
-            return id(value), [number for number in variables if type(number) in (int, float)]
+            numbers = []
+            for cell in value.__closure__:
+                with suppress(ValueError):  # The variable has no value yet.
+                    if type(cell.cell_contents) in (int, float):
+                        numbers.append(cell.cell_contents)
+            return id(value), numbers
         return id(value) if isinstance(value, _OPAQUE_TYPES) else None

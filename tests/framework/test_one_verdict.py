@@ -106,6 +106,13 @@ class BacksOff(SendsLate):
         self.send()
 
 
+class RepeatsRounds(SendsLate):
+    def hesitate(self):
+        for _ in [None] * 200:
+            self.medium.wait_for_next_round()
+        self.send()
+
+
 class CountsInClosure(SendsLate):
     def hesitate(self):
         def make_counter(count=0):
@@ -226,8 +233,10 @@ def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(
 
 
 @pytest.mark.parametrize("run", ["sync", "async"])
-@pytest.mark.parametrize("algorithm", ["SendsLate", "BacksOff", "CountsInClosure", "WaitsTwice"])
-def test_waiting_long_with_timeouts_is_no_deadlock(waiting, run, algorithm):
+@pytest.mark.parametrize(
+    "algorithm", ["SendsLate", "BacksOff", "RepeatsRounds", "CountsInClosure", "WaitsTwice"]
+)
+def test_waiting_long_is_no_deadlock(waiting, run, algorithm):
     assert last_line(command(*COMMANDS[run].split(), *waiting, algorithm)).startswith("Finished")
 
 

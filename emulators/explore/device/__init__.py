@@ -8,8 +8,7 @@ Start with `process_automaton`, which numbers the states and caches the transiti
 
 - `isolated_device`, the emulator that runs a single device, with its `requests`, its
   `isolated_scheduler` and its `batch_medium`;
-- `fingerprint`, which decides when two states are equal, using `code_analysis` and `value_stack`
-  to look into suspended functions;
+- `fingerprint`, which decides when two states are equal;
 - `message_table`, `global_variables` and `incarnations`, which number the messages, the values of
   shared variables, and what survives a restart;
 - `situation_replay` and `resumed_device`, which supply the devices of a search that starts in the

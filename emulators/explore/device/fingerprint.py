@@ -51,9 +51,9 @@ from types import (
 from typing import Any
 
 from emulators.bootstrap.file_locations import PACKAGE_DIR
-from emulators.explore.device.code_analysis import NotComparable, analysis_of
-from emulators.explore.device.value_stack import EMPTY_SLOT, stack_values
 from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, has_hidden_c_state
+from emulators.inspection.code_analysis import NotComparable, analysis_of
+from emulators.inspection.value_stack import EMPTY_SLOT, stack_values
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium, Timer
 

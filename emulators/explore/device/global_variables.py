@@ -32,10 +32,10 @@ from types import (
 from typing import Any, NamedTuple
 
 from emulators.events.value_text import format_value
-from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint, fingerprint, is_logging_class
 from emulators.explore.transition import SearchInconclusive
 from emulators.inspection.attributes import IMMUTABLE_TYPES
+from emulators.inspection.code_analysis import NotComparable
 from emulators.inspection.generated_messages import complete_message_classes
 
 INITIAL_VALUES = 0

@@ -13,8 +13,8 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import Any, NamedTuple
 
-from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import fingerprint
+from emulators.inspection.code_analysis import NotComparable
 
 RESTART_POINT = "stored"
 """The kind of the output that precedes each send of a device that may restart. Its subject is the

@@ -41,7 +41,6 @@ from emulators.events.error_text import format_error
 from emulators.events.log_files import make_log_line, make_value_line
 from emulators.events.model import CALL
 from emulators.events.value_text import format_value
-from emulators.explore.device.code_analysis import analysis_of
 from emulators.explore.device.fingerprint import (
     Fingerprint,
     fingerprint,
@@ -70,7 +69,6 @@ from emulators.explore.device.requests import (
     DeviceRequest,
     is_blocking,
 )
-from emulators.explore.device.value_stack import is_stack_readable
 from emulators.explore.monitors.device_snapshots import SnapshotReporter
 from emulators.explore.transition import (
     BoundedDecisions,
@@ -78,6 +76,8 @@ from emulators.explore.transition import (
     ScheduleStep,
     as_hashable_subject,
 )
+from emulators.inspection.code_analysis import analysis_of
+from emulators.inspection.value_stack import is_stack_readable
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import (
     Scheduler,

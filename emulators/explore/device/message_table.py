@@ -7,9 +7,9 @@ from typing import Any, NamedTuple
 
 from emulators.events.copies import all_immutable
 from emulators.events.envelopes import RawEnvelope
-from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.inspection.attributes import has_slots_or_is_frozen
+from emulators.inspection.code_analysis import NotComparable
 from emulators.MessageStub import MessageStub
 
 

@@ -18,7 +18,6 @@ from typing import Any, NamedTuple, NoReturn
 from emulators.base.clock import running_time
 from emulators.Device import WorkerDevice, serves
 from emulators.explore import budget
-from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint
 from emulators.explore.device.global_variables import INITIAL_VALUES, SharedVariableStore
 from emulators.explore.device.incarnations import RESTART_POINT, IncarnationTable
@@ -55,6 +54,7 @@ from emulators.explore.transition import (
     Unsupported,
 )
 from emulators.explore.work_limit import LOOKUP_COST, STEP_COST
+from emulators.inspection.code_analysis import NotComparable
 from emulators.kernel.decisions import Seeded
 
 _MAX_SUSPENDED_DEVICES = 3000

@@ -16,9 +16,9 @@ from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.Device import Device
 from emulators.events.model import RawEvent
 from emulators.events.value_text import format_value
-from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import FingerprintEncoder
 from emulators.explore.monitors.missing_values import MissingValues
+from emulators.inspection.code_analysis import NotComparable
 from emulators.properties import subjects
 from emulators.properties.property import Property
 from emulators.properties.read_tracking import subjects_read_by

@@ -50,7 +50,7 @@ _CHECKER_MODULES = (
 
 def preload_checkers() -> None:
     """Import and initialize all code of the framework and the course that decides a verdict."""
-    from emulators.explore.device.value_stack import is_stack_readable
+    from emulators.inspection.value_stack import is_stack_readable
 
     for package_name in _CHECKER_PACKAGES:
         package = import_module(package_name)

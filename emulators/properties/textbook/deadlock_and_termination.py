@@ -34,8 +34,8 @@ class Deadlock(Property):
 
     If a limit stops the run, the property holds only *up to the limit of the run*. A single run
     cannot tell that devices wait forever while they count, draw random numbers, read the clock or
-    set timers, or if long waits are combined with threads or `for` loops. If no device sends a
-    message or asks to enter the critical section, there is nothing to check.
+    set timers, or if they have both threads and long waits. If no device sends a message or asks to
+    enter the critical section, there is nothing to check.
     """
 
     # [CDK] 16.4.1

@@ -9,8 +9,8 @@ import pytest
 from emulators.EmulatorStub import active_emulator
 from emulators.explore import answer as verdicts
 from emulators.explore.answer import HOLDS
-from emulators.explore.device import value_stack as stack
 from emulators.explore.search import strategies as search
+from emulators.inspection import value_stack as stack
 from tests.framework.command_line import command, refusal
 from tests.framework.explore.asking import LOSS, ask, ask_about, written
 

@@ -5,7 +5,7 @@ from textwrap import indent
 
 import pytest
 
-from emulators.explore.device import value_stack as stack
+from emulators.inspection import value_stack as stack
 from tests.framework.explore.exhaustive_runs import NONE, searched, seen_in_runs
 from tests.framework.making import loaded
 

@@ -14,7 +14,6 @@ from emulators.events.canonical_json import to_canonical_json
 from emulators.events.copies import deep_copy
 from emulators.events.statistics import estimated_size
 from emulators.events.value_text import format_value
-from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.inspection.attributes import (
     UNKNOWN,
@@ -22,6 +21,7 @@ from emulators.inspection.attributes import (
     get_static_attribute,
     variables_of,
 )
+from emulators.inspection.code_analysis import NotComparable
 from emulators.inspection.comparison import are_alike
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.inspection.tolerant_readers import parts

@@ -15,10 +15,10 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import cache
-from types import CodeType, FrameType
+from types import CodeType, FrameType, GeneratorType
 from typing import Any
 
-from emulators.explore.device.code_analysis import NotComparable, analysis_of
+from emulators.inspection.code_analysis import NotComparable, analysis_of
 from emulators.kernel.coroutines import GreenletBackend, Killed
 
 _WORD_SIZE = ctypes.sizeof(ctypes.c_void_p)
@@ -57,6 +57,20 @@ def stack_values(frame: FrameType, count: int) -> list[Any]:
         major, minor = python_version()
         raise NotComparable(f"the stack of Python {major}.{minor}")
     return [_decode_word(word) for word in _read_stack_words(frame, count)]
+
+
+def loop_iterators(frame: FrameType) -> list[Any]:
+    """Return the iterators of the loops in which a frame is suspended, if they can be read."""
+    try:
+        values = stack_values(frame, analysis_of(frame.f_code).depth_below_call(frame.f_lasti))
+    except NotComparable:
+        return []
+    # A running generator has no state but that of its frame, which is on the same call stack.
+    return [
+        value
+        for value in values
+        if isinstance(value, Iterator) and not (type(value) is GeneratorType and value.gi_running)
+    ]
 
 
 def _read_word(address: int) -> int:
