@@ -10,8 +10,8 @@ grading          grading, handout
 search           explore, stress, experiments
 explanation      explanation, visualization, export
 runs             runs, properties, course, workers
-engine           simulation, kernel, scenarios, events, stand_ins, processes, monitor
-support          options, inspection, base, bootstrap
+engine           simulation, scenarios, events, stand_ins, processes, inspection, kernel, monitor
+support          options, base, bootstrap
 
 Start with `Device` and `Medium`, which students program against, and then read
 docs/design/architecture.md. The lectures are outside this package, in the folder `lectures`.

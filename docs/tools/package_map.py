@@ -59,6 +59,7 @@ GROUPS = (
         {
             "simulation": "ports, timing",
             "kernel": "the scheduler",
+            "inspection": "reading code",
             "scenarios": "faults as data",
             "events": "recordings",
             "stand_ins": "time, random …",
@@ -70,7 +71,6 @@ GROUPS = (
         "Support",
         {
             "options": "declarations of options",
-            "inspection": "reading students' code",
             "base": "errors, limits and files",
             "bootstrap": "installing packages",
         },

@@ -334,6 +334,8 @@ def _load_run_to_shrink(request: StressRequest) -> tuple[RunConfig, StoredViolat
         return build_run_config(request), None
     with contextlib.closing(read_recording(request.replay, request.program)) as recorded:
         config = with_recorded_decisions(build_run_config(request, recorded), recorded)
+        if config.real_run is not None:
+            raise UsageError(f"stress cannot shrink {request.replay}, a run in real processes")
         stored_violation = with_recorded_violation(config, recorded.header).finding
         return config, stored_violation
 

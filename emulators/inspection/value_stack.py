@@ -60,11 +60,8 @@ def stack_values(frame: FrameType, count: int) -> list[Any]:
 
 
 def loop_iterators(frame: FrameType) -> list[Any]:
-    """Return the iterators of the loops in which a frame is suspended, if they can be read."""
-    try:
-        values = stack_values(frame, analysis_of(frame.f_code).depth_below_call(frame.f_lasti))
-    except NotComparable:
-        return []
+    """Return the iterators of the loops in which a frame is suspended, or raise `NotComparable`."""
+    values = stack_values(frame, analysis_of(frame.f_code).depth_below_call(frame.f_lasti))
     # A running generator has no state but that of its frame, which is on the same call stack.
     return [
         value

@@ -205,7 +205,7 @@ class DeadlockDetector:
         return False
 
     def _is_any_task_asleep_since(self, serial: int, time: int) -> bool:
-        """Return whether a task still waits for a time as it did at a snapshot.
+        """Return whether a task is still in a sleep or a timeout that began before a snapshot.
 
         `serial` is the scheduler's serial number at that snapshot, and `time` is when it was taken.
         """
@@ -214,11 +214,15 @@ class DeadlockDetector:
         older = [item for _, number, item in run.scheduler.timers if number <= serial]
         if run.fifth_release:
             return bool(older)
-        timeouts = [port.timeout for port in run.running_ports() if port.timeout is not None]
-        return any(not item.is_done for item in older) or any(start < time for start, _ in timeouts)
+        for port in run.running_ports():
+            if port.timeout is not None:
+                local_start, _duration = port.timeout
+                if local_start - port.ticks_ahead <= time:
+                    return True
+        return any(not item.is_done for item in older)
 
     def knows_timeout_of(self, task: Task) -> bool:
-        """Return whether the detector allows for the timeout with which a task awaits a message."""
+        """Return whether a task's timeout is waited out here, and so need not count as an input."""
         run = self._run
         if run.fifth_release or not run.detects_deadlock:
             return False
@@ -238,11 +242,19 @@ class DeadlockDetector:
         """
         if self._expects_change(is_live=is_live):
             return None
-        from emulators.simulation.state_bytes import serialize_state  # few runs come this far
-
-        # Stored runs depend on when a live run becomes idle, and on the rules of their release.
-        with_loops = not (is_live or self._run.fifth_release)
-        state = serialize_state(self._collect_state(with_loops=with_loops))
+        if is_live or self._run.fifth_release:  # Stored runs depend on these exact rules.
+            state = self._serialize_state(with_loops=False)
+        elif not self._has_long_wait():
+            # Among short waits, a loop would need some hundred equal items to seem endless.
+            state = self._serialize_state(with_loops=True) or self._serialize_state(
+                with_loops=False
+            )
+        elif set(self._run.scheduler.tasks) <= {
+            port.main_task for port in self._run.ports.values()
+        }:
+            state = self._serialize_state(with_loops=True)
+        else:
+            return None  # The long waits of two threads can drift apart, which no snapshot shows.
         if state is None:
             return None
         if serial is None:
@@ -264,16 +276,16 @@ class DeadlockDetector:
 
         # The timeout of a wait for a message changes no more than the end of a sleep does.
         timeouts = [port.wake for port in run.running_ports() if port.timeout is not None]
-        if any(not timer.is_done and timer.resume not in timeouts for timer in timers):
-            return True
+        has_timer = any(not timer.is_done and timer.resume not in timeouts for timer in timers)
+        return has_timer or self._expects_message()
 
-        # The long waits of two threads can drift apart, which no snapshot shows.
+    def _has_long_wait(self) -> bool:
+        """Return whether a task awaits a message with a timeout, or sleeps for over two rounds."""
+        run = self._run
+        if any(port.timeout is not None for port in run.running_ports()):
+            return True
         soon = run.scheduler.now + _SNAPSHOT_GAP
-        has_long_wait = bool(timeouts) or any(
-            time > soon and not item.is_done for time, _, item in run.scheduler.timers
-        )
-        has_threads = set(run.scheduler.tasks) - {port.main_task for port in run.ports.values()}
-        return self._expects_message() or (has_long_wait and bool(has_threads))
+        return any(time > soon and not item.is_done for time, _, item in run.scheduler.timers)
 
     def _expects_message(self) -> bool:
         """Return whether a message is on its way, or a restart or a fault is still to come."""
@@ -288,15 +300,17 @@ class DeadlockDetector:
                 return True
         return False
 
-    def _collect_state(self, *, with_loops: bool) -> object:
-        """Return everything on which the future behavior of the devices depends.
+    def _serialize_state(self, *, with_loops: bool) -> bytes | None:
+        """Serialize all on which the devices' future depends, or return None if that is hidden.
 
         That is the position, the variables and the loops of each suspended function, the variables
         of their modules and of the devices' classes, the devices, and the sizes of the inboxes.
         """
         # Imported here, because few runs come this far.
+        from emulators.inspection.code_analysis import NotComparable
         from emulators.inspection.frames import local_variables, position_in_code
         from emulators.inspection.value_stack import loop_iterators
+        from emulators.simulation.state_bytes import serialize_state
 
         run = self._run
         devices = run.lifecycle.devices
@@ -304,7 +318,10 @@ class DeadlockDetector:
         calls = [
             (id(frame.f_code), position_in_code(frame), local_variables(frame)) for frame in frames
         ]
-        loops = [loop_iterators(frame) for frame in frames if with_loops]
+        try:
+            loops = [loop_iterators(frame) for frame in frames if with_loops]
+        except NotComparable:
+            return None
 
         # The variables of a library such as `threading` are not the program's, and do not pickle.
         frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
@@ -314,7 +331,7 @@ class DeadlockDetector:
         shared_values += [_defined_values(vars(cls)) for cls in classes]
 
         inbox_sizes = [len(port.inbox) for port in run.ports.values()]
-        return calls, loops, shared_values, devices, inbox_sizes
+        return serialize_state((calls, loops, shared_values, devices, inbox_sizes))
 
 
 def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:

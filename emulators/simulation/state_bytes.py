@@ -19,6 +19,7 @@ from types import (
 )
 from typing import Any
 
+from emulators.base.source_locations import is_program_file
 from emulators.EmulatorStub import EmulatorStub
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
@@ -39,6 +40,7 @@ _CODE_TYPES = (
 _FRAMEWORK_TYPES = (EmulatorStub, Transport, Medium, Scheduler, Task)
 _OPAQUE_TYPES = _CODE_TYPES + _FRAMEWORK_TYPES
 """The types whose contents are not part of the program's state."""
+_DATA_TYPES = (bool, int, float, str, list, dict, set)
 
 
 def serialize_state(state: object) -> bytes | None:
@@ -56,11 +58,11 @@ class _StatePickler(pickle.Pickler):
 
     def persistent_id(self, value: Any) -> object:
         """Return what to write instead of an opaque value, or None to pickle it as usual."""
-        if isinstance(value, FunctionType) and value.__closure__:  # It may count, with `nonlocal`.
-            numbers = []
-            for cell in value.__closure__:
+        if isinstance(value, FunctionType) and is_program_file(value.__code__.co_filename):
+            data = []  # A closure may count, in a variable of the function around it.
+            for cell in value.__closure__ or ():
                 with suppress(ValueError):  # The variable has no value yet.
-                    if type(cell.cell_contents) in (int, float):
-                        numbers.append(cell.cell_contents)
-            return id(value), numbers
+                    if type(cell.cell_contents) in _DATA_TYPES:
+                        data.append(cell.cell_contents)
+            return id(value), data
         return id(value) if isinstance(value, _OPAQUE_TYPES) else None

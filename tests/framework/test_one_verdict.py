@@ -106,6 +106,19 @@ class BacksOff(SendsLate):
         self.send()
 
 
+class SleepsFirst(SendsLate):
+    def hesitate(self):
+        time.sleep(5)
+        self.medium.wait_for_message(timeout=1)
+        self.send()
+
+
+class PollsInGenerator(OneBlocks):
+    def wait(self):
+        for _ in (peer for peer in range(2)):
+            super().wait()
+
+
 class RepeatsRounds(SendsLate):
     def hesitate(self):
         for _ in [None] * 200:
@@ -234,7 +247,8 @@ def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(
 
 @pytest.mark.parametrize("run", ["sync", "async"])
 @pytest.mark.parametrize(
-    "algorithm", ["SendsLate", "BacksOff", "RepeatsRounds", "CountsInClosure", "WaitsTwice"]
+    "algorithm",
+    ["SendsLate", "SleepsFirst", "BacksOff", "RepeatsRounds", "CountsInClosure", "WaitsTwice"],
 )
 def test_waiting_long_is_no_deadlock(waiting, run, algorithm):
     assert last_line(command(*COMMANDS[run].split(), *waiting, algorithm)).startswith("Finished")
@@ -248,7 +262,9 @@ def test_a_search_finds_a_deadlock_beside_draws_and_timers_that_change_nothing(w
 @pytest.mark.parametrize(
     ("run", "algorithm"),
     [
-        *product(["sync", "async", "stepping"], ["OtherTimesOut", "CancelsTimer"]),
+        *product(
+            ["sync", "async", "stepping"], ["OtherTimesOut", "CancelsTimer", "PollsInGenerator"]
+        ),
         ("async", "OtherSleeps"),
     ],
 )

@@ -79,8 +79,10 @@ values."""
 _CONSTRUCT = ScheduleStep("construct")
 
 _UNTIMED_WAITS = (LISTEN.kind, LISTEN_FROM, PARKED.kind)
-_MOVES_LEFT_TO_CHANCE = 2_000
+_MOVES_LEFT_TO_CHANCE = 20_000
 """For how many steps an idle device gets real random numbers, to see whether it stays idle."""
+_MOVES_TO_FIRST_DRAW = 100
+"""An idle device that has drawn no number after this many steps is taken not to draw any."""
 
 
 class AutomatonState(NamedTuple):
@@ -250,9 +252,14 @@ class ProcessAutomaton:
         A search tries few outcomes of a draw, and may miss the one that ends a polling loop.
         """
         isolated = self._claim_device(state)
-        isolated.scheduler.choices = Seeded(0)
+        scheduler = isolated.scheduler
+        scheduler.choices = Seeded(0)
+        earlier_draws = scheduler.input_count
+        earlier_timers = len(scheduler.alarms)
         try:
             for move in range(_MOVES_LEFT_TO_CHANCE):
+                if move == _MOVES_TO_FIRST_DRAW and scheduler.input_count == earlier_draws:
+                    break
                 requests = isolated.all_requests
                 task = move % len(requests)
                 if requests[task].kind in (*_UNTIMED_WAITS, ENDED.kind):
@@ -263,7 +270,8 @@ class ProcessAutomaton:
                 elif requests[task].kind == DRAW:
                     step = step._replace(kind="draw", draws=(0,))
                 self._execute(isolated, (state, step, shared))
-                if any(output.kind in ("send", "end", "fail") for output in isolated.outputs):
+                kinds = {output.kind for output in isolated.outputs}
+                if kinds & {"send", "end", "fail"} or len(scheduler.alarms) > earlier_timers:
                     return True
             return False
         finally:

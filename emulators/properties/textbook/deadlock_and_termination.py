@@ -27,15 +27,16 @@ class Deadlock(Property):
 
     A run is deadlocked if all devices are waiting, nothing can arrive, and one of them is stuck. A
     device is stuck if it waits without a timeout, or wants the critical section. A device that
-    keeps polling an empty inbox is merely idle, unless no message was sent at all, or its
-    algorithm promises `termination`, or it promises `deadlock` and has no `WorkerDevice`. A
-    declared server is never stuck. A run is also deadlocked if devices want to enter the critical
-    section, none is inside, no message is in transit, and nothing has happened for 50 rounds.
+    keeps polling an empty inbox is merely idle, with three exceptions: no message was sent at
+    all, the algorithm promises `termination`, or the algorithm promises `deadlock` and has no
+    `WorkerDevice`. A declared server is never stuck. A run is also deadlocked if devices want to
+    enter the critical section, none is inside, no message is in transit, and nothing has happened
+    for 50 rounds.
 
     If a limit stops the run, the property holds only *up to the limit of the run*. A single run
     cannot tell that devices wait forever while they count, draw random numbers, read the clock or
-    set timers, or if they have both threads and long waits. If no device sends a message or asks to
-    enter the critical section, there is nothing to check.
+    set timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. If no
+    device sends a message or asks to enter the critical section, there is nothing to check.
     """
 
     # [CDK] 16.4.1

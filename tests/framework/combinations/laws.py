@@ -43,7 +43,7 @@ SAVED_RUN = Path("out/saved.jsonl")
 PLAIN_RUNS = 6
 """This many runs are compared with a complete search."""
 EXPECTED_REFUSALS = (
-    "a search cannot continue .*a run in real processes",
+    "cannot (continue|shrink) .*a run in real processes",
     "a search can start at step 0 to",
     "are not explored in rounds",
     "timers cannot be limited in rounds",

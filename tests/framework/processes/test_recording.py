@@ -364,3 +364,11 @@ def test_a_restarted_device_recognizes_a_message_that_was_sent_before_its_restar
     stepper.finish()
     assert stepper.emulator.devices[1].is_note
     stepper.close()
+
+
+def test_stress_says_that_it_cannot_shrink_a_real_run(tmp_path, file):
+    program = write_exercise(tmp_path, RECOGNIZES)
+    command(*program, "--algorithm", "Recognizes", "--type", "process", "--record", file)
+    answer = command("stress", "--replay", file, *program)
+    assert answer.status == 2
+    assert "a run in real processes" in answer.err
