@@ -19,6 +19,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
 
+from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
 from emulators.explore.counterexample.delta_debugging import (
     minimize,
@@ -266,7 +267,12 @@ class Shrinker:
         if self._signature is not None and cues:
             trial.emulator.observe(overlap_detector)
 
-        defect = trial.run()
+        try:
+            defect = trial.run()
+        except UsageError:
+            if self._signature is None or not config.actions:
+                raise
+            defect = None  # An action of the user is not possible in this variant.
         self._budget -= trial_cost(trial)
         if defect is None or overlap_detector.has_overlap:
             return None

@@ -222,6 +222,14 @@ def test_a_failing_seed_and_its_recording_are_shrunk():
 
 
 @pytest.mark.slow
+def test_a_run_is_shrunk_although_some_variants_do_not_allow_an_action_of_its_user(monkeypatch):
+    monkeypatch.setattr("sys.stdin", io.StringIO("goto 12\nheal\ngoto 13\nswap\n"))
+    solutions = ("--exercises", ROOT / "tests/solutions")
+    words = "--lecture 3 --algorithm VectorClocks --devices 4 --seed 6 --latency 1:3 --cut 1-2@2r"
+    command(*words.split(), *solutions, "--type", "stepping", "--no-gui", "--record", "run.jsonl")
+    assert command("stress", "--replay", "run.jsonl", *solutions).status == 1
+
+
 def test_a_recording_of_explore_is_followed():
     command("explore", *RUN, "Toggling", "--duplicates", 1, *CHECK, "--save", "found.jsonl")
     answer = command("stress", *RUN[:2], *CHECK, "--replay", "found.jsonl")
