@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from emulators.base.errors import StudentError
-from emulators.base.time_units import ticks
+from emulators.base.time_units import seconds, ticks
 from emulators.events.copies import all_immutable, copy_fields, message_fields
 from emulators.events.envelopes import ARRIVES, SENT, RawEnvelope
 from emulators.inspection.attributes import has_slots_or_is_frozen
@@ -61,6 +61,10 @@ class ProcessTiming(EventTiming):
             # A device acts only at ticks that equal its index modulo the number of devices.
             start_time = number_of_devices + task.owner.index
             scheduler.call_at(start_time, partial(scheduler.wake, task))
+
+    def describe_time(self) -> str:
+        """Describe the present time for a failure report. It is real, also in a replay."""
+        return f"at {seconds(self.scheduler.now):.4f} seconds"
 
     def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
         """Encode a message of device `index` into `outgoing_bytes`, and return its fields."""

@@ -15,7 +15,6 @@ import msgspec
 from emulators.base.clock import running_time
 from emulators.base.errors import Failure, StudentError
 from emulators.base.source_locations import location_of_function
-from emulators.base.time_units import seconds
 from emulators.events.envelopes import ARRIVES, SENT, SERIAL, RawEnvelope
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
@@ -187,10 +186,6 @@ class RealTiming(ProcessTiming):
         if not self.was_interrupted:
             self._report_task_end(task, error)
             self._setup.before_waiting()
-
-    def describe_time(self) -> str:
-        """Describe the present time for a failure report."""
-        return f"at {seconds(self.scheduler.now):.4f} seconds"
 
     def is_idle(self) -> bool:
         """Return whether only a message can wake the device. Any thread may call this."""

@@ -1,6 +1,7 @@
 """A run in real processes gets the verdict that the simulator gives to its replay."""
 
 import json
+import re
 import sys
 
 import pytest
@@ -138,6 +139,11 @@ def test_devices_that_poll_forever_are_deadlocked_as_in_the_simulator(folder, mo
     for module in (deadlock, replay_in_simulator):
         monkeypatch.setattr(module, "QUIET_PERIOD", 100_000)
     assert agreed(folder, "Polls", "--max-time", 2)["verdict"]["text"].startswith("Deadlock")
+
+
+def test_the_time_of_a_real_deadlock_is_not_called_virtual(folder):
+    (failure,) = run_in_processes(folder, "Waits").failures
+    assert re.fullmatch(r"at [\d.]+ seconds", failure.when)
 
 
 def test_a_device_that_has_ended_neither_crashes_nor_restarts(folder):
