@@ -56,17 +56,24 @@ def describe_excessive_delay(config: RunConfig, rounds: int, device: int) -> str
     )
 
 
-def describe_early_timeout(config: RunConfig, run: Simulation) -> str:
-    """Return a warning if a device timed out early although its algorithm bounds delays, or ""."""
-    if not isinstance(run.timing, UntimedTiming) or not run.timing.early_timeouts:
+def describe_slow_message(config: RunConfig, run: Simulation) -> str:
+    """Return a note if a device gave up waiting although its algorithm bounds delays, or ""."""
+    if not isinstance(run.timing, UntimedTiming) or config.lecture == NO_LECTURE:
         return ""
-    if config.lecture == NO_LECTURE:
-        return ""
+    rounds, device = find_longest_count(run)
+    if warning := describe_excessive_delay(config, rounds, device):
+        return warning
     declared = config.declared_algorithm
     has_bound = declared.assumes is not None and declared.assumes.longest_delay is not None
     if "delay" in (declared.survives or ()) and not has_bound:
         return ""
+    if run.timing.early_timeouts:
+        action = f"device {run.timing.early_timeouts[0]} times out"
+    elif rounds > MAX_USUAL_WAIT_ROUNDS:
+        action = f"device {device} counts {rounds} rounds"
+    else:
+        return ""
     return (
-        f"{config.algorithm} is not meant to survive arbitrary delays, and device "
-        f"{run.timing.early_timeouts[0]} times out while a message is in transit"
+        f"{config.algorithm} is not meant to survive arbitrary delays, and {action} while a "
+        "message is in transit"
     )

@@ -72,7 +72,7 @@ def _candidate_options(recorded: Recorded) -> list[str]:
     candidates = []
 
     # Up to the fifth release, a swap left times in the unit of the other timing model, a link
-    # could not be exempted from a scenario's FIFO channels, and some deadlocks were noticed later.
+    # could not be exempted from a scenario's FIFO channels, and deadlocks were noticed differently.
     has_swap = any(Action.parse(action).kind == "swap" for action in header.actions)
     links = (header.options.get("network") or {}).get("link", ())
     if has_swap or recorded.has_deadlock or any(link.get("fifo") is False for link in links):

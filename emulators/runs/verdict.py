@@ -367,11 +367,9 @@ def _describe_untolerated(
         describe_untolerated_faults(config, result.statistics, result.emulator.liars, blameless)
     ]
     if config.becomes_untimed and not is_run_of_story(config):
-        from emulators.runs import counted_rounds
+        from emulators.runs.counted_rounds import describe_slow_message
 
-        rounds, device = counted_rounds.find_longest_count(result.emulator)
-        delay = counted_rounds.describe_excessive_delay(config, rounds, device)
-        notes.append(delay or counted_rounds.describe_early_timeout(config, result.emulator))
+        notes.append(describe_slow_message(config, result.emulator))
     return "; ".join(note for note in notes if note)
 
 

@@ -307,10 +307,22 @@ class SteppingEmulator(Simulation):
         if self.ended:
             return
         self.ended = True
+        if self.diagnostics.message_limit_sender is not None:
+            self.steps += 1  # The limit has stopped the sender before its last send was counted.
         is_stuck = self.detects_deadlock and self.deadlock_detector.is_stuck_at_limit()
         ran_out_of_work = not self.scheduler.stop_reason and not self.diagnostics.has_failed
-        if (is_stuck or ran_out_of_work) and self.lifecycle.waiting_locations():
+        if ran_out_of_work and self._awaits_requests():
+            is_stuck = self.deadlock_detector.has_stuck_device(awaits_user=True)
+        elif ran_out_of_work:
+            is_stuck = True
+        if is_stuck and self.lifecycle.waiting_locations():
             self.deadlock_detector.report()
+
+    def _awaits_requests(self) -> bool:
+        """Return whether the devices lack work because the user has made the run live."""
+        if self._live_run is None or self.fifth_release:
+            return False
+        return self.workload().disables_automatic_work
 
     def _reopen(self) -> None:
         """Let the run continue if it has stopped only because all its devices had ended."""

@@ -3,11 +3,14 @@
 import io
 import json
 import re
+from functools import partial
 from itertools import product
 from unittest import mock
 
 import pytest
 
+from emulators.commands import branch_search
+from emulators.commands.explore_request import ExploreRequest
 from emulators.explore import run_search
 from emulators.runs.config import RunConfig
 from emulators.simulation.deadlock import DeadlockDetector
@@ -165,6 +168,12 @@ class RollsDie(SendsLate):
     def hesitate(self):
         while random.randint(1, 6) != 5:
             self.medium.wait_for_next_round()
+        self.send()
+
+
+class Samples(SendsLate):
+    def hesitate(self):
+        random.sample(range(100), 2)
         self.send()
 
 
@@ -493,3 +502,29 @@ def test_a_good_live_run_passes_its_checks_and_has_nothing_to_shrink(recording, 
     shrunk = command("stress", "--replay", recording, *SOLUTIONS)
     assert shrunk.status == 0
     assert "nothing to shrink" in last_line(shrunk)
+
+
+def test_devices_that_wait_for_the_next_request_of_the_user_are_not_deadlocked(monkeypatch):
+    monkeypatch.setattr("sys.stdin", io.StringIO("goto 22\nrequest 1 snapshot\nexplore\nquit\n"))
+    monkeypatch.setattr(branch_search, "ExploreRequest", partial(ExploreRequest, states=20))
+    words = "--lecture 13 --algorithm Bank --devices 6 --seed 6 --type stepping --no-gui"
+    assert "Nothing was found from step" in command(*words.split(), *SOLUTIONS).out
+
+
+def test_the_last_message_that_a_limit_allows_is_a_step(waiting, monkeypatch):
+    monkeypatch.setattr("sys.stdin", io.StringIO("goto 1\nwhy message 1\ngoto 9\nwhy message 2\n"))
+    answer = command(*COMMANDS["stepping"].split(), *waiting, "Idle", "--max-messages", 2)
+    assert "step 3" in answer.out
+    assert "could not be repeated" not in answer.out
+
+
+@pytest.mark.slow
+def test_a_search_says_that_a_client_gives_up_only_after_more_than_the_assumed_delay():
+    words = "explore --lecture 11 --algorithm ChordNetwork --devices 3 --states 1"
+    words += " --set number_of_puts=1 --set patience=6"
+    assert "not meant to survive arbitrary delays" in last_line(command(*words.split(), *SOLUTIONS))
+
+
+def test_a_draw_that_a_schedule_cannot_end_is_no_endless_loop_of_the_program(waiting):
+    answer = command("explore", *waiting, "Samples", "--schedule", "0 1")
+    assert "keeps drawing random numbers" in answer.out

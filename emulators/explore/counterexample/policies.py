@@ -29,6 +29,10 @@ from emulators.scenarios.schedule_options import (
 )
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND, EnabledAction
 
+_MAX_DRAWS_PER_STEP = 2_000
+"""A loop that draws until it gets a new value, as `random.sample` does, may never end under a
+policy, which offers only a few values. That is not the program's fault."""
+
 
 class EndOfSchedule(ReplayDiverged):
     """Raised to end a run. If there is a message, it says which step was not possible."""
@@ -129,8 +133,10 @@ class SchedulingPolicy:
         A search tries at most `bounds.most` of the outcomes, so a run does the same. The step
         stores which of these alternatives was taken, rather than the outcome itself.
         """
-        alternative = self.draw(min(count, self.bounds.most))
         step = self.steps[-1]
+        if len(step.draws) >= _MAX_DRAWS_PER_STEP:
+            raise EndOfSchedule("a device keeps drawing random numbers")
+        alternative = self.draw(min(count, self.bounds.most))
         self.steps[-1] = step._replace(draws=(*step.draws, alternative))
         return representative_draw(alternative, count, self.bounds.most)
 

@@ -200,7 +200,7 @@ def run_can_be_explained(shell: Shell, output: Output) -> None:
 @law
 def replay_does_not_depart(shell: Shell, output: Output) -> None:
     """Every program that is drawn is deterministic, and many commands replay a run on their own."""
-    assert_no_line("departs from|does something else|could not repeat", output)
+    assert_no_line("departs from|does something else|could not (repeat|be repeated)", output)
     assert_no_line("not deterministic|diverge", output)
     assert_no_line("the violation does not happen|something other than the schedule", output)
 
@@ -423,7 +423,7 @@ def complete_search_covers_plain_runs(shell: Shell, step: Step, search: Result) 
         covered_count += 1
         violated = set(run.violated)
         if run.data["ended"].startswith("limit"):  # The search has no such limit.
-            violated.discard("termination")
+            violated -= {"termination", "election_ends"}
         assert not run.data["failures"], contrast(search, run)
         assert not violated & proven, contrast(search, run)
     assume(covered_count)

@@ -215,7 +215,9 @@ def try_grading(shell: Shell, step: Step, recording: str) -> str | None:
     for case in grade.data["cases"]:
         if case["outcome"] == "failed" and case["evidence"] and case["evidence"]["recording"]:
             laws.evidence_shows_the_failure(shell, case)
-            evidence_recording = evidence_recording or case["evidence"]["recording"]
+            recording = case["evidence"]["recording"]
+            if Path(recording).read_bytes().count(b'"send"') <= MAX_MESSAGES:
+                evidence_recording = evidence_recording or recording
     laws.pytest_gives_the_same_grade(shell, step, grade)
     laws.class_gives_the_same_grade(shell, step, grade)
     return evidence_recording

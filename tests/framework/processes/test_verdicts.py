@@ -142,7 +142,7 @@ def test_devices_that_poll_forever_are_deadlocked_as_in_the_simulator(folder, mo
 
 
 def test_the_time_of_a_real_deadlock_is_not_called_virtual(folder):
-    (failure,) = run_in_processes(folder, "Waits").failures
+    (failure,) = run_in_processes(folder, "Polls").failures
     assert re.fullmatch(r"at [\d.]+ seconds", failure.when)
 
 
