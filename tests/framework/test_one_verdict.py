@@ -173,7 +173,7 @@ class RollsDie(SendsLate):
 
 class Samples(SendsLate):
     def hesitate(self):
-        random.sample(range(100), 2)
+        random.sample(range(100), 5)
         self.send()
 
 
@@ -520,11 +520,12 @@ def test_the_last_message_that_a_limit_allows_is_a_step(waiting, monkeypatch):
 
 @pytest.mark.slow
 def test_a_search_says_that_a_client_gives_up_only_after_more_than_the_assumed_delay():
-    words = "explore --lecture 11 --algorithm ChordNetwork --devices 3 --states 1"
+    words = "explore --lecture 11 --algorithm ChordNetwork --devices 4 --states 1"
     words += " --set number_of_puts=1 --set patience=6"
     assert "not meant to survive arbitrary delays" in last_line(command(*words.split(), *SOLUTIONS))
 
 
-def test_a_draw_that_a_schedule_cannot_end_is_no_endless_loop_of_the_program(waiting):
-    answer = command("explore", *waiting, "Samples", "--schedule", "0 1")
-    assert "keeps drawing random numbers" in answer.out
+@pytest.mark.parametrize("network", ["sync", "async"])
+def test_a_draw_that_a_search_cannot_end_is_no_endless_loop_of_the_program(waiting, network):
+    answer = command("explore", *waiting, "Samples", "--type", network, "--budget", 2)
+    assert answer.status == 0

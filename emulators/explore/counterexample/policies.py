@@ -29,7 +29,7 @@ from emulators.scenarios.schedule_options import (
 )
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND, EnabledAction
 
-_MAX_DRAWS_PER_STEP = 2_000
+_MAX_DRAWS_AT_ONE_TIME = 2_000
 """A loop that draws until it gets a new value, as `random.sample` does, may never end under a
 policy, which offers only a few values. That is not the program's fault."""
 
@@ -59,6 +59,7 @@ class SchedulingPolicy:
         """The simulation. It is None while the devices are being constructed."""
         self.should_end: Callable[[], object] = lambda: False
         """The run ends as soon as this returns a true value."""
+        self._draws_by_time: Counter[int | None] = Counter()
         self._prepared_decision: int | None = None
         """A decision that `limit_work` has already taken, for the next call of `decide`."""
 
@@ -133,10 +134,12 @@ class SchedulingPolicy:
         A search tries at most `bounds.most` of the outcomes, so a run does the same. The step
         stores which of these alternatives was taken, rather than the outcome itself.
         """
-        step = self.steps[-1]
-        if len(step.draws) >= _MAX_DRAWS_PER_STEP:
+        time = None if self.emulator is None else self.emulator.time
+        self._draws_by_time[time] += 1
+        if self._draws_by_time[time] > _MAX_DRAWS_AT_ONE_TIME:
             raise EndOfSchedule("a device keeps drawing random numbers")
         alternative = self.draw(min(count, self.bounds.most))
+        step = self.steps[-1]
         self.steps[-1] = step._replace(draws=(*step.draws, alternative))
         return representative_draw(alternative, count, self.bounds.most)
 

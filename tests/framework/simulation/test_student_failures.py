@@ -132,6 +132,14 @@ def test_devices_that_wait_for_ever_are_found_with_their_lines(network):
     assert "device 0 waits" not in report_of(one_waits).lower()
 
 
+@pytest.mark.slow
+def test_devices_that_only_poll_and_never_send_are_deadlocked():
+    answer = run("Polls", "--type", "async")
+    assert answer.status == 1
+    assert answer.out.splitlines()[-1].startswith("Deadlock")
+    assert re.findall(r"Device (\d) was here", answer.out) == ["0", "1", "2"]
+
+
 # -- what is no failure
 
 
@@ -142,7 +150,6 @@ def test_devices_that_wait_for_ever_are_found_with_their_lines(network):
         ("Greeter", "Device 1 was here"),
         ("Exits", "\tDevice 1: enough\n"),
         ("SendsWhatCannotBeShown", "\tSend <Unshowable: its __str__ raises AttributeError: "),
-        ("Polls --type async", "stopped after 100 virtual seconds"),
         ("LoopsOverTheClock --type async", "stopped after 100 virtual seconds (--max-time sets an"),
         ("LoopsAndSends --quiet --max-messages 500", "stopped after 500 messages"),
         ("LoopsAndSends --quiet --max-messages 500", "Device 1 sends endlessly ("),
