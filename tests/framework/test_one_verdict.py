@@ -281,6 +281,7 @@ def test_a_plain_run_finds_a_deadlock_however_the_other_device_polls(waiting, ru
     assert last_line(command(*COMMANDS[run].split(), *waiting, algorithm)).startswith("Deadlock")
 
 
+@pytest.mark.slow
 def test_a_deadlock_that_a_release_has_noticed_later_still_replays(waiting, recording):
     program = (*waiting, "CancelsTimer", "--type", "async", "--max-time", 2000, "--quiet")
     with mock.patch.object(Simulation, "fifth_release", property(lambda _: True, lambda *_: None)):
@@ -504,6 +505,7 @@ def test_a_good_live_run_passes_its_checks_and_has_nothing_to_shrink(recording, 
     assert "nothing to shrink" in last_line(shrunk)
 
 
+@pytest.mark.slow
 def test_devices_that_wait_for_the_next_request_of_the_user_are_not_deadlocked(monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO("goto 22\nrequest 1 snapshot\nexplore\nquit\n"))
     monkeypatch.setattr(branch_search, "ExploreRequest", partial(ExploreRequest, states=20))
@@ -525,7 +527,25 @@ def test_a_search_says_that_a_client_gives_up_only_after_more_than_the_assumed_d
     assert "not meant to survive arbitrary delays" in last_line(command(*words.split(), *SOLUTIONS))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("network", ["sync", "async"])
 def test_a_draw_that_a_search_cannot_end_is_no_endless_loop_of_the_program(waiting, network):
     answer = command("explore", *waiting, "Samples", "--type", network, "--budget", 2)
     assert answer.status == 0
+
+
+@pytest.mark.slow
+def test_a_run_with_own_clocks_has_a_limit_once_the_user_has_acted(recording, monkeypatch):
+    words = "stress --lecture 5 --algorithm COMulticast --set CONTENTS=2 --devices 4 --seed 3"
+    command(*words.split(), *SOLUTIONS, "--topology", "star", "--runs", 3, "--record", recording)
+    monkeypatch.setattr("sys.stdin", io.StringIO("goto 2\nrestart 2\n"))
+    answer = command("--replay", recording, *SOLUTIONS, "--type", "stepping", "--no-gui")
+    assert "each with its own clock" in answer.out
+    assert answer.status == 1
+
+
+@pytest.mark.slow
+def test_a_replay_fails_although_its_recording_cannot_store_the_checks(recording):
+    words = "explore --lecture 17 --algorithm PrimaryBackup --devices 7 --byzantine 1 --states 30"
+    assert command(*words.split(), *SOLUTIONS, "--record", recording).status == 1
+    assert command("--replay", recording, *SOLUTIONS).status == 1

@@ -37,6 +37,7 @@ from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.counted_rounds import describe_excessive_delay, find_longest_count
 from emulators.runs.device_names import read_device_names
 from emulators.runs.prepared_run import Result, Run, prepared
+from emulators.runs.recording_header import recordable_checks
 from emulators.runs.verdict import is_deadlock
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.scenarios.schedule_options import ScheduleOptions
@@ -398,6 +399,8 @@ def _config_to_record(example: Counterexample, checks: Iterable[str]) -> RunConf
     else:
         config = replace(example.replay_config, checks=tuple(checks))
     checked_names = [factory.kind.name for factory, _ in config.chosen_properties(config.checks)]
+    if not recordable_checks(config.checks):  # Then a replay checks them only on request.
+        checked_names = []
     violation = choose_violation_to_store(example, config, checked_names)
     return replace(config, finding=violation, records_checks=True)
 

@@ -12,8 +12,10 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from heapq import heapify, heappush
+from math import ceil
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.time_units import seconds, ticks
 from emulators.events.envelopes import ARRIVES, DESTINATION, SENDER, SERIAL, RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.kernel.decisions import DecisionSource
@@ -31,6 +33,8 @@ if TYPE_CHECKING:
 
 _MAX_TIMERS_PER_RECEIVE = 2_000
 """How many timers may fire in a "receive" step while the device leaves its messages unread."""
+_SECONDS_AFTER_ACTION = 1_000
+"""How long a run may go on once the user has acted. Until then, only its steps have limited it."""
 
 # The two answers of `Scheduler.on_idle`, which the generators of `StepTiming` yield.
 _RUN_READY_TASKS = True
@@ -173,6 +177,11 @@ class StepTiming(EventTiming):
         self.has_own_clocks = False
         self.scheduler.on_idle = None
         self.scheduler.merge_clocks(self.simulation.ports.values())
+        limits = self.simulation.limits
+        end = ceil(seconds(self.scheduler.now)) + _SECONDS_AFTER_ACTION
+        if limits.time is not None and limits.time > end:
+            self.simulation.limits = limits._replace(time=end)
+            self.scheduler.deadline = ticks(end)
         self.simulation.lifecycle.stop_expecting_restart()
         for port in self.simulation.ports.values():
             for envelope in self.withdraw(port):

@@ -551,7 +551,8 @@ def pytest_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None
     no_framework_error(shell, output)
     observation = f"{grade.output.last_line} <> status {output.status}: {output.last_line}"
     assert output.status == grade.output.status, observation
-    points, _, _ = grade.output.last_line.partition(":")
+    totals = re.findall(r"^\d.* of .* points.*", grade.output.out, re.MULTILINE)
+    points, _, _ = (totals[-1] if totals else grade.output.last_line).partition(":")
     assert f": {points}" in output.out, observation
 
     outcomes = {case["name"]: Outcome(case["outcome"]) for case in grade.data["cases"]}
