@@ -242,19 +242,20 @@ class DeadlockDetector:
         """
         if self._expects_change(is_live=is_live):
             return None
-        if is_live or self._run.fifth_release:  # Stored runs depend on these exact rules.
+        run = self._run
+        if is_live or run.fifth_release:  # Stored runs depend on these exact rules.
             state = self._serialize_state(with_loops=False)
-        elif not self._has_long_wait():
-            # Among short waits, a loop would need some hundred equal items to seem endless.
-            state = self._serialize_state(with_loops=True) or self._serialize_state(
-                with_loops=False
-            )
-        elif set(self._run.scheduler.tasks) <= {
-            port.main_task for port in self._run.ports.values()
-        }:
+        elif self._has_long_wait():
+            threads = set(run.scheduler.tasks) - {port.main_task for port in run.ports.values()}
+            if threads:  # Their waits can drift apart, which no snapshot shows.
+                return None
             state = self._serialize_state(with_loops=True)
         else:
-            return None  # The long waits of two threads can drift apart, which no snapshot shows.
+            state = self._serialize_state(with_loops=True)
+            if state is None:
+                # A loop cannot be read, such as one over a generator. Among short waits, it would
+                # need some hundred equal items to seem endless.
+                state = self._serialize_state(with_loops=False)
         if state is None:
             return None
         if serial is None:
@@ -280,7 +281,7 @@ class DeadlockDetector:
         return has_timer or self._expects_message()
 
     def _has_long_wait(self) -> bool:
-        """Return whether a task awaits a message with a timeout, or sleeps for over two rounds."""
+        """Return whether a task awaits a message with a timeout, or will sleep two more rounds."""
         run = self._run
         if any(port.timeout is not None for port in run.running_ports()):
             return True
@@ -331,7 +332,8 @@ class DeadlockDetector:
         shared_values += [_defined_values(vars(cls)) for cls in classes]
 
         inbox_sizes = [len(port.inbox) for port in run.ports.values()]
-        return serialize_state((calls, loops, shared_values, devices, inbox_sizes))
+        state = (calls, loops, shared_values, devices, inbox_sizes)
+        return serialize_state(state, with_closures=with_loops)
 
 
 def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:

@@ -43,11 +43,13 @@ _OPAQUE_TYPES = _CODE_TYPES + _FRAMEWORK_TYPES
 _DATA_TYPES = (bool, int, float, str, list, dict, set)
 
 
-def serialize_state(state: object) -> bytes | None:
+def serialize_state(state: object, with_closures: bool = False) -> bytes | None:
     """Return bytes that are equal for equal states, or None if a value cannot be pickled."""
     buffer = io.BytesIO()
     try:
-        _StatePickler(buffer, pickle.HIGHEST_PROTOCOL).dump(state)
+        pickler = _StatePickler(buffer, pickle.HIGHEST_PROTOCOL)
+        pickler.with_closures = with_closures
+        pickler.dump(state)
     except Exception:  # pickling calls methods of the program, which may raise anything
         return None
     return buffer.getvalue()
@@ -56,9 +58,12 @@ def serialize_state(state: object) -> bytes | None:
 class _StatePickler(pickle.Pickler):
     """A pickler that writes only the address of code and of the framework's objects."""
 
+    with_closures = False
+
     def persistent_id(self, value: Any) -> object:
         """Return what to write instead of an opaque value, or None to pickle it as usual."""
-        if isinstance(value, FunctionType) and is_program_file(value.__code__.co_filename):
+        may_have_closure = self.with_closures and isinstance(value, FunctionType)
+        if may_have_closure and is_program_file(value.__code__.co_filename):
             data = []  # A closure may count, in a variable of the function around it.
             for cell in value.__closure__ or ():
                 with suppress(ValueError):  # The variable has no value yet.

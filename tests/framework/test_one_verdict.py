@@ -199,6 +199,18 @@ class FailsOnReceipt(Idle):
         raise ValueError("too late")
 
 
+class DrawsMany(FailsOnReceipt):
+    def run(self):
+        self.numbers = [random.random() for _ in range(1100)]
+        super().run()
+
+
+class DrawsManyAtFirst(FailsOnReceipt):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.numbers = [random.random() for _ in range(1100)]
+
+
 class OneAwaitsSender(Idle):
     def wait(self):
         while self.index == 0:
@@ -532,6 +544,13 @@ def test_a_search_says_that_a_client_gives_up_only_after_more_than_the_assumed_d
 def test_a_draw_that_a_search_cannot_end_is_no_endless_loop_of_the_program(waiting, network):
     answer = command("explore", *waiting, "Samples", "--type", network, "--budget", 2)
     assert answer.status == 0
+    assert "No failure found" in last_line(answer)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("algorithm", ["DrawsMany", "DrawsManyAtFirst"])
+def test_a_search_finds_a_failure_after_many_draws(waiting, algorithm):
+    assert "too late" in last_line(command("explore", *waiting, algorithm, "--draws", 1))
 
 
 @pytest.mark.slow
@@ -541,7 +560,7 @@ def test_a_run_with_own_clocks_has_a_limit_once_the_user_has_acted(recording, mo
     monkeypatch.setattr("sys.stdin", io.StringIO("goto 2\nrestart 2\n"))
     answer = command("--replay", recording, *SOLUTIONS, "--type", "stepping", "--no-gui")
     assert "each with its own clock" in answer.out
-    assert answer.status == 1
+    assert re.search(r"Simulated time 1,?00\d\.", answer.out)
 
 
 @pytest.mark.slow

@@ -29,7 +29,7 @@ from emulators.scenarios.schedule_options import (
 )
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND, EnabledAction
 
-_MAX_DRAWS_AT_ONE_TIME = 2_000
+_MAX_DRAWS_AT_ONE_TIME = 10_000
 """A loop that draws until it gets a new value, as `random.sample` does, may never end under a
 policy, which offers only a few values. That is not the program's fault."""
 
@@ -59,7 +59,7 @@ class SchedulingPolicy:
         """The simulation. It is None while the devices are being constructed."""
         self.should_end: Callable[[], object] = lambda: False
         """The run ends as soon as this returns a true value."""
-        self._draws_by_time: Counter[int | None] = Counter()
+        self._draws_by_time: Counter[int] = Counter()
         self._prepared_decision: int | None = None
         """A decision that `limit_work` has already taken, for the next call of `decide`."""
 
@@ -134,14 +134,18 @@ class SchedulingPolicy:
         A search tries at most `bounds.most` of the outcomes, so a run does the same. The step
         stores which of these alternatives was taken, rather than the outcome itself.
         """
-        time = None if self.emulator is None else self.emulator.time
-        self._draws_by_time[time] += 1
-        if self._draws_by_time[time] > _MAX_DRAWS_AT_ONE_TIME:
-            raise EndOfSchedule("a device keeps drawing random numbers")
         alternative = self.draw(min(count, self.bounds.most))
         step = self.steps[-1]
         self.steps[-1] = step._replace(draws=(*step.draws, alternative))
         return representative_draw(alternative, count, self.bounds.most)
+
+    def _count_invented_draw(self) -> None:
+        """Count a draw that no schedule has prescribed, and end the run after too many at once."""
+        if self.emulator is None:  # A run cannot be ended while its devices are constructed.
+            return
+        self._draws_by_time[self.emulator.time] += 1
+        if self._draws_by_time[self.emulator.time] > _MAX_DRAWS_AT_ONE_TIME:
+            raise EndOfSchedule("a device keeps drawing random numbers")
 
     def limit_work(self) -> None:
         """Limit how often a `WorkerDevice` gets work in a synchronous run, as the search does.
@@ -331,7 +335,11 @@ class ReplayPolicy(SchedulingPolicy):
 
         The result is capped at `count` - 1, because a changed run may have fewer alternatives.
         """
-        return min(next(self._remaining_draws, 0), count - 1)
+        alternative = next(self._remaining_draws, None)
+        if alternative is None:
+            self._count_invented_draw()
+            return 0
+        return min(alternative, count - 1)
 
 
 class RecordedPolicy(SchedulingPolicy):

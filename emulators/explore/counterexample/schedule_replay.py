@@ -400,7 +400,7 @@ def _config_to_record(example: Counterexample, checks: Iterable[str]) -> RunConf
         config = replace(example.replay_config, checks=tuple(checks))
     checked_names = [factory.kind.name for factory, _ in config.chosen_properties(config.checks)]
     if not recordable_checks(config.checks):
-        # A bare replay then checks the promises by default, and so would not count them as failed.
+        # A replay then has only its default checks, whose violation does not fail it unless stored.
         promised = {promise.partition("=")[0] for promise in config.promises}
         checked_names = [name for name in checked_names if name not in promised]
     violation = choose_violation_to_store(example, config, checked_names)

@@ -81,7 +81,7 @@ _CONSTRUCT = ScheduleStep("construct")
 _UNTIMED_WAITS = (LISTEN.kind, LISTEN_FROM, PARKED.kind)
 _MOVES_LEFT_TO_CHANCE = 20_000
 """For how many steps an idle device gets real random numbers, to see whether it stays idle."""
-_MOVES_TO_FIRST_DRAW = 100
+_MOVES_TO_FIRST_DRAW = 2_000
 """An idle device that has drawn no number after this many steps is taken not to draw any."""
 
 
@@ -260,6 +260,7 @@ class ProcessAutomaton:
             for move in range(_MOVES_LEFT_TO_CHANCE):
                 if move == _MOVES_TO_FIRST_DRAW and scheduler.input_count == earlier_draws:
                     break
+                self.check_deadline()
                 requests = isolated.all_requests
                 task = move % len(requests)
                 if requests[task].kind in (*_UNTIMED_WAITS, ENDED.kind):

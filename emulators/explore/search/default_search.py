@@ -463,6 +463,7 @@ class RandomPolicy(SchedulingPolicy):
 
     def draw(self, count: int) -> int:
         """Return a random integer from 0 to `count` - 1, for a draw of the program."""
+        self._count_invented_draw()
         return int(self._rng.random() * count)
 
 

@@ -181,7 +181,7 @@ class StepTiming(EventTiming):
         end = ceil(seconds(self.scheduler.now)) + _SECONDS_AFTER_ACTION
         if limits.time is not None and limits.time > end:
             self.simulation.limits = limits._replace(time=end)
-            self.scheduler.deadline = ticks(end)
+            self.scheduler.deadline = min(self.scheduler.deadline, ticks(end))
         self.simulation.lifecycle.stop_expecting_restart()
         for port in self.simulation.ports.values():
             for envelope in self.withdraw(port):

@@ -230,6 +230,7 @@ def test_a_run_is_shrunk_although_some_variants_do_not_allow_an_action_of_its_us
     assert command("stress", "--replay", "run.jsonl", *solutions).status == 1
 
 
+@pytest.mark.slow
 def test_a_recording_of_explore_is_followed():
     command("explore", *RUN, "Toggling", "--duplicates", 1, *CHECK, "--save", "found.jsonl")
     answer = command("stress", *RUN[:2], *CHECK, "--replay", "found.jsonl")
