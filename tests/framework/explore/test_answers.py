@@ -247,13 +247,13 @@ POLLS --type sync -> UNKNOWN
 POLLS --edit '= 0' "= getattr(self, 'tries', 0) + 1" --type sync -> UNKNOWN
     ^device 0 runs forever without waiting for a round
 TokenRing --devices 2 --type sync --network 'loss = 0.1' -> BOUNDED
-    ^the scenario's losses, duplicates and crashes are not explored in rounds$
+    ^the scenario's losses, cuts, duplicates and crashes are not explored in rounds$
 TokenRing --check can_finish --network 'loss = 0.1' -> VIOLATED
 Centralised --check can_finish --network 'crash = [{device = 1, at = "5r"}]' -> VIOLATED
     requester 1 crashes\nFrom every state
 ChangRoberts --check one_leader \
     --network 'crash = [{device = 1, at = "5r", recovery = "2r"}]' -> BOUNDED
-    ^a device that crashes does not restart here, although it does in the scenario$
+    ^a device that restarts here keeps its stable attributes and its waiting messages$
 OVERTAKES --fifo -> HOLDS
 OVERTAKES --fifo --type sync -> HOLDS
 OVERTAKES --network 'link = [{from = 1, to = 0, fifo = true}]' -> HOLDS
@@ -262,7 +262,7 @@ Bank --devices 4 --lecture 13 --states 2000 --strategy bfs -> UNKNOWN
     ^not implemented yet: BankNode.receive_money
 TELLS --devices 3 -> HOLDS
 TELLS --devices 3 --byzantine 0 -> VIOLATED
-    devices 1 and 2 wait for each other$
+    devices 1 and 2 wait forever$
 SAYS_YES --devices 3 --byzantine 0 --check 'len(devices) == 3' -> BOUNDED
     ^device 0 may only stay silent or send values that honest devices were seen to send$
 SAYS_YES --edit '.text == "yes"' '.text == "yes"; self.medium.send(Note(1, 2, "no"))' \
