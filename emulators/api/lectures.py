@@ -4,6 +4,9 @@ and provided code.
 A lecture is declared as one value, `LECTURE = Lecture(...)`. Import every name on this page
 directly from the module, as in `from emulators.api.lectures import Lecture, Picture`. A namespace
 is imported in the same way, and used with a dot, as in `textbook.Fifo`.
+
+Most lectures need only `Lecture`, `Property`, `Event` and `Limits` from this page. The
+[API for suites](suites.md) opens with the twelve names that most authors need.
 """
 
 from typing import TYPE_CHECKING

@@ -2,8 +2,21 @@
 outcomes.
 
 A suite is the file `tests/lectures/test_lectureN.py`. Each function decorated with `case` receives
-a `Submission`, requests runs from it, and states what those runs must satisfy. Properties, `about`,
-`Limits` and `Liar` come from `emulators.api.lectures`.
+a `Submission`, requests runs from it, and states what those runs must satisfy. Most authors need only
+these twelve names, of which the last four come from `emulators.api.lectures`:
+
+- `case` makes a function a test case, with its points.
+- `every_case` states once what all cases need.
+- `Submission.runs` describes runs. Loop over them, and `assert` what must hold.
+- `Runs.satisfy` performs runs with properties and checks, and shows the shortest that fails.
+- `GradedRun` is a finished run, with its devices, events and statistics.
+- `Stage` lets a story direct a run.
+- `Submission.stress` describes runs against an adversary.
+- `Submission.schedules` describes a search through all orders of messages.
+- `Lecture` declares what every solution promises.
+- `Property` follows the events of a run.
+- `Event` is one of those events.
+- `Limits` says where a run is stopped.
 """
 
 from typing import TYPE_CHECKING
@@ -13,7 +26,7 @@ from emulators.api.lazy_exports import lazy_exports
 if TYPE_CHECKING:
     from emulators.api.namespaces import byzantine
     from emulators.explore.fault_model import Faults
-    from emulators.grading.cases.case import case
+    from emulators.grading.cases.case import case, every_case
     from emulators.grading.execution.background_work import WorkBeside
     from emulators.grading.execution.graded_run import Answer, GradedRun, Judgement, result_in
     from emulators.grading.execution.run_execution import graded_run
@@ -37,6 +50,7 @@ else:
 __all__ = [
     # Cases and runs
     "case",
+    "every_case",
     "Submission",
     "Runs",
     "Judgement",

@@ -69,7 +69,9 @@ class FormerNames:
         """Return the import spec of a lecture's module that the tables mention, or else None."""
         if name not in FORMER and name not in MOVED and name not in RENAMED:
             return None
-        spec = PathFinder.find_spec(name, path)
+        from emulators.course.importing import CourseCodeFinder
+
+        spec = CourseCodeFinder().find_spec(name, path)
         if spec is None or spec.loader is None:
             return ModuleSpec(name, self) if name in FORMER else None  # type: ignore[arg-type]
         if name not in FORMER:

@@ -1,17 +1,17 @@
 """Imports a course's code as the packages `lectures` and `tests.lectures`, wherever it is stored.
 
-Importing this module installs the import hook.
+Importing this module installs the import hooks.
 """
 
 from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
-from types import ModuleType
+from types import CodeType, ModuleType
 
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
@@ -41,6 +41,35 @@ class LectureFinder:
         return None
 
 
+class CourseCodeLoader(SourceFileLoader):
+    """Loads a module of a declaration or a suite, with its `assert` statements rewritten."""
+
+    def get_code(self, fullname: str) -> CodeType | None:
+        """Compile the file, unless it has nothing to rewrite and Python's bytecode will do."""
+        source = self.get_data(self.path)
+        if b"assert" not in source.lower() and not sys.flags.optimize:
+            return super().get_code(fullname)
+        from emulators.properties.assert_rewriting import compile_with_assertions
+
+        return compile_with_assertions(source, self.path)
+
+
+class CourseCodeFinder:
+    """An import hook that gives the modules in the two packages a `CourseCodeLoader`."""
+
+    def find_spec(
+        self, name: str, path: Sequence[str] | None = None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        """Return the import spec for such a module, or None for any other."""
+        if not name.startswith(("lectures.", f"{_SUITES_PACKAGE}.")):
+            return None
+        spec = PathFinder.find_spec(name, path) or LectureFinder().find_spec(name)
+        if spec is not None and isinstance(spec.loader, SourceFileLoader):
+            spec.loader = CourseCodeLoader(name, spec.loader.path)
+        return spec
+
+
+sys.meta_path.insert(sys.meta_path.index(PathFinder), CourseCodeFinder())
 sys.meta_path.append(LectureFinder())
 
 
@@ -58,7 +87,7 @@ def import_declaration(file: str) -> ModuleType:
         return loaded
     _forget_package(name)  # Another course may have a module of the same name.
 
-    loader = SourceFileLoader(name, file)
+    loader = CourseCodeLoader(name, file)
     spec = ModuleSpec(name, loader, origin=file)
     module = ModuleType(name)
     module.__file__ = file

@@ -11,6 +11,7 @@ from itertools import compress, islice
 from typing import Any, NamedTuple
 
 from emulators.base.time_units import seconds
+from emulators.base.usage_error import closest_match
 from emulators.events.envelopes import Envelope, as_envelope, new_tuple, open_envelope
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
@@ -233,7 +234,14 @@ class Trace(Observer):
         return zip(fields, fields, fields, fields, strict=True)
 
     def of(self, *kinds: str) -> Iterator[Event]:
-        """Return the events of the given kinds, in order."""
+        """Return the events of the given kinds, in order. An unknown kind is a `ValueError`."""
+        for kind in kinds:
+            if kind not in EVENT_KINDS:
+                similar = closest_match(str(kind), EVENT_KINDS)
+                advice = (
+                    f"did you mean {similar!r}?" if similar else f"use {', '.join(EVENT_KINDS)}"
+                )
+                raise ValueError(f"a trace has no events of the kind {kind!r}; {advice}")
         # Traces are long, so the filtering is left to iterators that run in C.
         kind_of_each_event = islice(self._flat_events, 0, None, _EVENT_FIELD_COUNT)
         is_wanted = map(frozenset(kinds).__contains__, kind_of_each_event)

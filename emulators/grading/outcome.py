@@ -13,6 +13,7 @@ from emulators.base.outcomes import BAD, GOOD, NOTHING_TO_JUDGE, OPEN, outcome_n
 from emulators.base.phrases import remove_addresses, replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
+from emulators.grading.dropped_results import require_use
 
 _MAX_TEXT_LENGTH = 1_500
 _CUT_NOTICE = re.compile(r" … and (?P<count>[1-9][0-9,]{0,20}) characters more\Z")
@@ -148,6 +149,7 @@ class NotPassed(Exception):
         place: SourceLocation | None = None,
         check: str = "",
     ) -> None:
+        require_use("this outcome is built, but not raised: write raise before it, or use assert")
         super().__init__(happened)
         self.happened = happened
         self.expected = expected

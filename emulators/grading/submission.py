@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial, wraps
 from pathlib import Path
@@ -19,8 +19,8 @@ from emulators.course.property_registry import promised
 from emulators.course.unfinished import UNTOUCHED, has_unfinished_parts, open_parts
 from emulators.grading.cases.current_case import CurrentCase
 from emulators.grading.classes.stand_ins import assign_stand_ins
+from emulators.grading.dropped_results import UNUSED_ANSWER, UNUSED_COPY, UNUSED_RUNS, require_use
 from emulators.grading.execution.graded_run import GradedRun, Judgement
-from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.execution.unfinished_parts import build_missing_class_error
 from emulators.grading.failures.recording_names import build_recording_name
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
@@ -60,10 +60,11 @@ _Method = TypeVar("_Method", bound=Callable[..., Any])
 
 
 def _apply_defaults(method: _Method) -> _Method:
-    """Decorate a method so that `Submission.defaults` fills in the keywords that a call omits."""
+    """Decorate `runs` so that `Submission.defaults` fills in the keywords that a call omits."""
 
     @wraps(method)
     def call_with_defaults(submission: Submission, *arguments: Any, **options: Any) -> Any:
+        require_use(UNUSED_RUNS)
         all_options = {**submission.defaults, **options}
         return method(submission, *arguments, **all_options)
 
@@ -172,6 +173,7 @@ class Submission(StudentProgram):
           constants of the exercise file, and `fifo`, `latency` and `load`. `latency` is in seconds,
           and only for the `"async"` runs. For a latency in rounds, pass a `network`.
         """
+        self.coverage.activity.has_described = True
         sizes = sorted(devices)
         arguments = {
             "types": types,
@@ -223,6 +225,7 @@ class Submission(StudentProgram):
             evidence_builder=self.evidence_builder,
             until_failure=self.until_failure,
             smaller=smaller_runs,
+            story=story,
         )
 
     def _build_smaller_runs(
@@ -265,6 +268,7 @@ class Submission(StudentProgram):
         If any check is not the name of a property, the adversary is milder: each run has one shared
         clock and no early timeouts, recovers from its faults, and continues to its end.
         """
+        require_use(UNUSED_RUNS)
         if "limits" in self.defaults:
             bounds.setdefault("limits", self.defaults["limits"])
         # These runs are never performed. They supply the configuration and the way to report.
@@ -357,7 +361,8 @@ class Submission(StudentProgram):
           loss rate allows one loss unless `faults` allows more.
         - `decisions`: the first random numbers of the story's run.
 
-        A submission fails only if a violating run is found, or if a complete search does not reach
+        As with `runs`, a `todo` means *not implemented yet*, and a silent program fails.
+        Any other fails only if a violating run is found, or if a complete search does not reach
         a goal. If the search runs out of states or is inconclusive, the case passes with a note
         that says so. A goal is also left open if a device reads the clock, sleeps in a round, or
         makes a random draw with outcomes that were not tried. Nor can a search tell whether a goal
@@ -370,6 +375,7 @@ class Submission(StudentProgram):
 
         If a text names a device, or an attribute at any depth, that exists in no state of a
         complete search, that counts like an exception in the case, even under a limit on `timers`.
+        In an incomplete search, so does an attribute that the device's code never mentions.
         It is a suite error, unless the program lacks something that the reference solution has.
         Two things are excused, because they may just not have come about: a missing item, as in
         `log[5]`, and an attribute of a placeholder, as in `token.holder` while `token` is always
@@ -382,6 +388,7 @@ class Submission(StudentProgram):
         from emulators.grading.series import search_arguments
         from emulators.grading.series.schedules import Schedules
 
+        require_use(UNUSED_RUNS)
         has_story = story is not None
         first_decisions = tuple(decisions)
         search_arguments.check_story_arguments(
@@ -452,6 +459,7 @@ class Submission(StudentProgram):
         An argument of a call replaces its default as a whole. `stress` uses only the default for
         `limits`, and `schedules` uses none.
         """
+        require_use(UNUSED_COPY)
         return replace(self, defaults={**self.defaults, **options})
 
     def with_seeds(self, seeds: int | None) -> Submission:
@@ -459,6 +467,7 @@ class Submission(StudentProgram):
 
         With None, each call of `runs` gets exactly the `seeds` that it asks for.
         """
+        require_use(UNUSED_COPY)
         return replace(self, seeds=seeds, in_turns=False)
 
     def quietly(self) -> Submission:
@@ -474,7 +483,7 @@ class Submission(StudentProgram):
         Use it for runs that only find out what kind of program this is. A rule that is broken in
         them does not count either.
         """
-        return replace(self, coverage=Coverage())
+        return replace(self, coverage=Coverage(activity=self.coverage.activity))
 
     def passes(self, test: Callable[[Submission], object], *, until_failure: bool = False) -> bool:
         """Call `test` with the submission, and return False instead of raising `Failed`.
@@ -482,23 +491,33 @@ class Submission(StudentProgram):
         `test` is an earlier case, or any other function that checks a submission. Use it so that
         one mistake does not cost points twice. `until_failure` works as it does for `Runs.passes`.
         """
+        activity = self.coverage.activity
         probe = replace(self.quietly(), until_failure=until_failure or self.until_failure)
         try:
-            test(probe)
+            with activity.blaming_assertions():
+                test(probe)
         except Failed:
+            require_use(UNUSED_ANSWER)
             return False
+        finally:
+            activity.has_seen_results = True
         return True
 
     # -- rules of the lecture's text
 
-    def only_a_rule(self) -> AbstractContextManager[None]:
+    @contextmanager
+    def only_a_rule(self) -> Iterator[None]:
         """Return a context manager for a part of a case that checks nothing but a rule of the text.
 
-        Use it for a story, or for a check that raises `Failed` itself. A failure in the block
+        Use it for a story, or for a loop over runs with an `assert`. A failure in the block
         counts like one of the `rules` of `Runs.satisfy`, and the case goes on after the block. An
         exception or an endless loop in a device still fails the case.
         """
-        return self.coverage.rules.treat_failure_as_rule()
+        with (
+            self.coverage.rules.treat_failure_as_rule(),
+            self.coverage.activity.blaming_assertions(),
+        ):
+            yield
 
     @property
     def has_broken_a_rule(self) -> bool:
@@ -571,9 +590,9 @@ class Submission(StudentProgram):
     def _addresses_missing_device(self, devices: int) -> bool:
         """Return whether a short run sends to a device that does not exist, or looks one up."""
         probe = replace(self, seeds=1, first=1, defaults={})
-        [config] = probe.runs(types=("async",), devices=(devices,), **_PROBE_LIMITS).configs
+        runs = probe.runs(types=("async",), devices=(devices,), **_PROBE_LIMITS)
         try:
-            run = graded_run(config)
+            run = runs.observe()
         except UsageError:  # The real runs of the case will report it.
             return False
         if any(failure.problem.startswith(("KeyError", "IndexError")) for failure in run.failures):
@@ -613,7 +632,8 @@ class Submission(StudentProgram):
         """
         candidate = self.or_improved(given)
         try:
-            yield candidate
+            with self.coverage.activity.blaming_assertions():
+                yield candidate
         except (Failed, CouldNotRun) as failure:
             if candidate is self:
                 raise

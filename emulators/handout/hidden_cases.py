@@ -14,7 +14,7 @@ from pathlib import Path
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
 from emulators.course.course_errors import format_course_error
-from emulators.grading.cases.case import get_cases
+from emulators.grading.cases.case import get_cases, is_shared_step
 from emulators.grading.cases.hidden_summary import HIDDEN_CASES, HiddenCases
 from emulators.grading.cases.suites import collect_cases, load_suite
 from emulators.inspection.name_usage import (
@@ -48,7 +48,12 @@ def remove_hidden_cases(file: Path) -> bytes:
 
     source = decode_source_leniently(file.read_bytes())
     statements = parse_source(source).body
-    public_parts = _SuiteParts(statements).select_public_parts(hidden_names, file)
+    graded_names = {
+        name
+        for name, value in vars(suite).items()
+        if name.startswith("test_") or is_shared_step(value)
+    }
+    public_parts = _SuiteParts(statements).select_public_parts(graded_names, hidden_names, file)
     text = _format_public_source(source, statements, public_parts)
 
     cases = collect_cases(suite)
@@ -104,16 +109,19 @@ class _SuiteParts:
         self._read_names = {part: find_read_names(part) for part in self._parts}
         self._find_writers = build_writer_lookup(self._written_names)
 
-    def select_public_parts(self, hidden_names: set[str], file: Path) -> set[ast.stmt]:
-        """Return the statements that students get. `hidden_names` are the hidden test functions.
+    def select_public_parts(
+        self, graded_names: set[str], hidden_names: set[str], file: Path
+    ) -> set[ast.stmt]:
+        """Return the statements that students get.
 
+        The grader calls the functions with `graded_names`, of which `hidden_names` are hidden.
         A slice is a set of statements with all that they depend on. Whatever is only in the slice
         of the hidden cases is private. Raises `UsageError`, naming `file`, if a visible case needs
         a hidden case.
         """
         hidden_cases = {part for part in self._parts if self._written_names[part] & hidden_names}
-        visible_cases = {part for part in self._parts if self._is_test(part)} - hidden_cases
-        visible_slice = self._slice(visible_cases)
+        graded_parts = {part for part in self._parts if self._written_names[part] & graded_names}
+        visible_slice = self._slice(graded_parts - hidden_cases)
         self._check_independence(visible_slice, hidden_names, file)
 
         private_parts = self._slice(hidden_cases) - visible_slice
@@ -128,9 +136,6 @@ class _SuiteParts:
             if dependencies.isdisjoint(secrets):
                 public_parts |= dependencies
         return public_parts
-
-    def _is_test(self, part: ast.stmt) -> bool:
-        return any(name.startswith("test_") for name in self._written_names[part])
 
     def _slice(self, parts: Iterable[ast.stmt]) -> set[ast.stmt]:
         """Return some parts, and all parts that they depend on."""

@@ -31,7 +31,7 @@ class GuardInterface(Protocol):
     wants_names: bool
     """Whether the handlers take an `Event` rather than a plain tuple."""
 
-    def record_error(self, error: BaseException, method: object) -> None:
+    def record_error(self, error: BaseException, method: object, event: object = None) -> None:
         """Store an exception that was raised while an event was being handled.
 
         `method` is the property's method to blame, or None if the exception is the watcher's.
@@ -108,17 +108,17 @@ class _SharingGroup(dict[str, list[_Subscription]]):
                 try:
                     method(*arguments)
                 except PROPERTY_ERRORS as error:
-                    guard.record_error(error, method)
+                    guard.record_error(error, method, event)
                 if checker.violation is not None:
                     guard.note_violation(event.device if event.kind == CHANGE else None)
 
-    def record_error(self, error: BaseException, method: object) -> None:
+    def record_error(self, error: BaseException, method: object, event: object = None) -> None:
         """Pass an exception from the leader's `follow` to all members, which all depend on it.
 
         `method` is ignored: it is the group's own `dispatch`, so `follow` is reported instead.
         """
         for guard in self._guards:
-            guard.record_error(error, self._leader.follow)
+            guard.record_error(error, self._leader.follow, event)
 
     def note_violation(self, changed: int | None = None) -> None:
         """Do nothing: only the members can be violated, and `dispatch` notifies their guards."""
@@ -246,7 +246,7 @@ class Dispatcher:
             try:
                 method(event)
             except PROPERTY_ERRORS as error:
-                guard.record_error(error, method)
+                guard.record_error(error, method, event)
             if checker.violation is not None:
                 guard.note_violation()
 
@@ -285,7 +285,7 @@ class Dispatcher:
             try:
                 method(event)
             except PROPERTY_ERRORS as error:
-                guard.record_error(error, method)
+                guard.record_error(error, method, event)
             if checker.violation is not previous_violation:
                 guard.note_violation(event.device)
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections import ChainMap
 from collections.abc import Callable, Iterable, Mapping
+from functools import lru_cache
 from inspect import cleandoc
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -27,6 +28,7 @@ from emulators.properties.mistakes import (
     mistake_at_definition,
 )
 from emulators.properties.property import Property
+from emulators.properties.sharing import SharingProperty
 from emulators.properties.textbook.deadlock_and_termination import (
     Deadlock,
     MessageBudget,
@@ -91,10 +93,10 @@ Declared = PropertyFactory | type[Property] | Callable[[list[Any]], object]
 """The type of an entry of `properties`: a function, a subclass of `Property`, or a
 `PropertyFactory`.
 
-A function takes the list of devices, and returns whether the property holds. The function's name is
-the name of the property, and its docstring states what must hold. The function is called whenever a
-device has changed and after each crash, unless it is decorated with `when_quiet`. A violation is
-reported with the values that the function has read.
+A function takes the list of devices, and checks them with `assert`. It may instead return whether
+the property holds. The function's name is the name of the property, and its docstring states what
+must hold. The function is called whenever a device has changed and after each crash, unless it is
+decorated with `when_quiet`. A violation is reported with the values that the function has read.
 """
 
 
@@ -252,19 +254,32 @@ def _load_from_file(reference: PropertyReference, constants: ChainMap[str, Any])
 
 
 def _require_handlers(checker: Property, reference: PropertyReference) -> None:
-    """Raise `PropertyMistake` if a handler is misspelled, or if the property has none.
-
-    Such a property would always hold, because it is never called.
-    """
-    for name in dir(checker):
-        if name.startswith("on_") and name not in _HANDLER_NAMES:
-            suggestion = closest_match(name, _HANDLER_NAMES, _MIN_TYPO_SIMILARITY)
-            if suggestion:
-                problem = f"{name} is never called: did you mean {suggestion}?"
-                raise mistake_at_definition(problem, getattr(checker, name))
+    """Raise `PropertyMistake` for a property that would always hold, since it is never called."""
+    reject_misspelled_handlers(checker)
     if not any(_defines_method(checker, name) for name in (*_HANDLER_NAMES, "end")):
         problem = f"{reference.name} checks nothing: give it on_change, on_quiet, on_send or end"
         raise PropertyMistake(str(reference.path), UNKNOWN_LINE, problem)
+
+
+def reject_misspelled_handlers(checker: Property) -> None:
+    """Raise `PropertyMistake` for an unused method that is named almost like a handler."""
+    # A `SharingProperty` names its handlers itself.
+    if is_user_defined(checker) and not isinstance(checker, SharingProperty):
+        cls: type = type(checker)
+        _check_handler_names(cls)
+
+
+@lru_cache(maxsize=256)  # Each run has new properties.
+def _check_handler_names(cls: type) -> None:
+    for name in dir(cls):
+        if not name.startswith("on_") or name in _HANDLER_NAMES:
+            continue
+        from emulators.inspection.check_code import find_reachable_names
+
+        suggestion = closest_match(name, _HANDLER_NAMES, _MIN_TYPO_SIMILARITY)
+        if suggestion and find_reachable_names(cls).isdisjoint({name, "getattr"}):
+            problem = f"{name} is never called: did you mean {suggestion}?"
+            raise mistake_at_definition(problem, getattr(cls, name))
 
 
 def _defines_method(checker: Property, name: str) -> bool:
@@ -277,7 +292,9 @@ def _defines_method(checker: Property, name: str) -> bool:
 def _instantiate(factory: PropertyFactory, constants: Constants, *arguments: int) -> Property:
     """Call a factory. An exception in user-defined code is raised as a `PropertyMistake`."""
     with errors_as_mistakes(factory.kind.__init__, factory.make, factory.kind):
-        return factory.make(constants, *arguments)
+        checker = factory.make(constants, *arguments)
+    reject_misspelled_handlers(checker)
+    return checker
 
 
 def make_properties(

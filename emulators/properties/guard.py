@@ -38,6 +38,7 @@ from emulators.events.model import (
     RawEvent,
     as_event,
 )
+from emulators.properties.assertions import is_failed_check
 from emulators.properties.budget import BudgetExhausted, ResourceBudget
 from emulators.properties.fault_log import FaultLog
 from emulators.properties.guarded_calls import (
@@ -50,6 +51,7 @@ from emulators.properties.guarded_calls import (
     interrupt_endless_loop,
     overrides,
     overrides_end,
+    report_assertion,
     run_view_for,
     takes_raw_events,
     watches_devices,
@@ -113,7 +115,7 @@ class _GuardedListener:
                 # This charges the budget for a batch of calls, and returns the batch's size.
                 self._next_timed_call += budget.run_timed(callback, event)
         except (Exception, BudgetExhausted, Unresponsive) as error:
-            self._guard.record_error(error, self._method)
+            self._guard.record_error(error, self._method, event)
         if checker.violation is not None:
             self._guard.note_violation()
 
@@ -382,8 +384,8 @@ class PropertyGuard(Observer):
             self._unsubscribe()
             self.on_decided()
 
-    def record_error(self, error: BaseException, method: object) -> None:
-        """Store an exception that was raised while an event was being handled.
+    def record_error(self, error: BaseException, method: object, event: object = None) -> None:
+        """Store an exception that was raised while `event` was handled, or report its `assert`.
 
         `method` is the property's method to blame, or None if the exception is the watcher's.
         An interruption that is not the property's mistake, such as `SystemExit`, is raised again.
@@ -391,6 +393,10 @@ class PropertyGuard(Observer):
         if isinstance(error, BudgetExhausted):
             if self._is_listening:
                 self.error = self._out_of_budget_error()
+            return
+        if method is not None and is_failed_check(error):
+            report_assertion(self.checker, error, event)
+            self.note_violation()
             return
         blamed = error if method is None else blame_property(error, self.checker, method)
         if not isinstance(blamed, Exception):
@@ -434,13 +440,10 @@ class PropertyGuard(Observer):
         This calls the property's `holds_at_rest`. If that raises an exception, the exception is
         stored in `error`, and the result is False.
         """
-
-        def true_or_none() -> bool | None:
-            # `call_guarded` would take a result of False for a mistake.
-            return self.checker.holds_at_rest() or None
-
         try:
-            return bool(call_guarded(self.checker, true_or_none, self._device_copies()))
+            return bool(
+                call_guarded(self.checker, self.checker.holds_at_rest, self._device_copies())
+            )
         except Exception as error:
             self.error = error
             return False

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Mapping
+from dataclasses import replace
+from functools import lru_cache
 from typing import Any
 
 from emulators.events.model import (
@@ -14,9 +16,12 @@ from emulators.events.model import (
     CHANGE,
     EVENT_KINDS,
     QUIET,
+    Event,
     RawEvent,
+    as_event,
 )
 from emulators.kernel.thread_state import thread_state
+from emulators.properties.assertions import build_violation, is_failed_check
 from emulators.properties.mistakes import (
     PROPERTY_ERRORS,
     blame_property,
@@ -154,28 +159,62 @@ def call_guarded(
 ) -> Any:
     """Call a method of the property `judge`, isolated from the run, and return its result.
 
-    During the call, the property sees `devices`, and no scheduler or emulator is active. An
-    exception in user-defined code is raised as a `PropertyMistake`. For a `sealed` property, such
-    as one from the user's file, it is also a mistake to return False or to yield.
+    During the call, the property sees `devices`, and no scheduler or emulator is active. A failed
+    `assert` about an event or the end of the run becomes its violation. Any other exception in
+    user-defined code is raised as a `PropertyMistake`, and so is a verdict that the method returns.
     """
     previous_state = thread_state.active
     thread_state.active = (None, None, devices)  # The Nones hide the scheduler and the emulator.
     try:
         result = method(*arguments)
     except PROPERTY_ERRORS as error:
+        is_about_run = bool(arguments) and method != judge.begin
+        if is_about_run and is_failed_check(error):
+            report_assertion(judge, error, arguments[0])
+            return None
         blamed = blame_property(error, judge, method)
         if blamed is error:
             raise
         raise blamed from error
     finally:
         thread_state.active = previous_state
-    if result is None or not judge.sealed:
-        return result
-    # An author who returns False or yields probably means to report a violation.
-    if result is False or hasattr(result, "__next__"):
-        problem = "what this method returns or yields is ignored: call self.violated(reason)"
+    if result is not None and arguments and _is_returned_verdict(result, judge, method):
+        problem = "what this method returns or yields is ignored: use assert to report a violation"
         raise mistake_at_definition(problem, method, type(judge))
     return result
+
+
+def _is_returned_verdict(result: object, checker: PropertyInterface, method: object) -> bool:
+    if hasattr(result, "__next__") or (result is False and checker.sealed):
+        return True
+    is_complaint = result is False or (isinstance(result, str) and result != "")
+    if not is_complaint or not is_user_defined(checker):
+        return False
+    cls: type = type(checker)
+    return not _may_call_violated(getattr(method, "__func__", method), cls)
+
+
+@lru_cache(maxsize=256)
+def _may_call_violated(method: object, cls: type) -> bool:
+    """Return whether a method may report in another way, so that its result means nothing."""
+    from emulators.inspection.check_code import find_reachable_names
+
+    names = find_reachable_names(method)
+    calls_other_methods = any(callable(getattr(cls, name, None)) for name in names)
+    may_only_collect = method is not getattr(cls, "end", None)
+    if calls_other_methods or may_only_collect:
+        names = find_reachable_names(cls)
+    return not names.isdisjoint({"violated", "violation"})
+
+
+def report_assertion(checker: PropertyInterface, error: BaseException, event: object) -> None:
+    """Make a failed `assert` the violation of a property, with the event that it was handling."""
+    if checker.violation is not None:
+        return
+    violation = build_violation(error)
+    if isinstance(event, Event) and event.kind not in (CHANGE, QUIET):  # A trace lacks these two.
+        violation = replace(violation, events=(as_event(event),))
+    checker.violation = replace(violation, property=checker.name, sentence=checker.sentence)
 
 
 class _NoProgress:

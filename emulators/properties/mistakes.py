@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Iterator
 from inspect import unwrap
 from traceback import walk_tb
-from types import CodeType
+from types import CodeType, FrameType
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Unresponsive, describe, explain_missing_package
@@ -23,7 +23,7 @@ _MIN_TYPO_SIMILARITY = 0.75
 
 
 class PropertyMistake(UsageError):
-    """Raised for a mistake in a user-defined property.
+    """Raised for a mistake in a user-defined property, or in a suite.
 
     `line` is 0 if it is unknown. `__cause__` is the exception that the property raised, if any.
     """
@@ -88,6 +88,11 @@ def mistake_at_definition(problem: str, *authored: object) -> PropertyMistake:
         return PropertyMistake(code.co_filename, code.co_firstlineno, problem)
     module = getattr(authored[-1], "__module__", "")
     return PropertyMistake(str(module), UNKNOWN_LINE, problem)
+
+
+def mistake_in_frame(problem: str, frame: FrameType) -> PropertyMistake:
+    """Return a `PropertyMistake` for `problem`, located at the current line of a frame."""
+    return PropertyMistake(frame.f_code.co_filename, frame.f_lineno, problem)
 
 
 def mistake_from_error(error: BaseException, files: set[str], *authored: object) -> PropertyMistake:

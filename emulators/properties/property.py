@@ -47,7 +47,8 @@ class _Computed(Generic[_Value]):
 class Property(PropertyInterface):
     """The base class of properties that follow a run and remember what they have seen.
 
-    Extend it, state what must hold in the docstring, and call `violated` when the run violates it.
+    Extend it, state what must hold in the docstring, and check it with `assert` in the methods for
+    events and in `end`. `violated` does the same, and also takes a hint and the events to show.
     For a condition on the current state of the devices, a plain function is enough: see `Declared`.
     If you define `__init__`, start it with `super().__init__()`.
 
@@ -87,7 +88,7 @@ class Property(PropertyInterface):
     - If the property inspects devices, every change to a device is a separate step. There are then
       more states, and `--symmetric` cannot be used.
 
-    **Errors.** An exception or an endless loop in a property is reported in one line, with exit
+    **Errors.** Any other exception, or an endless loop, is reported in one line, with exit
     status 2. The run itself continues, and no device is blamed. In a script, `run` raises
     `UsageError` with that line.
     """

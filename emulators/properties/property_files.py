@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.properties.assert_rewriting import compile_with_assertions
 from emulators.properties.guarded_calls import interrupt_endless_loop
 from emulators.properties.mistakes import (
     PROPERTY_ERRORS,
@@ -87,7 +88,7 @@ def parse_reference(text: str) -> PropertyReference | None:
         )
     path = path.resolve()
     try:
-        compile_file(path)
+        compile_file(path, compile_with_assertions)
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
         # Only a `SyntaxError` has a message and a line.
         message = getattr(error, "msg", "it is nested too deeply, or is not text")
@@ -121,7 +122,7 @@ class _PropertyFileLoader:
         vars(module).update(__file__=str(path), __builtins__=self._builtins)
         sys.modules[module.__name__] = module  # `dataclass` looks for the module there.
         try:
-            exec(compile_file(path), vars(module))
+            exec(compile_file(path, compile_with_assertions), vars(module))
         finally:
             sys.modules.pop(module.__name__, None)
         return module

@@ -36,7 +36,7 @@ REQUIRED_BUILTINS = {_CHECK_NAME: _raise_if_force_killed}
 def compile_program(source: bytes, file: str) -> CodeType:
     """Compile a file whose functions run as tasks. Line numbers are preserved."""
     if not _MAY_CATCH_ALL.search(source):
-        return compile(source, file, "exec", dont_inherit=True)
+        return compile(source, file, "exec", dont_inherit=True, optimize=0)
     # Unlike `parse_source`, this lets Python show its warnings about the source.
     tree = compile(source, file, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)
     assert isinstance(tree, ast.Module)
@@ -47,7 +47,7 @@ def compile_tree(tree: ast.Module, source: bytes, file: str) -> CodeType:
     """Compile the syntax tree of `source`. Any checks that it needs are inserted in place."""
     if _MAY_CATCH_ALL.search(source):
         _insert_checks(tree)
-    return compile(tree, file, "exec", dont_inherit=True)
+    return compile(tree, file, "exec", dont_inherit=True, optimize=0)
 
 
 def _insert_checks(tree: ast.Module) -> None:

@@ -671,7 +671,7 @@ def _unregister_module(module: ModuleType) -> None:
 
 
 def _compile(source: bytes, file: str) -> CodeType:
-    return compile(source, file, "exec", dont_inherit=True)
+    return compile(source, file, "exec", dont_inherit=True, optimize=0)
 
 
 def compile_file(path: Path, compiler: Callable[[bytes, str], CodeType] = _compile) -> CodeType:

@@ -122,8 +122,7 @@ def _make_asynchronous(king: Algorithm) -> Algorithm:
 
     Such a variant waits for every device, so it survives delays, but not a silent Byzantine device.
     """
-    assert king.promises is not None
-    promises = tuple(name for name in king.promises if name != "king_rules")
+    promises = tuple(name for name in king.promises or () if name != "king_rules")
     return king._replace(
         promises=promises, in_rounds=False, survives=("delay",), assumes=_NO_ROUNDS
     )

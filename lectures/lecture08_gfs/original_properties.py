@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from copy import deepcopy
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from emulators.api.lectures import Event, Property, attribute, peek, table
 from lectures.lecture08_gfs.properties import Replicas, SameRecords
@@ -142,8 +142,7 @@ class OriginalReplicas(Replicas):
 
         The inherited method copies only collections, and would share the detector.
         """
-        clone = super().fork()
-        assert isinstance(clone, OriginalReplicas)
+        clone = cast("OriginalReplicas", super().fork())
         clone._failures = deepcopy(self._failures)
         return clone
 

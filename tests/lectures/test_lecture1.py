@@ -4,7 +4,7 @@ The checks and the runs that these cases use are in the package `lecture01` besi
 """
 
 from emulators.api.lectures import textbook
-from emulators.api.suites import case
+from emulators.api.suites import case, every_case
 from lectures.lecture01_gossip.properties import NothingInvented
 from tests.lectures.lecture01.checks import (
     RING_HINT,
@@ -24,6 +24,20 @@ from tests.lectures.lecture01.runs import (
     require_secrets_from_messages,
 )
 
+# -- what all cases share
+
+
+@every_case
+def floods_stay_cheap(submission):
+    yield limit_floods(submission)
+
+
+@every_case
+def secrets_come_from_messages(submission):
+    yield submission
+    require_secrets_from_messages(submission)
+
+
 # -- task 1: everybody learns everything
 
 
@@ -36,12 +50,10 @@ from tests.lectures.lecture01.runs import (
 )
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
-    submission = limit_floods(submission)
     submission.runs(devices=(2, 3), seeds=10).satisfy(everybody_learns_everything)
     submission.runs(devices=(5, 11), seeds=3).satisfy(everybody_learns_everything)
     delayed_runs = build_hostile_runs(submission, devices=(3, 7), latency=(0, 1.0))
     delayed_runs.satisfy(everybody_learns_everything)
-    require_secrets_from_messages(submission)
 
 
 @case(
@@ -52,10 +64,8 @@ def test_everybody_knows_everything(submission):
 )
 def test_no_secret_comes_from_nowhere(submission):
     """A device passes on only what it knows."""
-    submission = limit_floods(submission)
     runs = build_hostile_runs(submission, devices=(3, 6), seeds=5)
     runs.satisfy(NothingInvented, every_secret_arrives)
-    require_secrets_from_messages(submission)
 
 
 @case(
@@ -66,10 +76,8 @@ def test_no_secret_comes_from_nowhere(submission):
 )
 def test_every_run_returns(submission):
     """Every `run` returns, and nobody is left waiting."""
-    submission = limit_floods(submission)
     runs = build_hostile_runs(submission, devices=(2, 3, 5, 10))
     runs.satisfy(textbook.Termination, every_secret_arrives)
-    require_secrets_from_messages(submission)
 
 
 @case(
@@ -80,13 +88,11 @@ def test_every_run_returns(submission):
 )
 def test_fifty_devices(submission):
     """The algorithm also works with many devices."""
-    submission = limit_floods(submission)
     small_run = submission.runs(devices=(10,), seeds=1).first_run()
     checks = [everybody_learns_everything]
     if small_run.ended == "done":  # Otherwise, the previous case has already taken off a point.
         checks.append(textbook.Termination)
     submission.runs(devices=(choose_large_size(small_run),), seeds=2).satisfy(*checks)
-    require_secrets_from_messages(submission)
 
 
 # -- task 2: fewer messages
@@ -95,11 +101,9 @@ def test_fifty_devices(submission):
 @case("ImprovedGossip", task="2", hint="one device could collect all secrets first")
 def test_improved_everybody_knows_everything(submission):
     """ImprovedGossip: every device learns every secret, and its `run` returns."""
-    submission = limit_floods(submission)
     termination = list_termination_checks(submission, earlier_tasks=["Gossip"])
     runs = build_hostile_runs(submission, devices=(2, 3, 5, 10))
     runs.satisfy(everybody_learns_everything, NothingInvented, *termination)
-    require_secrets_from_messages(submission)
 
 
 @case(
@@ -110,11 +114,9 @@ def test_improved_everybody_knows_everything(submission):
 )
 def test_improved_sends_fewer_messages(submission):
     """ImprovedGossip: it sends fewer messages than when everybody tells everybody."""
-    submission = limit_floods(submission)
     checks = [everybody_learns_everything, NothingInvented, fewer_than_everybody_to_everybody]
     submission.runs(devices=(4, 10), seeds=2).satisfy(*checks)
     build_hostile_runs(submission, devices=(4, 5), seeds=3).satisfy(*checks)
-    require_secrets_from_messages(submission)
 
 
 # -- task 3: the fewest messages
@@ -129,21 +131,18 @@ def test_improved_sends_fewer_messages(submission):
 )
 def test_improved_is_optimal(submission):
     """ImprovedGossip: it sends no more messages than necessary."""
-    submission = limit_floods(submission)
     checks = [everybody_learns_everything, fewest_between_devices]
     rules = [no_extra_message_to_itself]
     submission.runs(devices=(2, 3, 4, 5, 8, 13), seeds=2).satisfy(*checks, rules=rules)
     build_hostile_runs(submission, devices=(4, 5), seeds=3).satisfy(*checks, rules=rules)
-    require_secrets_from_messages(submission)
 
 
 # -- task 1b: on a ring
 
 
-@case("RingGossip", task="1b", hint=RING_HINT)
+@case("RingGossip", task="1b", hint=RING_HINT, without=[secrets_come_from_messages])
 def test_the_ring_is_respected(submission):
     """RingGossip: a device sends only to its left and right neighbors."""
-    submission = limit_floods(submission)
     submission.runs(devices=(2, 3, 6), seeds=3).satisfy(only_neighbors_talk)
 
 
@@ -155,11 +154,9 @@ def test_the_ring_is_respected(submission):
 )
 def test_everybody_on_the_ring_knows_everything(submission):
     """RingGossip: every device learns every secret, and its `run` returns."""
-    submission = limit_floods(submission)
     termination = list_termination_checks(submission, earlier_tasks=["Gossip", "ImprovedGossip"])
     runs = build_hostile_runs(submission, devices=(2, 3, 4, 7, 12))
     runs.satisfy(only_neighbors_talk, everybody_learns_everything, NothingInvented, *termination)
-    require_secrets_from_messages(submission)
 
 
 # -- task 2b (bonus): the fewest messages on a ring
@@ -175,7 +172,6 @@ def test_everybody_on_the_ring_knows_everything(submission):
 )
 def test_the_ring_is_optimal(submission):
     """ImprovedRingGossip: on the ring, too, it sends no more messages than necessary."""
-    submission = limit_floods(submission)
     build_hostile_runs(submission, devices=(2, 3, 4, 5, 11), seeds=5).satisfy(
         only_neighbors_talk,
         everybody_learns_everything,
@@ -183,4 +179,3 @@ def test_the_ring_is_optimal(submission):
         fewest_between_devices,
         rules=[no_extra_message_to_itself],
     )
-    require_secrets_from_messages(submission)

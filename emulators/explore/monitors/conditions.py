@@ -20,6 +20,8 @@ from emulators.explore.device.fingerprint import FingerprintEncoder
 from emulators.explore.monitors.missing_values import MissingValues
 from emulators.inspection.code_analysis import NotComparable
 from emulators.properties import subjects
+from emulators.properties.assertions import build_violation, is_failed_check
+from emulators.properties.predicates import call_predicate
 from emulators.properties.property import Property
 from emulators.properties.read_tracking import subjects_read_by
 from emulators.properties.violation import Violation
@@ -73,6 +75,7 @@ class StateCondition:
         """``goal``, ``prune`` or ``stage``, or "" for an invariant."""
         self._function: Predicate | None = None
         self._expression: ConditionExpression | None = None
+        self._failed_assertion: str | None = None
         if isinstance(source, str):
             self.text = source.strip()
             self._expression = _parse_condition(self.text, devices)
@@ -106,7 +109,7 @@ class StateCondition:
         """
         if self._function is not None:
             try:
-                return bool(self._function(list(devices.values())))
+                return self._call(self._function, list(devices.values()))
             except (Exception, SystemExit, Unresponsive) as error:
                 raise ConditionError(f"the invariant {self.text}: {describe(error)}") from error
         assert self._expression is not None
@@ -121,6 +124,17 @@ class StateCondition:
             raise UsageError(f"the condition {self.text}: {describe(error)}") from None
         self.missing_values.add(evaluation)
         return bool(value) if evaluation.missing_node is None else None
+
+    def _call(self, function: Predicate, devices: list[Device]) -> bool:
+        """Return whether a function holds. One that asserts holds unless an `assert` fails."""
+        self._failed_assertion = None
+        try:
+            return bool(call_predicate(function, devices))
+        except AssertionError as error:
+            if not is_failed_check(error):
+                raise
+            self._failed_assertion = build_violation(error).reason
+            return False
 
     def describe_unknown_attribute(self, devices: Iterable[Device]) -> str:
         """Return an error message if the condition reads an attribute that never existed, or "".
@@ -140,7 +154,9 @@ class StateCondition:
         plain_reason = DOES_NOT_HOLD if is_invariant else "it holds"
         if self._function is not None:
             values_read = subjects_read_by(self._function, devices.values())
-            return Violation(self.name, sentence, plain_reason, about=tuple(values_read))
+            self._evaluate(devices)  # The last call may have been for another state.
+            reason = self._failed_assertion or plain_reason
+            return Violation(self.name, sentence, reason, about=tuple(values_read))
 
         assert self._expression is not None
         named_indices = self._expression.device_indices

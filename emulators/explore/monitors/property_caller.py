@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from functools import partial
-from types import CodeType, FunctionType, ModuleType
+from types import FunctionType, ModuleType
 from typing import Any, NoReturn
 
 from emulators.base.cannot_tell import CannotTell
@@ -21,6 +21,7 @@ from emulators.base.errors import describe
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import MESSAGE_KINDS, Event, RawEvent, as_event
 from emulators.explore import transition
+from emulators.inspection.check_code import list_used_names
 from emulators.properties.guarded_calls import call_guarded, watches_devices
 from emulators.properties.mistakes import is_user_defined, mistake_at_definition, user_code_objects
 from emulators.properties.property import Property, frozen
@@ -299,19 +300,10 @@ def _nonlocal_variables(function: FunctionType) -> dict[str, Any]:
     code = function.__code__
     cells = zip(code.co_freevars, function.__closure__ or (), strict=True)
     variables = {name: cell.cell_contents for name, cell in cells}
-    for name in sorted(_names_used_by(code)):
+    for name in sorted(list_used_names(code)):
         if name in function.__globals__:
             variables[name] = function.__globals__[name]
     return variables
-
-
-def _names_used_by(code: CodeType) -> set[str]:
-    """Return the global and attribute names in some code, including its nested functions."""
-    names = set(code.co_names)
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            names |= _names_used_by(constant)
-    return names
 
 
 def _comparison_key(value: object) -> Hashable:

@@ -1,4 +1,4 @@
-"""The decorator `case`, and the `Case` objects that it attaches to the functions of a suite."""
+"""The decorators `case` and `every_case`, and the `Case` objects that they describe."""
 
 from __future__ import annotations
 
@@ -43,6 +43,9 @@ class Case:
     hidden: bool = False
     after: tuple[str, ...] = ()
     """The names of those cases in `needs` that do not have to pass."""
+    without: tuple[CaseFunction, ...] = ()
+    shared_steps: tuple[CaseFunction, ...] = ()
+    """The suite's `every_case` functions that apply to this case, the outermost first."""
 
     def __str__(self) -> str:
         return self.sentence
@@ -66,6 +69,7 @@ def case(
     anyway: bool = False,
     hidden: bool = False,
     after: Iterable[CaseFunction] = (),
+    without: Iterable[CaseFunction] = (),
 ) -> Callable[[CaseFunction], CaseFunction]:
     """Decorate a test function to make it a test case of the suite.
 
@@ -103,16 +107,23 @@ def case(
     - `anyway`: everything in `needs` is treated as if it were in `after`.
     - `hidden`: the case counts when you grade, but is left out of handouts and websites. Only other
       hidden cases can list it in `needs` or `after`.
+    - `without`: those `every_case` functions of the suite that do not apply to this case.
 
     To skip a case, add `@pytest.mark.skip`, or `skipif` or `xfail` with a true condition. The case
-    is then worth no points and is not run, and cases that need it run without it. Inside a case, a
-    failed `assert` or a call to `pytest.skip` or `pytest.fail` is a *suite error*. So is any other
-    exception, unless the submission caused it: if the reference solution passes the case, the
-    outcome is *not tested*.
+    is then worth no points and is not run, and cases that need it run without it.
+
+    An `assert` fails the case if it is in a check, a property, a story or a loop over runs, or if
+    its condition uses a run. After the runs, one that compares their results fails the case too,
+    without a run to show, provided that the reference solution passes. Any other failed `assert` is
+    a *suite error*, as is a call to `pytest.skip` or `pytest.fail`. So is any other exception,
+    unless the submission caused it: if the reference solution passes, the outcome is *not tested*.
     """
     algorithms = (of,) if isinstance(of, str) else tuple(of)
     optional_predecessors = tuple(after)
     predecessors = (*needs, *optional_predecessors)
+    omitted_steps = tuple(without)
+    if not all(map(is_shared_step, omitted_steps)):
+        raise TypeError("without takes a list of functions that are decorated with @every_case")
     finish_definition = begin_definition()
 
     def attach_cases(function: CaseFunction) -> CaseFunction:
@@ -137,6 +148,7 @@ def case(
                 anyway=anyway,
                 hidden=hidden,
                 after=_list_case_names(optional_predecessors, algorithm),
+                without=omitted_steps,
             )
             for algorithm in algorithms
         ]
@@ -145,6 +157,25 @@ def case(
         return function
 
     return attach_cases
+
+
+def every_case(function: CaseFunction) -> CaseFunction:
+    """Decorate a function that states once what every case of the suite needs.
+
+    It works like a fixture of pytest. It receives the `Submission`, and yields what the case
+    gets, as in `yield submission.with_defaults(limits=LONG)`. The code after the `yield` runs if
+    the case has not failed, and its checks count as part of the case. Several such functions are
+    nested, with the first in the file on the outside.
+    """
+    if not inspect.isgeneratorfunction(function):
+        raise TypeError(f"{function.__name__} has to yield the submission for the case")
+    vars(function)["is_shared_step"] = True
+    return function
+
+
+def is_shared_step(value: object) -> bool:
+    """Return whether a value is a function that is decorated with `every_case`."""
+    return inspect.isfunction(value) and "is_shared_step" in vars(value)
 
 
 def get_cases(judge: object) -> list[Case]:

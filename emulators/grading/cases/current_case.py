@@ -17,6 +17,10 @@ class CurrentCase(Protocol):
         """The name of the case in its suite."""
 
     @property
+    def sentence(self) -> str:
+        """What must hold."""
+
+    @property
     def algorithm(self) -> str:
         """The published name of the class that the case checks."""
 

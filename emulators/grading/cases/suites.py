@@ -6,9 +6,11 @@ This works without pytest, but collects the same cases as pytest does.
 from __future__ import annotations
 
 import importlib.util
+import inspect
 import sys
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import lru_cache
 from pathlib import Path
 from types import ModuleType
 
@@ -17,18 +19,21 @@ from emulators.base.usage_error import warn
 from emulators.course.catalog import current_course
 from emulators.course.course_errors import describe_course_error, format_course_error
 from emulators.course.importing import prepare_suite_imports
-from emulators.grading.cases.case import Case, CaseFunction, get_cases
+from emulators.grading.cases.case import Case, CaseFunction, get_cases, is_shared_step
 from emulators.grading.cases.case import case as case_decorator
 from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.cases.pytest_marks import describe_skip_mark
 from emulators.grading.cases.suite_files import describe_known_suites
 from emulators.grading.cases.uncollected_cases import find_uncollected_cases
+from emulators.properties.assert_rewriting import compile_with_assertions
+
+_compile_suite = lru_cache(maxsize=64)(compile_with_assertions)
 
 
 def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False) -> list[Case]:
     """Return the cases of a lecture, from its suite in `folder`, or else from the course's suite.
 
-    With `warns`, print a warning for each case that a pytest mark skips. Raises `UsageError` if
+    With `warns`, print a warning for each test that is not graded. Raises `UsageError` if
     there is no suite, if it has no cases, or if a mistake keeps it from loading.
     """
     course = current_course()
@@ -86,6 +91,7 @@ def collect_cases(suite: ModuleType) -> list[Case]:
 
     If a case builds on a skipped case, it inherits the skipped case's predecessors instead.
     """
+    steps = dict.fromkeys(filter(is_shared_step, vars(suite).values()))
     cases = []
     skipped_cases: dict[str, Case] = {}
     for function in _list_case_functions(suite):
@@ -95,7 +101,8 @@ def collect_cases(suite: ModuleType) -> list[Case]:
             if is_skipped:
                 skipped_cases[case.name] = case
             else:
-                cases.append(case)
+                shared_steps = tuple(step for step in steps if step not in case.without)
+                cases.append(replace(case, shared_steps=shared_steps))
     return cases
 
 
@@ -127,6 +134,17 @@ def _warn_of_skipped_cases(suite: ModuleType) -> None:
     for function in _list_case_functions(suite):
         if mark := describe_skip_mark(function, suite):
             warn(f"{function.__name__} is not graded and has no points, because of {mark}")
+    for name, value in vars(suite).items():
+        is_test = name.startswith("test_") and inspect.isfunction(value)
+        if is_test and not get_cases(value) and "submission" in inspect.signature(value).parameters:
+            warn(describe_missing_decorator(value))
+
+
+def describe_missing_decorator(function: CaseFunction) -> str:
+    """Return the message for a test that takes a submission, but is not a case."""
+    code = function.__code__
+    problem = f"{function.__name__} has no @case, so it is not graded"
+    return format_course_error("suite", code.co_filename, code.co_firstlineno, problem)
 
 
 def _list_case_functions(suite: ModuleType) -> list[CaseFunction]:
@@ -144,15 +162,13 @@ def _execute_suite(path: Path, source: str | bytes | None) -> ModuleType:
     name = f"tests.lectures.{path.stem}"
     spec = importlib.util.spec_from_file_location(name, path)
     assert spec is not None
-    assert spec.loader is not None
     module = importlib.util.module_from_spec(spec)
     previous_module = sys.modules.get(name)
     sys.modules[name] = module  # `dataclass` looks up the module of the class that it decorates.
     try:
-        if source is None:
-            spec.loader.exec_module(module)
-        else:
-            exec(compile(source, path, "exec", dont_inherit=True), vars(module))
+        exec(
+            _compile_suite(path.read_bytes() if source is None else source, str(path)), vars(module)
+        )
     finally:
         if previous_module is not None:
             sys.modules[name] = previous_module

@@ -141,7 +141,7 @@ class _ProvidedCodeTable(dict[Path, CodeType]):
             exercises_folder = Path(root, "exercises").resolve()
             if path.is_relative_to(exercises_folder):
                 text = self._read_provided_text(path.relative_to(exercises_folder).as_posix())
-                self[path] = compile(text, path, "exec", dont_inherit=True)
+                self[path] = compile(text, path, "exec", dont_inherit=True, optimize=0)
         return super().__contains__(path)
 
     def _read_provided_text(self, name: str) -> bytes:

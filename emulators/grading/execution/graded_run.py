@@ -11,15 +11,22 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import ModuleType
+from typing import cast
 
 from emulators.base.cannot_tell import Missing
 from emulators.base.errors import Failure
 from emulators.base.phrases import devices as format_devices
 from emulators.base.time_units import ROUND
+from emulators.base.usage_error import closest_match
+from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
+from emulators.course.provided_code import per_run_sources
+from emulators.course.provided_templates import template_editions
 from emulators.Device import Device
-from emulators.events.model import CALL, Event, Trace, as_event
+from emulators.events.model import CALL, MESSAGE_KINDS, Event, Trace, as_event
 from emulators.events.statistics import Statistics
+from emulators.grading.dropped_results import require_use
+from emulators.grading.outcome import Failed
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
 from emulators.properties.property import Property
@@ -54,10 +61,10 @@ class NothingToJudge:
 
 @dataclass
 class GradedRun:
-    """One finished run of a submission, as it is passed to a check that is a function.
+    """One finished run of a submission, as a check or a loop over runs receives it.
 
-    Such a check looks at the events in `trace`, at the `messages`, or at the `results` that the
-    devices have printed. It returns None if all is well, and otherwise the result of `wrong`.
+    A check looks at the events in `trace`, at the `messages`, or at the `results` that the
+    devices have printed, and says with `assert` what must hold.
     """
 
     config: RunConfig
@@ -110,6 +117,8 @@ class GradedRun:
     """For each situation that the story has waited for, whether it came about."""
     expects_since: int = 0
     """The time, in ticks, at which the story last began to wait for something that must happen."""
+    blame: Callable[[GradedRun, Violation], Failed] | None = field(default=None, repr=False)
+    """Returns the failure for an `assert` about this run, once the case's own code has it."""
 
     # -- for checks: looking at the run
 
@@ -131,10 +140,14 @@ class GradedRun:
         `run.messages("send", of="Vote")`.
 
         `of` is the name of a message class, and selects that class and its subclasses. Raises
-        `Missing` if the lecture lists that class in `reads` and the program does not define it.
+        `Missing` if the lecture lists that class in `reads` and the program does not define it. A
+        name that neither the program nor the template has is an error.
         """
-        if of in self.config.declared_lecture.reads and not _is_visible_in(self.module, of):
-            raise Missing(exercise_file(self.config).name, of, f"class {of}")
+        if kind not in MESSAGE_KINDS:
+            advice = 'write it as in run.messages("send", of="Vote"), or with "receive"'
+            raise ValueError(f"{kind!r} is not a kind of event with a message: {advice}")
+        if of and not _is_visible_in(self.module, of):
+            self._reject_unknown_class(of)
         is_selected_by_class: dict[type, bool] = {}  # A run has many messages, but few classes.
         for event in self.trace.of(kind):
             message_class = event.envelope.cls
@@ -145,6 +158,26 @@ class GradedRun:
                 message = event.message
                 assert message is not None
                 yield event, message
+
+    def _reject_unknown_class(self, name: str) -> None:
+        """Raise an exception unless a program may lack the message class with this name."""
+        if not isinstance(cast("object", name), str):
+            raise TypeError('of takes the name of a message class, as in of="Vote"')
+        if name in self.config.declared_lecture.reads:
+            raise Missing(exercise_file(self.config).name, name, f"class {name}")
+        classes = {event.envelope.cls for event in self.trace.of("send")}
+        sent_names = {base.__name__ for cls in classes for base in cls.__mro__}
+        course = current_course()
+        if name in sent_names or self.is_original or self.config.lecture not in course:
+            return
+        for template in template_editions(course, self.config.lecture):
+            for source in (template, *per_run_sources(template)):
+                if re.search(rf"\b{re.escape(name)}\b".encode(), source):
+                    return
+        problem = f"neither the program nor the template has a message class {name}"
+        if similar := closest_match(name, sorted(cls.__name__ for cls in classes), cutoff=0.5):
+            problem += f"; did you mean {similar}?"
+        raise AttributeError(problem, name=name, obj=self.module)
 
     def clock_of(self, device: int) -> DriftingClock:
         """Return the clock that a device had in this run. Without drift, that is an exact clock."""
@@ -165,8 +198,9 @@ class GradedRun:
         at_end: bool = False,
         about: Subjects = (),
     ) -> Violation:
-        """Return a violation for a check to return, as in
-        `return run.wrong("device 2 votes twice", first_vote, second_vote)`.
+        """Return a message for `assert` that says more than a text can, as in
+        `assert len(votes) < 2, run.wrong("device 2 votes twice", *votes)`.
+        A check may also return it.
 
         - `reason`: what has happened, as a clause in the present tense.
         - `events`: the events that prove it. The run that is shown ends at the last of them.
@@ -175,6 +209,7 @@ class GradedRun:
           after the last of the events. `about.missing` says the same.
         - `about`: the values, messages and calls that the report traces back to the program.
         """
+        require_use("the result of run.wrong is not used: write assert condition, run.wrong(…)")
         # The name and the sentence of the check are filled in when it returns.
         return Violation(
             property="",
@@ -192,6 +227,7 @@ class GradedRun:
 
         If no run of the series gives any check something to check, the case is *not tested*.
         """
+        require_use("the result of run.nothing_to_judge is not used: write return before it")
         return NothingToJudge(reason)
 
     def exempt(self, device: int, reason: str) -> None:
@@ -237,8 +273,9 @@ class GradedRun:
 Answer = str | Violation | NothingToJudge | None
 """The return type of a `Judgement` function.
 
-It is None if the run passes, a string that says what is wrong, or the result of `run.wrong` or
-`run.nothing_to_judge`.
+It is None if the run passes, or the result of `run.nothing_to_judge`. Instead of using `assert`, a
+function may return what is wrong, as a string or the result of `run.wrong`. It must not return
+whether the run is right.
 """
 Judgement = str | Property | type[Property] | Callable[[GradedRun], Answer]
 """The type of a check that `Runs.satisfy` takes. It is one of the following:
@@ -246,8 +283,9 @@ Judgement = str | Property | type[Property] | Callable[[GradedRun], Answer]
 - The name of a property, as `--check` takes it. That includes the lecture's own properties, and
   `"all"` for the properties that the algorithm promises.
 - A subclass or an instance of `Property`, such as `textbook.MessageBudget(12)`.
-- A function that takes a `GradedRun` and returns an `Answer`. Its docstring says what was expected.
-  It is also called on parts of a failed run, so it must not change anything.
+- A function that takes a `GradedRun`, and checks it with `assert` or returns an `Answer`. Its
+  docstring says what was expected. It is also called on parts of a failed run, so it must not
+  change anything.
 """
 
 

@@ -6,7 +6,7 @@ The result is a `GradedRun`, which holds the violations and the captured output.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -15,11 +15,14 @@ from emulators.base.blame import raise_if_framework_fault
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.time_units import seconds
 from emulators.Device import Device
-from emulators.grading.execution.graded_run import Answer, GradedRun, Judgement, NothingToJudge
+from emulators.grading.execution.graded_run import GradedRun, Judgement, NothingToJudge
 from emulators.grading.execution.resource_limits import ResourceLimiter
 from emulators.grading.outcome import NotPassed
 from emulators.grading.stories.story_runner import STORY, StoryRunner
-from emulators.properties.mistakes import errors_as_mistakes
+from emulators.inspection.check_code import returns_only_truth_values
+from emulators.properties.assertions import build_violation, is_failed_check
+from emulators.properties.factories import reject_misspelled_handlers
+from emulators.properties.mistakes import errors_as_mistakes, mistake_at_definition
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
 from emulators.runs.run import Result, Run, RunConfig, prepared
@@ -40,7 +43,7 @@ _SECONDS_AFTER_STORY = 2
 
 Repair = Callable[[list[Device]], None]
 """A function that fixes a known mistake in the devices, so that the rest can be checked."""
-_CheckFunction = Callable[[GradedRun], Answer]
+_CheckFunction = Callable[[GradedRun], object]
 
 
 class BoundedText(TextCapture):
@@ -143,6 +146,7 @@ def _sort_checks(
             continue
         check = _instantiate_check(judgement)
         if isinstance(check, Property):
+            reject_misspelled_handlers(check)
             properties.append(check)
         else:
             functions.append(check)
@@ -302,7 +306,19 @@ def _call_check(function: _CheckFunction, run: GradedRun) -> Violation | None:
 
     By default, the violation is named after the function, and its sentence is the docstring.
     """
-    answer = function(run)
+    try:
+        answer = function(run)
+    except AssertionError as error:
+        if not is_failed_check(error):
+            raise
+        answer = build_violation(error, run.devices)
+    # False can also mean that nothing is wrong, as in `return is_late and "it is late"`.
+    if answer is True or (answer is False and returns_only_truth_values(function)):
+        problem = f"a check must not return {answer}: write a function that asserts the condition"
+        raise mistake_at_definition(problem, function)
+    if isinstance(answer, (Iterator, Coroutine)):
+        raise mistake_at_definition("a check cannot use yield or async: use assert", function)
+
     name = getattr(function, "__name__", "")
     idle_reason = answer.reason if isinstance(answer, NothingToJudge) else ""
     _record_check(run, name, idle_reason)

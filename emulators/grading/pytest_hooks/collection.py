@@ -24,7 +24,7 @@ from emulators.grading.cases.suite_files import (
     list_lectures_with_suites,
     parse_lecture_number,
 )
-from emulators.grading.cases.suites import load_cases
+from emulators.grading.cases.suites import describe_missing_decorator, load_cases
 from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
 
 _EXTERNAL_SUITES_KEY = pytest.StashKey[set[Path]]()
@@ -198,6 +198,8 @@ def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> Non
 @pytest.fixture
 def submission(request: pytest.FixtureRequest) -> Any:
     """The case to test. The fixture is named after the parameter that every case function has."""
+    if not hasattr(request, "param"):
+        pytest.fail(describe_missing_decorator(request.function), pytrace=False)
     return request.param
 
 

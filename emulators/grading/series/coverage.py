@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from emulators.base.outcomes import NOTHING_TO_CHECK
 from emulators.grading.execution.graded_run import GradedRun, format_exemptions
 from emulators.grading.failures.closeness import TriedRun
+from emulators.grading.series.activity import CaseActivity
 from emulators.grading.series.rules import RuleTracker
 from emulators.grading.stories.situations import Situations
 
@@ -18,7 +19,12 @@ class Coverage:
     as ordered sets.
     """
 
-    def __init__(self, on_run: Callable[[GradedRun], object] | None = None) -> None:
+    def __init__(
+        self,
+        on_run: Callable[[GradedRun], object] | None = None,
+        activity: CaseActivity | None = None,
+    ) -> None:
+        self.activity = activity or CaseActivity()
         self.judged: set[str] = set()
         """The names of the checks that have had something to check in some run."""
         self.caveats: dict[str, None] = {}
@@ -38,6 +44,8 @@ class Coverage:
 
     def add(self, run: GradedRun) -> None:
         """Count a run."""
+        self.activity.has_performed = True
+        self.activity.has_sent |= run.statistics.sent > 0
         self._run_count += 1
         self._sizes.add(run.config.devices)
         self._network_types[run.config.type] = None

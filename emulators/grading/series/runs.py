@@ -5,15 +5,19 @@ The time limits know this file by its path: see `_RUNNING_PARTS` in simulation/s
 
 from __future__ import annotations
 
+import linecache
+import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import groupby
 from pathlib import Path
+from types import FrameType
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.grading.cases.current_case import CurrentCase
+from emulators.grading.dropped_results import UNUSED_ANSWER, UNUSED_RUNS, require_use
 from emulators.grading.execution.builtin_checks import EFFORT_CHECK, NO_FAILURE_CHECK
 from emulators.grading.execution.case_run import explain_silence, run_for_case
 from emulators.grading.execution.graded_run import Answer, GradedRun, Judgement
@@ -34,12 +38,14 @@ from emulators.grading.failures.failure_tracing import prepare_tracing
 from emulators.grading.failures.short_runs import ShrinkFunction, estimate_shown_length, shorten_run
 from emulators.grading.outcome import Evidence, Failed, FailureKind, NothingToCheck, NotPassed
 from emulators.grading.series.coverage import Coverage, explain_lack_of_checks
+from emulators.grading.series.idle_checks import explain_idle_checks, list_checks_of_end
 from emulators.grading.series.long_runs import LongRuns
 from emulators.grading.series.rules import list_violation_names
 from emulators.grading.series.run_batches import BatchRunner
 from emulators.grading.series.run_limits import Budget, build_limit_options
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
+from emulators.properties.mistakes import mistake_in_frame
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 from emulators.simulation.faults.adversary import Adversary
@@ -51,9 +57,10 @@ _DEFAULT_CONTEXT = "the first run that fails"
 class Runs:
     """A series of runs, smallest first, as `Submission.runs` returns it.
 
-    Nothing runs until you use the series. Most cases just call `satisfy`. To compare several runs
-    with each other, iterate over the series: that yields each finished `GradedRun`, and raises
-    `Failed` for one in which a device fails. If your comparison fails, raise `blame`.
+    Nothing runs until you use the series. Call `satisfy`, or loop over the series and `assert`
+    something about each finished `GradedRun`. Such a loop raises `Failed` for a run in which a
+    device fails, and the case fails if no run sends a message. It shows the first failing run as it
+    is, whereas `satisfy` looks for the shortest.
 
     `first + second` joins two series into one, so that a check needs something to check in only one
     of them. Neither may have a story or an adversary, and both must have the same `with_checks`.
@@ -86,17 +93,37 @@ class Runs:
     """Functions that return runs which may be shown instead of a long one."""
     may_be_silent: bool = False
     """Whether the case passes even if no run sends a message, because a search follows."""
+    story: object = None
+    """The function that the `adversary` plays, if it is a story."""
 
     def __len__(self) -> int:
         return len(self.configs)
 
     def __iter__(self) -> Iterator[GradedRun]:
         """Perform and yield the runs one by one. Raises `Failed` for a run that fails."""
+        activity = self.coverage.activity
+        depth = len(activity.loops)
+        run = None
+        for run in self._iter_runs_for_case():
+            activity.loops[depth:] = [run]
+            yield run
+        del activity.loops[depth:]
+        if run is not None and self._must_send and not activity.has_sent:
+            activity.blame_silence = partial(self._blame_silence, run)
+
+    def _iter_runs_for_case(self) -> Iterator[GradedRun]:
         perform_run = partial(self.run_with_adversary, judgements=tuple(self.always))
         for run in BatchRunner(perform_run, self.coverage).iter_runs(self.configs):
             if run.violations:
                 raise self.blame(run)
-            yield run
+            yield self._hand_to_case(run)
+
+    def _hand_to_case(self, run: GradedRun) -> GradedRun:
+        """Prepare for an `assert` about a run in the code of the case."""
+        self.coverage.activity.has_performed = True
+        self.coverage.activity.has_seen_results = True
+        run.blame = self._blame_assertion
+        return run
 
     def __add__(self, other: Runs) -> Runs:
         if self.adversary is not None or other.adversary is not None:
@@ -107,6 +134,7 @@ class Runs:
 
     def with_limits(self, limits: Budget) -> Runs:
         """Return the same runs with other limits. Those that `limits` omits stay as they are."""
+        require_use(UNUSED_RUNS)
         configs = [
             replace(config, **build_limit_options(limits, config.devices))
             for config in self.configs
@@ -118,6 +146,7 @@ class Runs:
 
         Such a check may also just collect the runs, or clean up after them.
         """
+        require_use(UNUSED_RUNS)
         return replace(self, always=(*self.always, *judgements))
 
     def satisfy(
@@ -128,7 +157,8 @@ class Runs:
         fallback: Sequence[Judgement] = (),
     ) -> None:
         """Perform the runs, and raise `Failed` if one of them fails a check. Each check is a
-        `Judgement`, as in `runs.satisfy("termination", everybody_agrees)`.
+        `Judgement`, as in `runs.satisfy("termination", everybody_agrees)`. Unless a story makes
+        the demands, there has to be a check. Pass `"none"` if it is enough that no device fails.
 
         - `each`: by default, the outcome is *not tested* if no check has anything to check in any
           run. With `each=True`, that is the outcome even if just one of the checks never has.
@@ -152,6 +182,7 @@ class Runs:
         end comes last. A few runs of other sizes show whether the size matters. A long run is
         shrunk first, which works best if it violates a property that the algorithm promises.
         """
+        self._note_checks((*judgements, *rules, *self.always), caller=sys._getframe(1))
         check_series = partial(self._check_series, each=each)
         self.coverage.rules.check(check_series, judgements, rules, self.configs[0], fallback)
 
@@ -163,15 +194,17 @@ class Runs:
         No run is shrunk or recorded. With `until_failure`, the first run that fails is the last.
         """
         probe = replace(self, shown=False, until_failure=until_failure or self.until_failure)
+        self.coverage.activity.has_seen_results = True
         try:
-            probe.satisfy(*judgements, each=each)
+            probe._check_series(judgements, each)
         except Failed:
+            require_use(UNUSED_ANSWER)
             return False
         return True
 
     def first_run(self) -> GradedRun:
         """Perform only the first run, and return it. Raises `Failed` if a device fails in it."""
-        return next(iter(self))
+        return next(self._iter_runs_for_case())
 
     def pilot(self) -> GradedRun | None:
         """Perform the first run to see how the program behaves, before you choose further runs.
@@ -205,7 +238,9 @@ class Runs:
         config = self.configs[0]
         checks = (*judgements, *self.always)
         adversary = self._create_adversary(config)
-        return graded_run(config, checks, repair=self.repair, adversary=adversary)
+        return self._hand_to_case(
+            graded_run(config, checks, repair=self.repair, adversary=adversary)
+        )
 
     def satisfy_only(self, judgement: Judgement, context: str = _DEFAULT_CONTEXT) -> None:
         """`observe` the first run, and raise `Failed` only if it fails this one check.
@@ -214,6 +249,7 @@ class Runs:
         exceptions in the devices must not count. `context` tells the student what is special about
         the run.
         """
+        self.coverage.activity.has_checked = True
         run = self.observe(judgement)
         names = list_violation_names(judgement, run.config)
         for violation in run.violations:
@@ -241,6 +277,7 @@ class Runs:
         - `share`: the number of runs that have failed, and the number of all runs.
         - `shrink` is for the framework's own use.
         """
+        require_use("this failure is built, but not raised: write raise before it, or use assert")
         if violation is not None:
             run.violations.insert(0, violation)
         elif shortens:
@@ -300,6 +337,23 @@ class Runs:
         )
 
     # -- checking the whole series
+
+    def _note_checks(self, checks: Sequence[Judgement], caller: FrameType) -> None:
+        """Record for the case whether a call of `satisfy` can fail, and what it cannot check."""
+        activity = self.coverage.activity
+        problem = explain_idle_checks(checks, self.story, self.configs[0])
+        if problem is None:
+            activity.has_checked = True
+        else:
+            activity.idle_call = mistake_in_frame(problem, caller)
+            # A computed list of checks may be empty, and a story may collect something for its
+            # case. Whether such a case has checked anything shows only when it is over.
+            line = linecache.getline(caller.f_code.co_filename, caller.f_lineno)
+            if self.story is None and self._must_send and "satisfy()" in line:
+                raise activity.idle_call
+        if self.story is not None and not self.may_be_silent:
+            for name in list_checks_of_end(checks, self.configs[0]):
+                self.coverage.add_caveat(f"a story has stopped its runs before {name} was checked")
 
     def _check_series(self, judgements: Sequence[Judgement], each: bool) -> None:
         """Do the work of `satisfy` for one set of checks, without regard to rules."""
@@ -380,6 +434,12 @@ class Runs:
         return self.case is not None and not self.case.given and not self.may_be_silent
 
     # -- reporting a failure
+
+    def _blame_assertion(self, run: GradedRun, violation: Violation) -> Failed:
+        sentence = self.case.sentence if self.case else ""
+        run.violations.insert(0, replace(violation, property="assert", sentence=sentence))
+        raise_if_unfinished(run, run.failures, self.case, self.repair)
+        return self.blame(run, shortens=False)
 
     def _blame_in_comparison(
         self, run: GradedRun, tally: _SeriesTally, judgements: Sequence[Judgement]

@@ -11,9 +11,12 @@ from typing import Any
 from emulators.base import outcomes
 from emulators.base.errors import UsageError
 from emulators.base.phrases import plural
+from emulators.course.unfinished import has_unfinished_parts
+from emulators.Device import Device
 from emulators.explanation.answer import Why
 from emulators.explore.answer import HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
+from emulators.explore.explorer import Explorer
 from emulators.explore.goals import GoalAnswer, search_for_goal
 from emulators.explore.monitors.conditions import DOES_NOT_HOLD, ConditionError
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
@@ -32,8 +35,9 @@ from emulators.grading.series.coverage import Coverage
 from emulators.grading.series.runs import Runs
 from emulators.grading.series.search_arguments import Goal
 from emulators.grading.stories.story_ending import StoryEnding, tell_story
+from emulators.inspection.check_code import find_reachable_names
 from emulators.properties.mistakes import PropertyMistake
-from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.simulation.watchdog import strict_watchdog_for_search
 
 _SUBSTITUTE_RUNS = 10
@@ -66,9 +70,9 @@ class Schedules:
 
         `checks` are names as after ``--check``, and `rules` work as in `Runs.satisfy`. Without any
         checks, invariants or goals, the search looks for a deadlock. Raises `CouldNotRun` if the
-        file cannot be loaded, and `NotYetImplemented` if the program misses a goal and has
-        called `todo`.
+        file cannot be loaded, and `NotYetImplemented` if the search reaches a `todo`.
         """
+        self.coverage.activity.has_checked = True
         self.coverage.rules.check(self._check_schedules, checks, rules, self.config)
 
     def _check_schedules(self, names: Sequence[str]) -> None:
@@ -98,6 +102,9 @@ class Schedules:
             # story's situation. So the story's own runs have to be enough.
             return
         if not endings:
+            if self._awaits_message:
+                with contextlib.suppress(CouldNotRun):
+                    story.satisfy(NO_CHECKS)  # This reports the silence.
             note = "nothing was searched, because the story missed its situation"
             if self.goals:
                 self.coverage.add_caveat(note)
@@ -108,9 +115,12 @@ class Schedules:
 
     def _check_random_schedules(self, properties: Sequence[str]) -> None:
         """Check some ordinary runs, because a search cannot give devices separate memory."""
-        configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]
         with contextlib.suppress(CouldNotRun):  # An inconclusive search would pass too.
-            Runs(configs, self.recording, self.case, coverage=self.coverage).satisfy(*properties)
+            self._build_ordinary_runs().satisfy(*properties)
+
+    def _build_ordinary_runs(self) -> Runs:
+        configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]
+        return Runs(configs, self.recording, self.case, coverage=self.coverage)
 
     def _probe_shared_variables(self) -> None:
         """Perform a short ordinary run, since only in such a run are shared variables detected."""
@@ -122,6 +132,7 @@ class Schedules:
         with _guard_search():
             options = self._build_options(checks, ending)
             _, answer = run_search(options)
+        self._require_work(answer, options)
         if answer.counterexample is not None:
             raise _build_failure(answer.counterexample, options, ending)
         self.coverage.note(_describe_extent(answer, options))
@@ -140,13 +151,39 @@ class Schedules:
         for goal in self.goals:
             self._require_goal(goal, options, ending)
 
+    @property
+    def _awaits_message(self) -> bool:
+        """Whether the program has to send, but has not done so in any ordinary run of the case."""
+        return self.case is not None and not self.case.given and not self.coverage.activity.has_sent
+
+    def _require_work(self, answer: ExploreAnswer, options: SearchOptions) -> None:
+        """End the case as `Runs.satisfy` would, if the program is unfinished or sends nothing."""
+        self._raise_for_todos(answer.todos)
+        example = answer.counterexample
+        if example is not None:
+            is_unwritten = "NotImplementedError" in example.violation.reason
+            if is_unwritten or has_unfinished_parts(
+                exercise_file(self.config), self.config.algorithm
+            ):
+                # This raises `NotYetImplemented` if the failing run needs the missing part.
+                self._build_ordinary_runs().run_without_adversary(example.config, ())
+        elif self._awaits_message:
+            with _guard_search():
+                runs = Explorer(options).random_runs(_SUBSTITUTE_RUNS, record=False)
+                has_sent = any(run.message_event_count for run in runs)
+            if not has_sent:
+                (self.story or self._build_ordinary_runs()).satisfy(NO_CHECKS)
+
+    def _raise_for_todos(self, reached_todos: Sequence[str]) -> None:
+        todos = [text for text in reached_todos if is_todo_of_case(text, self.case)]
+        if todos:
+            raise NotYetImplemented("; ".join(todos), gist=todos[0])
+
     def _require_goal(self, goal: Goal, options: SearchOptions, ending: StoryEnding | None) -> None:
         """Search for a goal, and raise `NotPassed` if it is out of reach or a `todo` is met."""
         with _guard_search():
             answer = search_for_goal(options, goal)
-        todos = [text for text in answer.todos if is_todo_of_case(text, self.case)]
-        if todos:
-            raise NotYetImplemented("; ".join(todos), gist=todos[0])
+        self._raise_for_todos(answer.todos)
         if answer.counterexample is not None:
             raise _build_failure(answer.counterexample, options, ending)
         if answer.unevaluated is not None and not answer.todos:
@@ -161,10 +198,16 @@ class Schedules:
 
         If the search `is_complete` and the condition names something that cannot appear later, its
         error is raised, and the grader works out whether the program or the suite is to blame.
-        Otherwise the error only becomes a caveat of the case.
+        So is that for an attribute which the device's code never mentions. Otherwise the error only
+        becomes a caveat of the case.
         """
+        error = condition.error
         if is_complete and not condition.may_appear_later:
-            raise condition.error
+            raise error
+        if isinstance(error, AttributeError) and isinstance(error.obj, Device):
+            spellings = {error.name, f"_{error.name}", "setattr"}
+            if spellings.isdisjoint(find_reachable_names(type(error.obj))):
+                raise error
         self.coverage.add_caveat(str(condition.error))
 
     def _build_options(self, checks: tuple[str, ...], ending: StoryEnding | None) -> SearchOptions:

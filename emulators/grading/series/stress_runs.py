@@ -59,6 +59,7 @@ class Stress:
         Without `judgements`, the promises of the algorithm are checked. Everything else works as in
         `Runs.satisfy`.
         """
+        self.plain.coverage.activity.has_checked = True
         config = self.models[0].config
         guarantees = judgements or config.promises
         check_series = partial(self._check_series, each=each)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -15,6 +16,8 @@ from emulators.events.model import Event
 from emulators.grading.stories.message_rule import MessagePredicate, Rule
 from emulators.grading.stories.network_conditions import LatencyRange, LossRate
 from emulators.grading.stories.story_runner import STORY, StoryRunner
+from emulators.inspection.check_code import find_dropping_frame
+from emulators.properties.predicates import call_predicate, reject_hidden_falsehood
 from emulators.properties.read_tracking import subjects_read_by
 from emulators.properties.subjects import Subject, Subjects, as_subjects, ignored
 from emulators.properties.violation import Violation
@@ -49,7 +52,7 @@ class Stage:
       violates a promised property, it is shrunk and shown without the story.
     - The story sees the devices only when all of them are waiting, and inspecting them does not
       affect the run. Each fault or cue takes one tick of the clock.
-    - An exception in a story is a *suite error*.
+    - A failed `assert` ends the story and fails the case. Any other exception is a *suite error*.
 
     A condition is a function of the list of `devices`. It holds if it returns a true value, or the
     index 0. Choose how to wait for it by what it means if the condition never holds:
@@ -176,6 +179,8 @@ class Stage:
                 hint=hint,
                 about=about or _infer_subjects(find),
             )
+        if find_dropping_frame(sys._getframe(1)):  # Otherwise, the story may want such a value.
+            reject_hidden_falsehood(result, find, self.devices)
         if isinstance(result, Device):
             self.tell(f"{expected}: {self.name(result)}")
         else:
@@ -217,7 +222,7 @@ class Stage:
         expected = _to_clause(expected)
         start = self.now
         is_violated = self.wait(
-            seconds, until=lambda devices: not _is_true_or_index(holds(devices))
+            seconds, until=lambda devices: not _is_true_or_index(call_predicate(holds, devices))
         )
         expectation = f"for {seconds:g} s, {expected}"
         if is_violated:
@@ -236,7 +241,12 @@ class Stage:
     ) -> None:
         """Fail the case unless `holds` is true now. It is either a condition or a plain value."""
         expected = _to_clause(expected)
-        is_true = _is_true_or_index(holds(self.devices)) if callable(holds) else bool(holds)
+        if isinstance(holds, Iterator):
+            raise TypeError("a generator is always true: is all(…) missing?")
+        if callable(holds):
+            is_true = _is_true_or_index(call_predicate(holds, self.devices))
+        else:
+            is_true = bool(holds)
         if not is_true:
             reason = self._resolve_text(otherwise) or f"it is not true that {expected}"
             self.fail(reason, expected, hint, about or _infer_subjects(holds))

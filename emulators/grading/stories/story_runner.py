@@ -7,6 +7,7 @@ alone therefore repeats the run, and a replay needs no suite.
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -15,9 +16,11 @@ from typing import Any, NamedTuple, NoReturn
 from emulators.base.time_units import seconds
 from emulators.Device import Device
 from emulators.events.model import Event, RawEvent, as_event
+from emulators.inspection.check_code import returns_only_truth_values
 from emulators.kernel.coroutines import GreenletBackend, Killed
 from emulators.kernel.thread_state import thread_state
 from emulators.properties import subjects
+from emulators.properties.assertions import build_violation, is_failed_check
 from emulators.properties.mistakes import (
     PROPERTY_ERRORS,
     mistake_at_definition,
@@ -32,6 +35,7 @@ STORY = "story"
 """The name of a story among the checks of its run."""
 MAX_STORY_SECONDS = 600
 """The virtual time after which a story counts as endless, unless its case sets a limit."""
+_ASSERTIONS_HOLD = "The run goes as the story of the case demands."
 _MAX_REPORTED_STEPS = 24
 """How many of a story's last steps a report shows."""
 
@@ -149,18 +153,35 @@ class StoryRunner(Adversary):
         try:
             yield
         except PROPERTY_ERRORS as error:
-            if self._error is None:
+            if is_failed_check(error):
+                self._report_assertion(error)
+            elif self._error is None:
                 self._error = error
             self._end_run()
         finally:
             thread_state.active = active_run
 
+    def _report_assertion(self, error: BaseException) -> None:
+        if self._is_over:  # The story was cut short, and has asserted on its way out.
+            return
+        violation = build_violation(error, self.devices)
+        self.violation = replace(violation, property=STORY, sentence=_ASSERTIONS_HOLD)
+        self.is_silent = False
+        first_line, _, _ = violation.reason.partition("\n")
+        self.report_step(f"but {first_line}")
+
     def _play_story(self) -> None:
         """Call the story, and end the run afterward. This is the body of the coroutine."""
         try:
-            self._story(self._create_stage(self))
+            result = self._story(self._create_stage(self))
         except Killed:
             return
+        if inspect.isgenerator(result) or inspect.iscoroutine(result):
+            result.close()
+            problem = "a story cannot use yield or async: its calls wait by themselves"
+            raise mistake_at_definition(problem, self._story)
+        if result is False and returns_only_truth_values(self._story):
+            raise mistake_at_definition("what a story returns is ignored: use assert", self._story)
         self.is_complete = not self._is_over
         self._end_run()
 

@@ -39,6 +39,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.inspection.tolerant_readers import missing_attribute_error
 from emulators.MessageStub import MessageStub
+from emulators.properties.assertions import is_failed_check
 from emulators.properties.mistakes import PropertyMistake
 from emulators.simulation.suite_time import SuiteTooSlow
 
@@ -76,6 +77,9 @@ def build_error_verdict(
         return Verdict(case, Outcome.FAILED, problem, case.sentence)
     if isinstance(error, SuiteTooSlow):
         return _build_slow_suite_verdict(case, error, is_sound)
+
+    if is_failed_check(error):
+        return build_assertion_verdict(case, error)
 
     cause = _unwrap_error(error)
     # An exception in the student's own code fails the case.
@@ -121,8 +125,15 @@ def build_pytest_call_verdict(case: Case, submission: Submission, error: BaseExc
     if _has_passed_through_submission(error, submission):
         return Verdict(case, Outcome.FAILED, describe(error), case.sentence)
     problem = describe_course_error(error) or describe(error)
-    advice = "raise Failed to fail a case, or leave it out with @pytest.mark.skip"
+    advice = "use assert to fail a case, or leave it out with @pytest.mark.skip"
     return Verdict(case, Outcome.SUITE_ERROR, f"{problem}; pytest cannot end a case: {advice}")
+
+
+def build_assertion_verdict(case: Case, error: BaseException) -> Verdict:
+    """Return the verdict on a case that a failed `assert` about no particular run has ended."""
+    problem = describe_course_error(error, _find_defining_file(case)) or describe(error)
+    advice = "to fail a program, assert in a check, a story or a loop over runs"
+    return Verdict(case, Outcome.SUITE_ERROR, f"{problem}; this concerns no run: {advice}")
 
 
 def build_undecided_verdict(case: Case, error: CannotTell) -> Verdict:

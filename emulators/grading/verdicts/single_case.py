@@ -14,6 +14,7 @@ from emulators.base.phrases import mentions_devices
 from emulators.base.source_locations import SourceLocation
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
+from emulators.grading.cases.calling import call_case
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.pytest_marks import get_pytest_exceptions
 from emulators.grading.cases.suites import load_cases
@@ -27,8 +28,10 @@ from emulators.grading.outcome import (
     NotPassed,
     Outcome,
 )
+from emulators.grading.series.activity import FailedComparison
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.error_verdicts import (
+    build_assertion_verdict,
     build_endless_loop_verdict,
     build_error_verdict,
     build_pytest_call_verdict,
@@ -100,8 +103,10 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
     try:
         case = _adapt_to_template(case, submission)
         with optimized_for_many_runs(), SuiteWatchdog(list_suite_paths(case)):
-            case.function(submission)
+            call_case(case, submission)
     except NotPassed as error:
+        if isinstance(error, FailedComparison) and not _is_sound(case, submission):
+            return build_assertion_verdict(case, error.__cause__ or error)
         broken_rule = submission.coverage.rules.broken
         if broken_rule is not None and isinstance(error, (Failed, CouldNotRun)):
             return _build_harmful_rule_verdict(case, submission, broken_rule, error)

@@ -7,16 +7,16 @@ shows the attributes that it has looked at.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable
 from typing import Any
 
 from emulators.events.model import CHANGE, RawEvent
 from emulators.events.value_text import format_value
+from emulators.properties.assertions import build_violation, is_failed_check
 from emulators.properties.mistakes import mistake_at_definition
+from emulators.properties.predicates import Predicate, call_predicate
 from emulators.properties.property import Property
 from emulators.properties.read_tracking import AttributeReads, reads_as_subjects, track_reads
 
-Predicate = Callable[[list[Any]], object]
 IS_FALSE_PREFIX = "it is false"
 """The start of the reason for a violation, where "it" refers to the invariant's sentence."""
 _MAX_IN_SUMMARY = 2
@@ -42,10 +42,18 @@ class Invariant(Property):
         `occasion` describes an event other than a change, as in "when the network is quiet".
         """
         function = type(self).function
-        holds = function(self.devices)
-        if holds is None or hasattr(holds, "__next__"):  # A generator would always count as true.
-            result = "None" if holds is None else "a generator (is all(…) missing?)"
-            raise mistake_at_definition(f"it returns {result}, not True or False", function)
+        try:
+            holds = call_predicate(function, self.devices)
+        except AssertionError as error:
+            if not is_failed_check(error):
+                raise
+            violation = build_violation(error)
+            about = violation.about or reads_as_subjects(track_reads(function, self.devices))
+            self.violated(violation.reason, about=about)
+            return
+        if holds is None:
+            problem = "it returns None, not True or False: is assert or return missing?"
+            raise mistake_at_definition(problem, function)
         if holds:
             return
         kind, _, device, _ = event

@@ -1,7 +1,8 @@
 """The checks of the suite of lecture 1: what devices learn, to whom they send, and how much.
 
-A check takes a finished run, and returns a violation or None. Reports show its name, and quote its
-docstring as what was expected.
+A check takes a finished run, and asserts what must hold. Reports quote its docstring as what was
+expected. A plain text would do as the message of an `assert`. `run.wrong` adds a hint, and tells
+the explanation where to start.
 """
 
 from emulators.api.lectures import Property, about, attribute, words
@@ -19,6 +20,15 @@ from tests.lectures.lecture01.spreading import (
 RING_HINT = "the neighbors are index - 1 and index + 1, modulo the number of devices (rule 5)"
 
 
+def holds(check, run):
+    """Return whether a run passes a check."""
+    try:
+        check(run)
+    except AssertionError:
+        return False
+    return True
+
+
 # -- what the devices learn
 
 
@@ -29,30 +39,31 @@ def every_secret_arrives(run):
     owners_by_receiver = trace_secret_owners(run, own_secrets)
     for receiver, owners in enumerate(owners_by_receiver):
         missing_owners = [index for index in range(len(own_secrets)) if index not in owners]
-        if missing_owners:
-            owner = missing_owners[0]
-            return run.wrong(
-                f"device {receiver} never received the secret of {words.devices(missing_owners)}",
-                hint=suggest_why_secret_stopped(run, receiver, owner, own_secrets[owner]),
-                at_end=True,
-                about=locate_stopped_secret(run, receiver, owner, own_secrets[owner]),
-            )
-    return None
+        assert not missing_owners, explain_stopped_secrets(run, receiver, missing_owners)
+
+
+def explain_stopped_secrets(run, receiver, owners):
+    """Return the violation for a device that the secrets of the devices `owners` never reach."""
+    owner = owners[0]
+    secret = infer_own_secrets(run)[owner]
+    return run.wrong(
+        f"device {receiver} never received the secret of {words.devices(owners)}",
+        hint=suggest_why_secret_stopped(run, receiver, owner, secret),
+        at_end=True,
+        about=locate_stopped_secret(run, receiver, owner, secret),
+    )
 
 
 def everybody_learns_everything(run):
     """Every device receives the secret of every other device and keeps it."""
-    if violation := every_secret_arrives(run):
-        return violation
+    every_secret_arrives(run)
     own_secrets = infer_own_secrets(run)
     for index in range(len(run.devices)):
-        if violation := check_secrets_are_kept(run, index, own_secrets):
-            return violation
-    return None
+        check_secrets_are_kept(run, index, own_secrets)
 
 
 def check_secrets_are_kept(run, index, own_secrets):
-    """Return a violation if device `index` lacks a secret at the end of the run.
+    """Assert that device `index` has every secret at the end of the run.
 
     `own_secrets` has a set for each device, which contains its secret, or is empty if no message
     shows that secret. The original course does not say where secrets are kept, so its files get
@@ -62,29 +73,24 @@ def check_secrets_are_kept(run, index, own_secrets):
         all_secrets = set().union(*own_secrets)
         kept_secrets = original.find_kept_secrets(run, index, all_secrets) | own_secrets[index]
     elif run.is_original and original.may_hold_all_secrets(run, index):
-        return None
+        return
     else:
         kept_secrets = require_secrets(run.devices[index])
 
     lost_owners = [
         owner for owner, secret in enumerate(own_secrets) if not secret.issubset(kept_secrets)
     ]
-    if lost_owners:
-        return build_lost_secrets_violation(run, index, lost_owners, own_secrets[lost_owners[0]])
+    assert not lost_owners, explain_lost_secrets(run, index, lost_owners)
     # Secrets that no message shows can only be counted.
-    if len(kept_secrets) < len(own_secrets):
-        share = f"{len(kept_secrets)} of {len(own_secrets)}"
-        reason = f"device {index} has only {share} secrets in _secrets"
-        return run.wrong(reason, about=about.value(index, "secrets"))
-    return None
+    assert len(kept_secrets) >= len(own_secrets), run.wrong(
+        f"device {index} has only {len(kept_secrets)} of {len(own_secrets)} secrets in _secrets",
+        about=about.value(index, "secrets"),
+    )
 
 
-def build_lost_secrets_violation(run, index, owners, secret):
-    """Return the violation for device `index`, which lacks some secrets at the end of the run.
-
-    `owners` are the devices whose secrets are missing. `secret` is a set with the secret of the
-    first owner, which the report uses as its example.
-    """
+def explain_lost_secrets(run, index, owners):
+    """Return the violation for device `index`, which ends without the secrets of the `owners`."""
+    secret = infer_own_secrets(run)[owners[0]]
     lost_secrets = f"the secret of {words.devices(owners)}"
     missing_value = about.value(index, "secrets", owners[0])
     all_arrivals = list_events_with_secret(run, "receive", secret)
@@ -130,15 +136,14 @@ class NothingKnownInAdvance(Property):
         if not isinstance(secrets, (set, frozenset)):  # A list or a table may have placeholders.
             return
         secret_count = len(secrets.intersection(range(self.number_of_devices)))
-        if secret_count > len(informants):
-            self.violated(
-                f"device {index} has {secret_count} secrets in _secrets "
-                f"when it can know only {len(informants)}",
-                event,
-                hint="a device starts with only its own secret (rule 1), and learns the others "
-                "from messages",
-                about=about.value(index, "secrets"),
-            )
+        assert secret_count <= len(informants), self.violated(
+            f"device {index} has {secret_count} secrets in _secrets "
+            f"when it can know only {len(informants)}",
+            event,
+            hint="a device starts with only its own secret (rule 1), and learns the others "
+            "from messages",
+            about=about.value(index, "secrets"),
+        )
 
 
 # -- to whom they send
@@ -152,27 +157,27 @@ def list_sends_between_devices(run):
 def only_neighbors_talk(run):
     """A device sends only to its left and right neighbors."""
     size = run.config.devices
-    if event := next(run.trace.of("undeliverable"), None):
-        destination = words.format_value(event.envelope.destination)
-        reason = (
-            f"device {event.device} sends to device {destination}, "
-            f"which does not exist: the devices are 0 to {size - 1}"
-        )
-        return run.wrong(reason, event, hint=RING_HINT, about=about.message(event, "destination"))
+    stray = next(run.trace.of("undeliverable"), None)
+    assert stray is None, explain_destination(
+        run, stray, f"does not exist: the devices are 0 to {size - 1}"
+    )
 
     sends = list_sends_between_devices(run)
     if not sends:
         return run.nothing_to_judge("no device sends to another one")
     for send in sends:
-        destination = send.envelope.destination
-        distance = (destination - send.device) % size
-        if distance not in (1, size - 1):
-            reason = (
-                f"device {send.device} sends to device {destination}, "
-                "which is not its neighbor on the ring"
-            )
-            return run.wrong(reason, send, hint=RING_HINT, about=about.message(send, "destination"))
+        distance = (send.envelope.destination - send.device) % size
+        assert distance in (1, size - 1), explain_destination(
+            run, send, "is not its neighbor on the ring"
+        )
     return None
+
+
+def explain_destination(run, event, problem):
+    """Return the violation for a message to a device that its sender must not address."""
+    destination = words.format_value(event.envelope.destination)
+    reason = f"device {event.device} sends to device {destination}, which {problem}"
+    return run.wrong(reason, event, hint=RING_HINT, about=about.message(event, "destination"))
 
 
 # -- how many messages they send
@@ -188,41 +193,33 @@ def as_few_as_possible(run):
     devices = run.config.devices
     message_count = run.statistics.sent
     optimum = count_necessary_messages(devices)
-    if message_count <= optimum:
-        return None
-    if run.is_original and original.has_fewest_calls(run):
-        return None
-    reason = f"{message_count} messages were sent among {devices} devices; {optimum} are enough"
-    hint = "all devices but one must send before any knows everything; what must happen next?"
-    return run.wrong(reason, hint=hint, about=locate_needless_message(run))
+    if message_count > optimum and run.is_original and original.has_fewest_calls(run):
+        return
+    assert message_count <= optimum, run.wrong(
+        f"{message_count} messages were sent among {devices} devices; {optimum} are enough",
+        hint="all devices but one must send before any knows everything; what must happen next?",
+        about=locate_needless_message(run),
+    )
 
 
 def fewest_between_devices(run):
     """No more messages than necessary go from one device to another."""
-    if len(list_sends_between_devices(run)) <= count_necessary_messages(run.config.devices):
-        return None
-    # There are too many in total as well, so that check supplies the violation.
-    return as_few_as_possible(run)
+    if len(list_sends_between_devices(run)) > count_necessary_messages(run.config.devices):
+        as_few_as_possible(run)  # There are too many in total as well.
 
 
 def no_extra_message_to_itself(run):
     """No more messages are sent than necessary, even counting those to the sender itself."""
-    # If there are too many messages even without those to the sender itself, the check
-    # `fewest_between_devices` reports that, and this one need not repeat it.
-    other_violation = fewest_between_devices(run)
-    if other_violation:
-        return None
-    return as_few_as_possible(run)
+    if holds(fewest_between_devices, run):  # Otherwise, that check reports them.
+        as_few_as_possible(run)
 
 
 def fewer_than_everybody_to_everybody(run):
     """Fewer messages are sent than when everybody tells everybody."""
     devices = run.config.devices
     message_count = len(list_sends_between_devices(run))
-    if message_count < devices * (devices - 1):
-        return None
-    reason = (
-        f"{message_count} messages were sent, at least as many as when everybody tells everybody"
+    assert message_count < devices * (devices - 1), run.wrong(
+        f"{message_count} messages were sent, at least as many as when everybody tells everybody",
+        hint="one device could collect all secrets first",
+        about=locate_needless_message(run),
     )
-    hint = "one device could collect all secrets first"
-    return run.wrong(reason, hint=hint, about=locate_needless_message(run))

@@ -9,6 +9,7 @@ from tests.lectures.lecture01.checks import (
     as_few_as_possible,
     everybody_learns_everything,
     fewer_than_everybody_to_everybody,
+    holds,
     only_neighbors_talk,
 )
 
@@ -72,8 +73,7 @@ def is_spread_at_once(run):
     """Return whether all messages are sent in the first two seconds, and spread every secret."""
     if any(event.time >= ticks(2) for event in run.trace.of("send")):
         return False
-    violation = everybody_learns_everything(run)
-    return violation is None
+    return holds(everybody_learns_everything, run)
 
 
 def choose_large_size(small_run):
@@ -132,14 +132,12 @@ def rate_class(submission):
     ratings.
     """
     run = build_brief_run(submission, devices=7).first_run()
-    # Each of these checks returns a violation if it fails, and None if it passes.
-    violation = everybody_learns_everything(run)
-    if violation:
+    if not holds(everybody_learns_everything, run):
         return {}
 
-    is_on_ring = not only_neighbors_talk(run)
-    is_optimal = not as_few_as_possible(run)
-    saves_messages = not fewer_than_everybody_to_everybody(run)
+    is_on_ring = holds(only_neighbors_talk, run)
+    is_optimal = holds(as_few_as_possible, run)
+    saves_messages = holds(fewer_than_everybody_to_everybody, run)
 
     rating = 2 if run.ended == "done" else 1
     improved_rating = 0

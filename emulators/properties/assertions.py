@@ -1,0 +1,150 @@
+"""Turns a failed `assert` of a check, a property, a story or a case into a violation.
+
+`assert_rewriting` makes each `assert` in a course's files collect its values in an `Assertion`. One
+in any other file of the user, such as a script, counts too, but has only its message or its line.
+"""
+
+from __future__ import annotations
+
+import builtins
+import linecache
+import re
+import sys
+from collections.abc import Iterable, Iterator
+from traceback import walk_tb
+from types import FunctionType, MethodType
+from typing import Any
+
+from emulators.base.phrases import remove_addresses
+from emulators.base.source_locations import is_program_file
+from emulators.Device import Device
+from emulators.events.model import CHANGE, QUIET, Event
+from emulators.events.value_text import format_value
+from emulators.inspection.attributes import variables_of
+from emulators.properties import subjects
+from emulators.properties.mistakes import PropertyMistake, mistake_in_frame
+from emulators.properties.read_tracking import reads_as_subjects
+from emulators.properties.subjects import Subject
+from emulators.properties.violation import Violation
+
+ASSERTION_CLASS = "@Assertion"
+"""The global name by which rewritten code refers to `Assertion`."""
+PLACEHOLDER = "\0{}\0"
+_MAX_VALUE_LENGTH = 100
+
+
+class Assertion:
+    """One execution of an `assert` whose condition has the text `source`.
+
+    `pattern` is that text with a numbered `PLACEHOLDER` for each operand, and `expressions` are the
+    texts that the numbers stand for.
+    """
+
+    def __init__(self, source: str, pattern: str, *expressions: str) -> None:
+        self.source = source
+        self.values: dict[int, object] = {}
+        self._pattern = pattern
+        self._expressions = expressions
+
+    def note(self, number: int, value: object) -> object:
+        """Remember and return the value of an expression."""
+        while number in self.values:  # A loop has begun its next turn, so forget the last one.
+            self.values.popitem()
+        self.values[number] = value
+        return value
+
+    def holds(self, value: object) -> bool:
+        """Return whether the condition is true. Raises `PropertyMistake` if it always would be."""
+        if isinstance(value, Iterator):
+            problem = "an iterator is true even if it is empty: use all(…), any(…) or list(…)"
+        elif isinstance(value, (FunctionType, MethodType)) and "(" not in self.source:
+            problem = f"a function is always true: call {self.source}(…)"
+        elif isinstance(value, Violation):
+            problem = "a violation is always true: write assert condition, run.wrong(…)"
+        else:
+            return bool(value)
+        raise mistake_in_frame(problem, sys._getframe(1))
+
+    def fail(self, message: object) -> AssertionError:
+        """Return the exception to raise. Without a `message`, it has the condition's values."""
+        error = AssertionError(self._describe() if message in (None, "") else message)
+        vars(error)["assertion"] = self
+        return error
+
+    @staticmethod
+    def refuse(problem: str) -> PropertyMistake:
+        """Return the exception for a statement that is meant to check something, but cannot."""
+        return mistake_in_frame(problem, sys._getframe(1))
+
+    def _describe(self) -> str:
+        text = f"`{self.source}` is false"
+        indices = {value._id for value in self.values.values() if isinstance(value, Device)}
+        if len(indices) == 1:
+            text += f" for device {indices.pop()}"
+        with_values = re.sub(PLACEHOLDER.format(r"(\d+)"), self._format_operand, self._pattern)
+        return text if with_values in (self.source, "False") else f"{text}: {with_values}"
+
+    def _format_operand(self, placeholder: re.Match[str]) -> str:
+        number = int(placeholder[1])
+        value = self.values.get(number)
+        sample = value[0] if isinstance(value, list) and value else value
+        # The name of a device, a run or a function says more than its contents.
+        is_large = isinstance(sample, Device) or type(sample).__module__.startswith(
+            "emulators.grad"
+        )
+        if number not in self.values or is_large or callable(value):
+            return self._expressions[number]
+        return format_value(value, _MAX_VALUE_LENGTH, exact=True)
+
+
+def is_failed_check(error: BaseException) -> bool:
+    """Return whether an exception is a failed `assert` by the author of a suite or a property.
+
+    Those of the framework and of libraries are sanity checks, and say nothing about a program.
+    """
+    if not isinstance(error, AssertionError) or error.__traceback__ is None:
+        return False
+    *_, (frame, _) = walk_tb(error.__traceback__)
+    if ASSERTION_CLASS in frame.f_globals:
+        return True
+    is_in_program = frame.f_builtins is not vars(builtins)  # A run replaces the built-ins.
+    return is_program_file(frame.f_code.co_filename) and not is_in_program
+
+
+def list_asserted_values(error: BaseException) -> list[object]:
+    """Return the objects that the condition of a failed `assert` has used, as far as is known."""
+    assertion = vars(error).get("assertion")
+    return list(assertion.values.values()) if assertion else []
+
+
+def build_violation(error: BaseException, devices: Iterable[Any] = ()) -> Violation:
+    """Return the violation that a failed `assert` stands for, as yet without a name or a sentence.
+
+    Its subjects are the attributes and events that the condition has used, or else its function.
+    If neither has a particular device, the attributes are looked up in all `devices`.
+    """
+    from emulators.inspection.check_code import list_used_names
+
+    if error.args and isinstance(error.args[0], Violation):
+        return error.args[0]
+    *_, (frame, line) = walk_tb(error.__traceback__)
+    statement = linecache.getline(frame.f_code.co_filename, line).strip() or "assert"
+    reason = remove_addresses(str(error)) or f"`{statement}` fails"
+
+    values = [value for value in list_asserted_values(error) if isinstance(value, (Device, Event))]
+    values = values or list(frame.f_locals.values())
+    # The names in the statement come last, which makes them the most relevant.
+    own_names = re.findall(r"\.(\w+)", statement)
+    names = sorted(list_used_names(frame.f_code).difference(own_names)) + own_names[::-1]
+    reads = {}
+    for device in [value for value in values if isinstance(value, Device)] or devices:
+        attributes = variables_of(device)
+        reads[device._id] = {name: attributes[name] for name in names if name in attributes}
+    events = [value for value in values if isinstance(value, Event)]
+    about = [_name_event(event) for event in events if event.kind not in (CHANGE, QUIET)]
+    about += reads_as_subjects(reads)
+    return Violation("", "", reason, about=tuple(dict.fromkeys(about)))
+
+
+def _name_event(event: Event) -> Subject:
+    return subjects.event(event) if event.envelope is None else subjects.message(event)
