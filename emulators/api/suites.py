@@ -2,8 +2,8 @@
 outcomes.
 
 A suite is the file `tests/lectures/test_lectureN.py`. Each function decorated with `case` receives
-a `Submission`, requests runs from it, and states what those runs must satisfy. Most authors need only
-these twelve names, of which the last four come from `emulators.api.lectures`:
+a `Submission`, requests runs from it, and states what those runs must satisfy.
+Most authors need only these twelve names. The last four come from `emulators.api.lectures`.
 
 - `case` makes a function a test case, with its points.
 - `every_case` states once what all cases need.

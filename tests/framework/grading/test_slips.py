@@ -1,0 +1,124 @@
+"""A slip that would let a wrong program pass is a suite error, but unusual correct code is not."""
+
+import re
+
+import pytest
+
+from emulators.grading.outcome import Outcome
+from tests.framework.command_line import command
+
+LOOP = "for run in runs(submission): "
+SOUND = "runs(submission).satisfy('termination')\n"
+
+
+def check(line):
+    return f"def check(run):\n    {line}\nruns(submission).satisfy(check)"
+
+
+def story(line, checks=""):
+    return f"def story(story):\n    {line}\nruns(submission, story=story).satisfy({checks})"
+
+
+def invariant(expression):
+    return f"submission.schedules(invariants=[lambda devices: {expression}]).satisfy()"
+
+
+def method(line):
+    return f"class Safe(Property):\n    def {line}\nruns(submission).satisfy(Safe)"
+
+
+SLIPS = {
+    "": "checks nothing",
+    SOUND + "runs(submission)": "never made",
+    SOUND + "later = submission.stress()": "never made",
+    "submission.schedules()": "never made",
+    "runs(submission).satisfy": "never makes them",
+    SOUND + "runs(submission).satisfy()": "nothing to check",
+    "runs(submission).satisfy(*[])": "nothing to check",
+    "submission.with_defaults(seeds=1)\n" + SOUND: "changed copy",
+    SOUND + "runs(submission).passes('all')": "answer of passes",
+    SOUND + "return False": "what a case returns",
+    SOUND + "yield": "cannot use yield",
+    LOOP + "is_safe(run.devices)": "checks nothing",
+    LOOP + "runs(submission).blame(run)": "not raised",
+    LOOP + "Failed('no')": "not raised",
+    LOOP + "assert (is_safe(run.devices), 'no')": "always true",
+    LOOP + "assert is_safe(run.devices) or 'no'": "always true",
+    LOOP + "assert is_safe": "always true",
+    LOOP + "assert (device.largest > 0 for device in run.devices)": "iterator",
+    check("run.devices[0].largest > 0, 'no'"): "write assert before it",
+    check("run.wrong('no')"): "not used",
+    check("return is_safe(run.devices)"): "must not return False",
+    check("return not is_safe(run.devices)"): "must not return True",
+    check("assert not list(run.trace.of('sent'))"): "did you mean 'send'",
+    check("assert not list(run.messages('NumberMessage'))"): "not a kind of event",
+    check("assert not list(run.messages(of='Numbers'))"): "did you mean NumberMessage",
+    method("end(self, run): return is_safe(self.devices)"): "is ignored",
+    method("on_recieve(self, event): assert False"): "did you mean on_receive",
+    story("story.wait(5, until=is_safe)"): "demands nothing",
+    story("story.wait(5)", "'largest_known'"): "properties about the end",
+    story("yield story.expect(False, 'it holds')"): "cannot use yield",
+    story("story.until(lambda devices: [False], 5, 'it holds')"): "all(…)",
+    invariant("[device.largest > 0 for device in devices]"): "all(…)",
+    invariant("is_safe(devices) or 'no'"): "counts as true",
+    "submission.schedules(states=3, invariants=['device[0].largets > 0']).satisfy()": "largets",
+}
+
+
+@pytest.mark.parametrize("body", SLIPS)
+def test_a_slip_is_a_suite_error_with_its_line(example, body):
+    example.write_case(body)
+    verdict = example.grade("wrong")
+    assert verdict.outcome is Outcome.SUITE_ERROR
+    assert re.match(r"your suite, line 1\d of .*test_lecture42.py", verdict.happened)
+    assert SLIPS[body] in verdict.happened
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        check("return not is_safe(run.devices) and 'no'"),
+        check("return None if run.wrong('only tried') else 'no'"),
+        story("if not is_safe(story.devices): story.fail('no', 'yes')"),
+        method("end(self, run): return not is_safe(self.devices) and self.violated('no')"),
+        LOOP + "\n    if not is_safe(run.devices): raise Failed('no')",
+        "spare = runs(submission)\n" + SOUND + "if submission.is_original: spare.satisfy('all')",
+        "series = []\nseries.extend(map(runs, [submission]))\nseries[0].satisfy('all')",
+        "if graded_run(runs(submission).configs[0]).failures: raise Failed('no')",
+        SOUND + "runs(submission).satisfy(*[])",
+        "runs(submission).satisfy('none')",
+    ],
+)
+def test_a_correct_case_that_resembles_a_slip_passes_without_a_note(example, body):
+    example.write_case(body)
+    verdict = example.grade("right")
+    assert (verdict.outcome, verdict.notes) == (Outcome.PASSED, ())
+
+
+def test_a_property_that_a_story_cuts_off_gets_a_note(example):
+    example.write_case(story("assert story.devices; story.wait(5)", "'largest_known'"))
+    [note] = example.grade("wrong").notes
+    assert "before largest_known was checked" in note
+
+
+@pytest.mark.parametrize("options", ["", "story=lambda story: story.wait(0)"])
+@pytest.mark.parametrize(
+    ("program", "outcome"),
+    [
+        ("exercises", Outcome.NOT_YET_IMPLEMENTED),
+        ("unwritten", Outcome.NOT_YET_IMPLEMENTED),
+        ("silent", Outcome.FAILED),
+        ("right", Outcome.PASSED),
+    ],
+)
+def test_a_search_treats_missing_work_as_runs_do(example, options, program, outcome):
+    example.write_case(f"submission.schedules({options}).satisfy('nothing_invented')")
+    assert example.grade(program).outcome is outcome
+
+
+def test_a_test_without_the_decorator_gets_a_warning(example):
+    example.write_case(SOUND, above="def test_other(submission): pass")
+    answer = command(
+        "grade", "--course", example.folder, "--lecture", 42, "--out", example.folder / "out"
+    )
+    assert "test_other has no @case" in answer.err
