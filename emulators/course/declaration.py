@@ -382,7 +382,9 @@ class Lecture(NamedTuple):
     """The attributes, methods, constants and message classes that the suite and the properties
     read. List those that the template defines in one comment there, which begins "Keep these
     names unchanged". If a submission lacks one, the outcome of the case is *not tested*, and the
-    report names what is missing. Any other missing attribute is a suite error.
+    report names what is missing. Any other missing attribute is a suite error. An attribute that a
+    constructor of the template draws at random is an input: if a submission's constructors set it
+    differently, a case must also pass with the template's draw.
     """
     picture: Picture = Picture()
     """How runs are drawn."""
@@ -428,12 +430,13 @@ class Lecture(NamedTuple):
     harness: tuple[str, ...] = ()
     """The provided clients, gateways and applications that students must leave alone, as in
     `("Client", "Node.work")`. The constants and functions that they use are included. If a
-    submission has changed any of them, a case must also pass with the template's version.
+    submission has changed any of them, a case must also pass with the template's version. `"*"`
+    stands for all classes and functions in which students have nothing to do.
     """
     editable: tuple[str, ...] = ()
-    """The provided classes, methods, functions and constants that the tasks allow students to
-    change. Reports do not note changes to them. You need not list a class with a `todo`, a device
-    class that a case awards points for, or a message class.
+    """The provided classes, methods, functions, constants and inputs that the tasks allow students
+    to change. Changes to them are neither noted nor undone. You need not list a class with a `todo`
+    or a message class, nor a device class that a case awards points for unless `harness` has `"*"`.
     """
 
     def __str__(self) -> str:

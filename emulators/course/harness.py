@@ -14,6 +14,7 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
+from emulators.course.inputs import RandomInput
 from emulators.course.provided_code import ProvidedCode, load_provided_code
 from emulators.course.template_detection import detect_template
 from emulators.inspection.file_parts import Binding, FileParts, names_read
@@ -24,13 +25,14 @@ _IMPORTS = (ast.Import, ast.ImportFrom)
 
 
 def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:
-    """Return the parts of the harness that a file has changed. Raises SyntaxError and OSError.
+    """Return the inputs and parts of the harness that a file has changed.
 
     The harness is the provided code that makes demands on a solution, such as its clients.
     `template` is the kind of template that the file is based on, or empty to detect it.
+    Raises SyntaxError and OSError.
     """
     course = current_course()
-    if lecture not in course or not course[lecture].harness:
+    if lecture not in course or not (course[lecture].harness or course[lecture].reads):
         return []
     if (template or detect_template(lecture, file)) == ORIGINAL:
         # The original course's code cannot be restored, and its tasks often ask for changes to
@@ -71,10 +73,11 @@ def _changed_harness(
     different courses apart.
     """
     provided = load_provided_code(lecture, file)
-    if provided is None:
+    if provided is None or not (provided.harness or provided.inputs):
         return []
     parts = provided.parse_parts(source)
-    return [part for part in provided.changed_parts(parts) if provided.is_harness(part, parts)]
+    changes = [part for part in provided.changed_parts(parts) if provided.is_harness(part, parts)]
+    return list(dict.fromkeys(changes + provided.changed_inputs(parts)))
 
 
 @lru_cache(maxsize=16)
@@ -88,11 +91,14 @@ def _harness_fits(course_roots: tuple[str, ...], lecture: int, file: Path, sourc
     if provided is None:
         return True
     parts = provided.parse_parts(source)
+    changed_inputs = provided.changed_inputs(parts)
+    if changed_inputs and changed_inputs == _changed_harness(course_roots, lecture, file, source):
+        return True
     if provided.has_own_messages(parts):  # The provided harness would send the wrong classes.
         return False
     if parts.classes_extending_template:  # it gets the names from the template
         return True
-    return _harness_interface_names(provided).issubset(_identifiers([parts.tree]))
+    return _harness_interface_names(provided).issubset(identifiers([parts.tree]))
 
 
 def _harness_interface_names(provided: ProvidedCode) -> set[str]:
@@ -108,10 +114,10 @@ def _harness_interface_names(provided: ProvidedCode) -> set[str]:
             inside.append(statement)
         else:
             outside.append(statement)
-    return _identifiers(inside) & _identifiers(outside) & _defined_names(provided.template.tree)
+    return identifiers(inside) & identifiers(outside) & _defined_names(provided.template.tree)
 
 
-def _identifiers(trees: list[ast.AST]) -> set[str]:
+def identifiers(trees: list[ast.AST]) -> set[str]:
     """Return every name that some code uses or defines, including attribute names."""
     names = {node.id for node in find_nodes(ast.Name, *trees)}
     names |= {node.attr for node in find_nodes(ast.Attribute, *trees)}
@@ -138,8 +144,12 @@ def _restore_harness(
     provided = load_provided_code(lecture, file)
     assert provided is not None  # The caller has found changes, so there is a template.
     restorer = _Restorer(provided, FileParts(parse_source(source), provided.template_name))
+    inputs = {drawn.part: drawn for drawn in provided.inputs_in(restorer.file)}
     for part in _changed_harness(course_roots, lecture, file, source):
-        restorer.restore(part)
+        if part in inputs:
+            restorer.restore_input(inputs[part])
+        else:
+            restorer.restore(part)
     restorer.restore_imports()
     return restorer.file.tree
 
@@ -179,9 +189,20 @@ class _Restorer:
         else:
             self._insert_before_use(part, originals)
 
+    def restore_input(self, drawn: RandomInput) -> None:
+        """Put back the draw of an input, and the code for it that the student has deleted."""
+        drawn.restore(self.file)
+        needed = {f"{drawn.owner}.__init__", *self._provided.input_dependencies}
+        for part in reversed(self._template.bindings):  # Each goes before the code that uses it.
+            owner, _, member = part.partition(".")
+            is_deleted = part not in self.file.bindings
+            if part in needed and is_deleted and (not member or owner in self.file.classes):
+                self.restore(part)
+
     def restore_imports(self) -> None:
         """Add the imports that the template's harness needs and the student's file lacks."""
-        for name in sorted(self._provided.harness - self.file.bindings.keys()):
+        needed = self._provided.harness | self._provided.input_dependencies
+        for name in sorted(needed - self.file.bindings.keys()):
             for statement in self._template.definitions(name):
                 if isinstance(statement, _IMPORTS):
                     self._insert_before_use(name, [_single_import(name, statement)])

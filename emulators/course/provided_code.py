@@ -8,7 +8,7 @@ form, because an update may have merged two editions.
 from __future__ import annotations
 
 import ast
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from functools import cached_property, lru_cache
 from importlib import import_module
@@ -16,6 +16,7 @@ from itertools import chain
 from pathlib import Path
 
 from emulators.course.catalog import Course, current_course
+from emulators.course.inputs import RandomInput, find_inputs, mentioned_names
 from emulators.course.provided_templates import provided_template_path, template_editions
 from emulators.course.unfinished import is_left_to_student
 from emulators.Device import Device, WorkerDevice
@@ -30,6 +31,8 @@ from emulators.inspection.syntax_trees import find_nodes
 from emulators.MessageStub import MessageStub
 from emulators.System import System
 
+ALL_FINISHED_CODE = "*"
+"""Stands in `Lecture.harness` for all code in which students have nothing to do."""
 _DISPLAY_METHODS = frozenset({"print_result", "appearance", "__str__", "__repr__"})
 _PLAIN_DECORATORS = frozenset({"property", "staticmethod", "classmethod"})
 _FRAMEWORK_BASES = {"Device": Device, "WorkerDevice": WorkerDevice, "System": System}
@@ -48,6 +51,18 @@ class ProvidedCode:
     def parse_parts(self, source: bytes) -> FileParts:
         """Return the parts of a file that is based on this template. Raises SyntaxError."""
         return split_into_parts(source, self.template_name)
+
+    def list_possible_parts(self) -> set[str]:
+        """Return the parts of the template and its per-run modules, and inherited members."""
+        parts = set(self.template.bindings)
+        for name in {_owner(part) for part in parts}:
+            parts.update(f"{name}.{member}" for member in self._attribute_names(name))
+        return parts.union(*(module.bindings for module in self._modules))
+
+    @cached_property
+    def _modules(self) -> list[FileParts]:
+        sources = per_run_sources(read_source(self._path))
+        return [split_into_parts(source, template_name="") for source in sources]
 
     # -- what has changed
 
@@ -119,7 +134,9 @@ class ProvidedCode:
     def _overrides_harness(self, part: str, file: FileParts) -> bool:
         """Return whether a subclass replaces a member of the harness without calling it."""
         member = _member(part)
-        harness = self._declaration.harness
+        # A task of the template may be solved by extending a class that is merely finished.
+        is_task = _owner(part) in self.template.classes.keys() - self.declared_harness
+        harness = self._declaration.harness if is_task else self.declared_harness
         bases = [base for base in file.bases(_owner(part)) if base in harness]
         if not any(member in self._members_of_harness(base) for base in bases):
             return False
@@ -158,7 +175,7 @@ class ProvidedCode:
     def has_own_messages(self, file: FileParts) -> bool:
         """Return whether a file replaces a message class that a harness in a module uses."""
         used: set[str] = set()
-        for module in _per_run_modules_of(read_source(self._path)):
+        for module in self._modules:
             used |= _names_read_by(module, self._harness_in_modules)
         for name in used & file.bindings.keys():
             if not file.bindings[name][-1].is_import:
@@ -168,9 +185,81 @@ class ProvidedCode:
         return False
 
     @cached_property
+    def inputs(self) -> list[RandomInput]:
+        """The attributes in `Lecture.reads` that the template draws, and students must not set."""
+        inputs = []
+        for drawn in find_inputs(self.template, self._modules, self._declaration.reads):
+            constructor = f"{drawn.owner}.__init__"
+            # The task in an unfinished constructor may be to replace the draw.
+            is_task = any(map(is_left_to_student, _functions_named(self.template, constructor)))
+            if is_task and ALL_FINISHED_CODE not in self._declaration.harness:
+                continue
+            if {drawn.owner, drawn.part, constructor}.isdisjoint(self._declaration.editable):
+                inputs.append(drawn)
+        return inputs
+
+    @cached_property
+    def input_dependencies(self) -> set[str]:
+        """The constants, functions, methods and imports with which the inputs are drawn."""
+        names: set[str] = set()
+        for drawn in self.inputs:
+            names.update(names_read(ast.Expr(drawn.draw)))
+            names.update(f"{drawn.owner}.{name}" for name in mentioned_names(drawn.draw))
+        names &= self.template.bindings.keys()
+        parts = {name for name in names if _is_dependency(self.template, name)}
+        return parts | _dependencies(self.template, parts)
+
+    def changed_inputs(self, file: FileParts) -> list[str]:
+        """Return the inputs that a file sets differently, and the changed parts that draw them."""
+        if not self.inputs:
+            return []
+        changes = self.changed_parts(file)
+        parts = [part for part in changes if _is_listed(part, self.input_dependencies)]
+        return parts + [drawn.part for drawn in self.inputs_in(file) if drawn.is_changed(file)]
+
+    def inputs_in(self, file: FileParts) -> Iterator[RandomInput]:
+        """Yield the inputs with their classes in a file, which may have renamed one of them."""
+        missing = self.template.classes.keys() - file.classes.keys()
+        added = file.classes.keys() - self.template.classes.keys()
+        for drawn in self.inputs:
+            bases = self.template.bases(drawn.owner)
+            similar = [name for name in added if file.bases(name) == bases]
+            is_renamed = drawn.owner in missing and len(similar) == 1 and not file.imports_template
+            yield drawn._replace(owner=similar[0]) if is_renamed else drawn
+
+    @cached_property
+    def declared_harness(self) -> list[str]:
+        """The names in `Lecture.harness`, with `ALL_FINISHED_CODE` spelled out."""
+        names = [name for name in self._declaration.harness if name != ALL_FINISHED_CODE]
+        if ALL_FINISHED_CODE not in self._declaration.harness:
+            return names
+        finished: set[str] = set()
+        left_open = set(self._declaration.editable)
+        # A class of a per-run module is either imported, or referred to as in `given.Client`.
+        attributes = find_nodes(ast.Attribute, self.template.tree)
+        for reference in {*self.template.bindings, *map(ast.unparse, attributes)}:
+            lineage = classes_in_lineage(self._path, reference)
+            if not lineage:
+                for file in (self.template, *self._modules):
+                    is_function = "." not in reference and _functions_named(file, reference)
+                    if is_function and _is_dependency(file, reference):
+                        finished.add(reference)
+                continue
+            ancestors = lineage_names(self._path, reference)
+            methods = {node.name: node for base in reversed(lineage) for node in methods_of(base)}
+            behavior = [methods[name] for name in methods.keys() - _DISPLAY_METHODS]
+            is_task = any(map(is_left_to_student, behavior)) or not _members_of(lineage[0])
+            assigns_roles = "System" in ancestors or "__new__" in methods
+            if is_task or reference in self._declaration.editable:
+                left_open.update(ancestors)  # A solution may adapt what it inherits.
+            elif behavior and not assigns_roles and "MessageStub" not in ancestors:
+                finished.add(_member(reference) or reference)
+        return names + sorted(finished - left_open)
+
+    @cached_property
     def harness(self) -> set[str]:
         """The declared harness, with the constants, functions and imports that it uses."""
-        declared = self._declaration.harness
+        declared = self.declared_harness
         parts = [part for part in self.template.bindings if _is_listed(part, declared)]
         return {*declared, *_dependencies(self.template, parts)}
 
@@ -181,7 +270,7 @@ class ProvidedCode:
         A student can change these only with a patch, such as ``given.ENTRIES = 0``.
         """
         names: set[str] = set()
-        for module in _per_run_modules_of(read_source(self._path)):
+        for module in self._modules:
             wanted = self.harness | names  # The harness may continue from module to module.
             classes = wanted & module.classes.keys()
             wanted.update(base for name in classes for base in module.bases(name))
@@ -200,7 +289,7 @@ class ProvidedCode:
         """
         changes = self.changed_parts(file)
         if not changes:
-            return []
+            return self.changed_inputs(file)
         # What students have no reason to edit: finished classes and functions, and what they use.
         finished = {
             name
@@ -212,12 +301,12 @@ class ProvidedCode:
 
         forbidden = []
         for part in changes:
-            is_in_declared_harness = _is_listed(part, self._declaration.harness)
+            is_in_declared_harness = _is_listed(part, self.declared_harness)
             changes_harness = is_in_declared_harness or self._replaces_harness(part, file)
             is_needless = part not in solution_edits and _is_listed(part, protected)
             if changes_harness or is_needless:
                 forbidden.append(part)
-        return forbidden
+        return list(dict.fromkeys(forbidden + self.changed_inputs(file)))
 
     def _has_no_task(self, name: str, graded: Collection[str]) -> bool:
         """Return whether a name is a class or function in which students have nothing to do.
@@ -285,11 +374,6 @@ def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
         return ProvidedCode(current_course(), lecture, template)
     except (OSError, SyntaxError):
         return None
-
-
-def _per_run_modules_of(template: bytes) -> list[FileParts]:
-    """Return the parts of each per-run module of a template."""
-    return [split_into_parts(source, template_name="") for source in per_run_sources(template)]
 
 
 def per_run_sources(template: bytes) -> list[bytes]:

@@ -75,7 +75,7 @@ def _list_forbidden_changes(
     if submission.is_original:
         # We have only hashes of the original course's templates, so only removals are noticed.
         editable = earlier_templates(lecture).editable
-        harness = [name for name in current_course()[lecture].harness if name not in editable]
+        harness = [name for name in provided.declared_harness if name not in editable]
         return classes_with_removed_code(lecture, file, harness)
 
     parts = provided.parse_parts(read_source(file))

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
 from emulators.base.phrases import listed
+from emulators.course.catalog import current_course
 from emulators.course.harness import can_restore_harness, changed_harness_parts
 from emulators.grading.execution.builtin_checks import NO_FAILURE
 from emulators.grading.outcome import CouldNotRun, Outcome
@@ -95,7 +96,10 @@ def retest_with_provided_harness(
         looked_at = f"{verdict.looked_at}; {note}" if verdict.looked_at else note
         return replace(verdict, looked_at=looked_at, harness_misfits=True)
     shortcut = f"it passes only because provided code was changed ({listed(parts)})"
-    return _blame_shortcut(retest, shortcut, "with the template's version", _CHANGED_HARNESS_HINT)
+    hint = _CHANGED_HARNESS_HINT
+    if submission.file.resolve() == current_course().solution_path(submission.lecture):
+        hint = f"if the tasks allow this change, add editable={tuple(parts)} to your declaration"
+    return _blame_shortcut(retest, shortcut, "with the template's version", hint)
 
 
 def _has_held_guarantees(verdict: Verdict) -> bool:

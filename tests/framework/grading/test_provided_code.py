@@ -433,3 +433,49 @@ def test_a_class_keeps_its_own_bases_if_only_a_member_is_in_the_harness(hand_in)
     text = edited("in operations():", "in operations()[1:]:", text)
     tree = tree_with_provided_harness(42, hand_in(text, "harness=('Client.run',)").file)
     assert own_header in ast.unparse(tree)
+
+
+# -- all finished code as the harness
+
+STAR = "harness=('*',)"
+
+
+@pytest.mark.parametrize("way", ["method", "constant", "subclass"])
+def test_a_star_protects_a_finished_client(hand_in, way):
+    old, new, _ = DEMANDS_LESS[way]
+    verdict, _ = graded(hand_in(edited(old, new, FORGETFUL), STAR))
+    assert verdict.shortcut
+    assert "editable" not in verdict.hint
+
+
+@pytest.mark.parametrize("patch", PATCHES, ids=PATCHES.values())
+@pytest.mark.usefixtures("hand_in_with_module")
+def test_a_star_protects_a_per_run_module(hand_in, patch):
+    submission = hand_in(with_harness_in_module(RIGHT) + patch, STAR)
+    assert changed_harness_parts(42, submission.file) == [PATCHES[patch]]
+
+
+@pytest.mark.parametrize(
+    "addition",
+    [
+        "Note.__init__ = None",
+        "Store.roles = {}",
+        "Server.serves = False",
+        "PATIENCE = 4",
+        "class Server(Client):\n    def ask(self): return 1",
+    ],
+)
+def test_a_star_leaves_messages_roles_and_tasks_to_the_student(hand_in, addition):
+    assert changed_harness_parts(42, hand_in(RIGHT + addition, STAR).file) == []
+
+
+def test_a_star_leaves_the_base_of_a_task_to_the_student(hand_in, tmp_path):
+    task = "class Cache(Client):\n    def ask(self, value): todo('remember')"
+    (tmp_path / "exercises/exercise42.py").write_text(TEMPLATE + task)
+    assert changed_harness_parts(42, hand_in(without_writes(RIGHT), STAR).file) == []
+
+
+def test_an_author_whose_solution_needs_a_change_is_led_to_editable(hand_in, tmp_path):
+    hand_in(RIGHT, STAR, solution=without_writes(FORGETFUL))
+    verdict, _ = graded(Submission(42, tmp_path / "tests/solutions", evidence=False))
+    assert "editable=('Client.run',)" in verdict.hint
