@@ -19,6 +19,7 @@ from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.commands.grade_request import ClassRequest
 from emulators.course.catalog import current_course
+from emulators.course.declared_names import check_declared_names
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.download import read_download
 from emulators.grading.gradebook.decisions import (
@@ -55,6 +56,7 @@ class ClassInput:
         self._tell = tell
         self._errors: list[str] = []
         self._suite = load_cases(options.lecture, warns=True)
+        check_declared_names(options.lecture, is_instructor=True)  # also without a solution
         self.paths = choose_paths(options.lecture, self._suite, options.gradebook, options.results)
         self.decisions_file: Path = options.decisions or self.paths.decisions
         self.written_files = WrittenFiles(self.paths.results, self.paths.overview)

@@ -3,10 +3,11 @@
 The lectures themselves are in a course's `lectures` folder (docs/how-to/courses.md). Start with
 `declaration`, which defines what a lecture can declare, and `catalog`, which loads declarations.
 
-- Loading a declaration: `importing`, `settings`, `declaration_check` and `course_errors`.
+- Loading a declaration: `importing`, `settings`, `declaration_check`, `declared_names` and
+  `course_errors`.
 - Interpreting it: `property_registry`, `roles`, `workloads`, `key_moments`, `layout` and `laws`.
 - Comparing a student's file with its template: `provided_templates`, `released_templates`,
-  `earlier_templates`, `template_detection`, `provided_code`, `harness`, `unfinished`,
+  `earlier_templates`, `template_detection`, `provided_code`, `harness`, `inputs`, `unfinished`,
   `unchanged_classes` and `unchanged_code`.
 - Handing out files: `manifest`, `manual`, `editor_settings`, `module_copies` and the package
   `update`.

@@ -16,6 +16,7 @@ from emulators.base.errors import UsageError
 from emulators.base.usage_error import warn
 from emulators.course.catalog import current_course
 from emulators.course.course_errors import describe_course_error, format_course_error
+from emulators.course.declared_names import check_declared_names
 from emulators.course.importing import prepare_suite_imports
 from emulators.grading.cases.case import Case, CaseFunction, get_cases
 from emulators.grading.cases.case import case as case_decorator
@@ -28,8 +29,9 @@ from emulators.grading.cases.uncollected_cases import find_uncollected_cases
 def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False) -> list[Case]:
     """Return the cases of a lecture, from its suite in `folder`, or else from the course's suite.
 
-    With `warns`, print a warning for each case that a pytest mark skips. Raises `UsageError` if
-    there is no suite, if it has no cases, or if a mistake keeps it from loading.
+    With `warns`, check the names in the declaration, and warn of each case that a pytest mark
+    skips. Raises `UsageError` if there is no suite, if it has no cases, or if a mistake keeps it
+    from loading.
     """
     course = current_course()
     path = folder / f"test_lecture{lecture}.py" if folder else course.suite_path(lecture)
@@ -45,6 +47,8 @@ def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False)
     cases = collect_cases(suite)
     if warns:
         _warn_of_skipped_cases(suite)
+        for warning in check_declared_names(lecture):
+            warn(warning)
     if cases:
         return cases
 

@@ -17,6 +17,7 @@ from emulators.base.errors import UsageError
 from emulators.bootstrap.course_folders import defines_lectures
 from emulators.course.catalog import current_course, using_course
 from emulators.course.declaration import Lecture
+from emulators.course.declared_names import check_declared_names
 from emulators.course.importing import prepare_suite_imports
 from emulators.grading.cases.case import Case, get_cases
 from emulators.grading.cases.suite_files import (
@@ -166,12 +167,16 @@ def pytest_make_collect_report(
     with using_course_of(collector.path):
         prepare_suite_imports(str(collector.path))
         report = yield
-        if report.failed:
-            # Our own loader describes a mistake in a suite in one line, without a traceback.
-            try:
+        try:
+            if report.failed:
+                # Our own loader describes a mistake in a suite in one line, without a traceback.
                 load_cases(lecture)
-            except UsageError as error:
-                report.longrepr = str(error)
+            if _is_lecture_selected(collector.config, lecture):
+                for warning in check_declared_names(lecture):
+                    collector.warn(pytest.PytestWarning(warning))
+        except UsageError as error:
+            report.outcome = "failed"
+            report.longrepr = str(error)
     return report
 
 
