@@ -5,8 +5,9 @@ from dataclasses import fields
 
 import pytest
 
+from docs.tools.api_contents import MEMBERS
 from emulators.api.students import Medium, WorkerDevice
-from emulators.course import manual
+from emulators.course import Lecture, manual
 from emulators.experiments.measures import BUILTIN_MEASURES
 from emulators.handout import links
 from emulators.runs.stepping.breakpoints import (
@@ -38,6 +39,10 @@ FOR_STUDENTS = dict(manual.files_for_students(ROOT))
 @pytest.mark.parametrize("page", PAGES)
 def test_the_links_of_a_page_lead_somewhere(page):
     assert broken_links(ROOT / page) == []
+
+
+def test_the_api_page_documents_every_field_of_a_lecture():
+    assert set(Lecture._fields) <= set(MEMBERS["Lecture"].split())
 
 
 def test_the_files_that_the_pages_name_exist():
