@@ -153,6 +153,7 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
         gist=error.gist,
         place=error.place,
         failure_kind=error.failure_kind,
+        check=error.check if isinstance(error, Failed) else None,
     )
 
 
@@ -185,7 +186,8 @@ def _build_harmful_rule_verdict(
     """
     verdict = _build_verdict(case, broken_rule)
     consequence = _describe_consequence(broken_rule, error, submission)
-    return replace(verdict, details=(*verdict.details, consequence))
+    check = error.check if isinstance(error, Failed) else None
+    return replace(verdict, details=(*verdict.details, consequence), check=check)
 
 
 def _describe_consequence(broken_rule: Failed, error: NotPassed, submission: Submission) -> str:
