@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ast
+import random
 from collections import Counter
 from collections.abc import Collection, Iterator
+from math import inf
 from typing import NamedTuple
 
 from emulators.course.catalog import current_course
@@ -29,6 +31,8 @@ from emulators.inspection.source import syntax_tree_or_empty
 _SUSPECT_LINE_FACTOR = 1.0
 _SUSPECT_SCOPE_FACTOR = 1.8
 _UNSUSPECTED_FACTOR = 2.5
+_HARMFUL_KINDS = ("no-statement", "twice", "never", "always", "comparison", "arithmetic", "min-max")
+"""The kinds of edits that tend to change what a program does without making it raise."""
 
 
 class EditCandidate(NamedTuple):
@@ -149,6 +153,19 @@ def rank_candidates(
             factor = _SUSPECT_LINE_FACTOR if line in suspects else scope_factor
             candidates.append(EditCandidate(edit, line, statement_line, factor * RARITY[edit.kind]))
     return sorted(candidates, key=lambda candidate: candidate.rarity)
+
+
+def list_harmful_edits(tree: ast.Module, lines: Collection[int]) -> list[EditCandidate]:
+    """Return the edits of some lines of a correct program, those likeliest to break it first."""
+    candidates = rank_candidates(tree, lines, reached_lines=lines, suspect_lines=())
+    # Doubling a call repairs nothing, but few other edits send too many messages and still end.
+    for _, node in walk_editable_nodes(tree):
+        match node:
+            case ast.Expr(ast.Call(), lineno=line) if line in lines:
+                edit = Edit("twice", old=[node], new=[node, node])
+                candidates.append(EditCandidate(edit, line, statement_line=line, rarity=inf))
+    random.Random(0).shuffle(candidates)  # This spreads the first edits over the whole program.
+    return sorted(candidates, key=lambda candidate: candidate.edit.kind not in _HARMFUL_KINDS)
 
 
 def _map_lines_to_statement_starts(tree: ast.Module) -> dict[int, int]:

@@ -19,6 +19,7 @@ from emulators.grading.locating.edited_program import EditableProgram, RunMeter
 from emulators.grading.locating.edits import Edit
 from emulators.grading.locating.scratch_folder import ScratchFolder
 from emulators.grading.outcome import Failed, sanitize_text
+from emulators.grading.series.rules import list_violation_names
 from emulators.grading.series.runs import Runs
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
@@ -78,6 +79,8 @@ class CaseTrial:
     earlier_lines: set[int]
     """The lines that the runs before the last one have reached."""
     has_passing_runs: bool
+    checks: set[str]
+    """The names of the checks that the case has passed to `Runs.satisfy`, without its rules."""
 
     @property
     def has_passed(self) -> bool:
@@ -95,6 +98,7 @@ class _RunLog:
 
     def __init__(self, meter: RunMeter) -> None:
         self.run_count = 0
+        self.checks: set[str] = set()
         self.latest_run: FailingRun | None = None
         self._meter = meter
         self._latest_result: GradedRun | None = None
@@ -141,6 +145,13 @@ class _LoggedRuns(Runs):
     """Runs that a `_RunLog` can repeat, each with its checks and a new adversary."""
 
     log: _RunLog = field(kw_only=True)
+
+    def satisfy(self, *judgements: Judgement, **options: Any) -> None:
+        """Check the runs as usual, and log the names of the checks if they hold."""
+        super().satisfy(*judgements, **options)
+        for judgement in judgements:
+            names = list_violation_names(judgement, self.configs[0])
+            self.log.checks.update(name or "an unnamed check" for name in names)
 
     def run_without_adversary(
         self, config: RunConfig, judgements: Sequence[Judgement]
@@ -203,10 +214,14 @@ class TrialRunner:
             on_run=None,
         )
 
-    def run_case(self, case: Case, edit: Edit | None, time_factor: float = 1) -> CaseTrial:
+    def run_case(
+        self, case: Case, edit: Edit | None, time_factor: float = 1, seeds: int | None = None
+    ) -> CaseTrial:
         """Test a case with an edit as `grade` does, but only until its first run fails."""
         log = _RunLog(self._meter)
         submission = _LoggedSubmission(**_get_field_values(self._submission), log=log)
+        if seeds is not None:
+            submission = replace(submission, seeds=seeds)
         grade = partial(self._grade_case, case, submission)
         verdict = self._call_with_edit(grade, edit, time_factor * _LONG_RUN_SECONDS)
 
@@ -219,6 +234,7 @@ class TrialRunner:
             last_lines,
             earlier_lines=set().union(*lines_by_earlier_run),
             has_passing_runs=log.run_count > 1,
+            checks=log.checks,
         )
 
     def find_reached_lines(self, run: FailingRun) -> set[int]:
