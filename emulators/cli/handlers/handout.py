@@ -18,6 +18,7 @@ from emulators.handout.folder import plan_changes, write_handout
 from emulators.handout.front_pages import is_for_a_grader
 from emulators.handout.missing_files import find_missing_files
 from emulators.handout.student_files import collect_student_files
+from emulators.handout.suite_checks import check_own_suites
 from emulators.handout.template_points import find_solved_templates
 from emulators.options.values import path
 
@@ -51,6 +52,9 @@ def main(arguments: list[str]) -> int:
     for name in changes.edited_files:
         warn(f"{folder / name} was edited there and has been left as it is")
     for warning in warnings:
+        warn(warning)
+    # This is slow, so it comes last: Ctrl-C then leaves a complete handout.
+    for warning in check_own_suites(numbers):
         warn(warning)
     return 0
 

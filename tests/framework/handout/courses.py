@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import zipfile
+from unittest import mock
 
 from tests.framework.command_line import ROOT, command
 from tests.manual.pages import broken_links
@@ -72,8 +73,9 @@ def append(file, text):
 
 
 def hand_out(folder, *options):
-    """Write a handout; return the warnings."""
-    status, _, warnings = command("handout", folder, *options)
+    """Write a handout, without the slow test of its suites; return the warnings."""
+    with mock.patch("emulators.cli.handlers.handout.check_own_suites", return_value=()):
+        status, _, warnings = command("handout", folder, *options)
     assert status == 0, warnings
     return warnings
 
