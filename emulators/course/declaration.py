@@ -382,9 +382,7 @@ class Lecture(NamedTuple):
     """The attributes, methods, constants and message classes that the suite and the properties
     read. List those that the template defines in one comment there, which begins "Keep these
     names unchanged". If a submission lacks one, the outcome of the case is *not tested*, and the
-    report names what is missing. Any other missing attribute is a suite error. An attribute that a
-    constructor of the template draws at random is an input: if a submission's constructors set it
-    differently, a case must also pass with the template's draw.
+    report names what is missing. Any other missing attribute is a suite error.
     """
     picture: Picture = Picture()
     """How runs are drawn."""
@@ -431,7 +429,8 @@ class Lecture(NamedTuple):
     """The provided clients, gateways and applications that students must leave alone, as in
     `("Client", "Node.work")`. The constants and functions that they use are included. If a
     submission has changed any of them, a case must also pass with the template's version. `"*"`
-    stands for all classes and functions in which students have nothing to do.
+    stands for all classes and functions in which students have nothing to do, and for the inputs:
+    the attributes in `reads` that a constructor of the template draws at random.
     """
     editable: tuple[str, ...] = ()
     """The provided classes, methods, functions, constants and inputs that the tasks allow students

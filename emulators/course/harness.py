@@ -32,7 +32,7 @@ def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[
     Raises SyntaxError and OSError.
     """
     course = current_course()
-    if lecture not in course or not (course[lecture].harness or course[lecture].reads):
+    if lecture not in course or not course[lecture].harness:
         return []
     if (template or detect_template(lecture, file)) == ORIGINAL:
         # The original course's code cannot be restored, and its tasks often ask for changes to
@@ -73,7 +73,7 @@ def _changed_harness(
     different courses apart.
     """
     provided = load_provided_code(lecture, file)
-    if provided is None or not (provided.harness or provided.inputs):
+    if provided is None:
         return []
     parts = provided.parse_parts(source)
     changes = [part for part in provided.changed_parts(parts) if provided.is_harness(part, parts)]

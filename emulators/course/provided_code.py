@@ -187,13 +187,11 @@ class ProvidedCode:
     @cached_property
     def inputs(self) -> list[RandomInput]:
         """The attributes in `Lecture.reads` that the template draws, and students must not set."""
+        if ALL_FINISHED_CODE not in self._declaration.harness:
+            return []  # The tasks of such a course may allow another draw.
         inputs = []
         for drawn in find_inputs(self.template, self._modules, self._declaration.reads):
             constructor = f"{drawn.owner}.__init__"
-            # The task in an unfinished constructor may be to replace the draw.
-            is_task = any(map(is_left_to_student, _functions_named(self.template, constructor)))
-            if is_task and ALL_FINISHED_CODE not in self._declaration.harness:
-                continue
             if {drawn.owner, drawn.part, constructor}.isdisjoint(self._declaration.editable):
                 inputs.append(drawn)
         return inputs

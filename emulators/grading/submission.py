@@ -64,7 +64,8 @@ def _apply_defaults(method: _Method) -> _Method:
 
     @wraps(method)
     def call_with_defaults(submission: Submission, *arguments: Any, **options: Any) -> Any:
-        require_use(UNUSED_RUNS)
+        if submission.case is not None:
+            require_use(UNUSED_RUNS)
         all_options = {**submission.defaults, **options}
         return method(submission, *arguments, **all_options)
 
@@ -268,7 +269,8 @@ class Submission(StudentProgram):
         If any check is not the name of a property, the adversary is milder: each run has one shared
         clock and no early timeouts, recovers from its faults, and continues to its end.
         """
-        require_use(UNUSED_RUNS)
+        if self.case is not None:
+            require_use(UNUSED_RUNS)
         if "limits" in self.defaults:
             bounds.setdefault("limits", self.defaults["limits"])
         # These runs are never performed. They supply the configuration and the way to report.
@@ -388,7 +390,8 @@ class Submission(StudentProgram):
         from emulators.grading.series import search_arguments
         from emulators.grading.series.schedules import Schedules
 
-        require_use(UNUSED_RUNS)
+        if self.case is not None:
+            require_use(UNUSED_RUNS)
         has_story = story is not None
         first_decisions = tuple(decisions)
         search_arguments.check_story_arguments(

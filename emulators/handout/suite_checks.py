@@ -10,8 +10,9 @@ from __future__ import annotations
 import inspect
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
-from dataclasses import dataclass, field
+from contextlib import closing, suppress
+from dataclasses import dataclass, field, replace
+from functools import partial
 from math import inf
 
 from emulators.base.clock import running_time
@@ -20,7 +21,7 @@ from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.course.catalog import current_course
-from emulators.grading.cases.case import Case
+from emulators.grading.cases.case import Case, CaseFunction
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.execution.builtin_checks import BUILTIN_CHECKS
 from emulators.grading.failures.failure_order import classify_property
@@ -75,10 +76,13 @@ def _check_suite(number: int) -> Iterator[str]:
             continue  # A solution may leave out a provided class.
         if verdict.outcome is Outcome.PASSED:
             seeds = 1 if verdict.seconds > _SLOW_CASE_SECONDS else None
-            probes.append(_CaseProbe(case, verdict.seconds, seeds))
+            steps = tuple(partial(_only_prepare, step) for step in case.shared_steps)
+            probes.append(_CaseProbe(replace(case, shared_steps=steps), verdict.seconds, seeds))
         elif verdict.outcome is Outcome.FAILED or verdict.blocker not in reported_cases:
             reported_cases.add(case.name)
             problem = f"{verdict.outcome.label}: {verdict.happened}"
+            if verdict.shortcut:
+                problem += f"; {verdict.hint}"
             yield f"{_format_case(case)} does not pass with the solution; {problem}"
     if not probes:
         return
@@ -87,6 +91,12 @@ def _check_suite(number: int) -> Iterator[str]:
     with confining_edits() as scratch, Progress(title, budget=BUDGET):
         _try_edits(probes, grader, scratch)
     yield from _describe_doubts(probes)
+
+
+def _only_prepare(step: CaseFunction, submission: Submission) -> Iterator[Submission]:
+    """Perform an `every_case` step without its final checks, which would vouch for any case."""
+    with closing(step(submission)) as generator:
+        yield next(generator)
 
 
 def _describe_doubts(probes: list[_CaseProbe]) -> Iterator[str]:

@@ -173,6 +173,8 @@ def find_dropping_frame(frame: FrameType) -> FrameType | None:
 def _find_next_operation(code: CodeType, offset: int) -> str:
     """Return the name of the instruction after a call. Storing to an unread variable is a pop."""
     instructions = list(dis.get_instructions(code))
+    if any(instruction.opname.endswith("EXC_MATCH") for instruction in instructions):
+        return "NOP"  # Code with an `except` may make a call only to see whether it raises.
     following = next(instruction for instruction in instructions if instruction.offset > offset)
     if following.opname != "STORE_FAST":
         return following.opname

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import ast
 import copy
+from importlib.util import decode_source
 from types import CodeType
 
 from emulators.inspection.source import parse_source
@@ -25,7 +26,7 @@ _OWN_SCOPES = (ast.Lambda, ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.Dict
 def compile_with_assertions(source: bytes | str, file: str) -> CodeType:
     """Compile the file of a suite, a declaration or a property. Raises SyntaxError."""
     tree = parse_source(source, file)
-    _StatementRewriter().visit(tree)
+    _StatementRewriter(source if isinstance(source, str) else decode_source(source)).visit(tree)
     # Import the class after the docstring and any `from __future__`, which have to come first.
     for position, statement in enumerate(tree.body):
         if not isinstance(statement, (ast.Expr, ast.ImportFrom)):
@@ -38,7 +39,8 @@ def compile_with_assertions(source: bytes | str, file: str) -> CodeType:
 
 
 class _StatementRewriter(ast.NodeTransformer):
-    def __init__(self) -> None:
+    def __init__(self, source: str) -> None:
+        self._lines = source.split("\n")
         self._parents: list[ast.AST] = []
 
     def generic_visit(self, node: ast.AST) -> ast.AST:
@@ -71,6 +73,9 @@ class _StatementRewriter(ast.NodeTransformer):
             return _refuse(node, f"this assert is always true: {advice}")
 
         source = ast.unparse(node.test)
+        if node.test.lineno == node.test.end_lineno:  # Keep the author's spelling.
+            line = self._lines[node.test.lineno - 1].encode()
+            source = line[node.test.col_offset : node.test.end_col_offset].decode()
         recorder = _ValueRecorder()
         test, pattern = recorder.rewrite_condition(node.test)
         texts = [ast.Constant(text) for text in (source, ast.unparse(pattern), *recorder.sources)]

@@ -81,8 +81,12 @@ class Assertion:
         indices = {value._id for value in self.values.values() if isinstance(value, Device)}
         if len(indices) == 1:
             text += f" for device {indices.pop()}"
-        with_values = re.sub(PLACEHOLDER.format(r"(\d+)"), self._format_operand, self._pattern)
-        return text if with_values in (self.source, "False") else f"{text}: {with_values}"
+        placeholder = PLACEHOLDER.format(r"(\d+)")
+        with_values = re.sub(placeholder, self._format_operand, self._pattern)
+        with_names = re.sub(
+            placeholder, lambda match: self._expressions[int(match[1])], self._pattern
+        )
+        return text if with_values in (with_names, "False") else f"{text}: {with_values}"
 
     def _format_operand(self, placeholder: re.Match[str]) -> str:
         number = int(placeholder[1])

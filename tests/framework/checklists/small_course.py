@@ -24,22 +24,22 @@ SUITE = '''from emulators.api.suites import case
 @case("Teller", task="1")
 def test_two(submission):
     """It works with two."""
-    submission.runs(devices=(2,), seeds=1).satisfy()
+    submission.runs(devices=(2,), seeds=1).satisfy("none")
 
 @case("Teller", task="1", points=2, needs=[test_two])
 def test_three(submission):
     """It works with three."""
-    submission.runs(devices=(3,), seeds=1).satisfy()
+    submission.runs(devices=(3,), seeds=1).satisfy("none")
 
 @case("Listener", task="2", needs=[test_three])
 def test_listens(submission):
     """It listens."""
-    submission.runs(devices=(2,), seeds=1).satisfy()
+    submission.runs(devices=(2,), seeds=1).satisfy("none")
 
 @case("Listener", task="2", bonus=True)
 def test_more(submission):
     """It listens more."""
-    submission.runs(devices=(2,), seeds=2).satisfy()
+    submission.runs(devices=(2,), seeds=2).satisfy("none")
 '''
 TEXT = """# Telling
 

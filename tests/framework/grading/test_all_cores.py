@@ -58,7 +58,7 @@ def test_last(submission):
     "Last."
     {last}
 """
-RUNS = "submission.runs(devices=(2,), seeds=1).satisfy()"
+RUNS = "submission.runs(devices=(2,), seeds=1).satisfy('none')"
 
 
 def grade(folder, forks=True, first=RUNS, last="pass", then="pass", more=""):

@@ -51,7 +51,7 @@ def test_a_failed_assert_has_its_values_a_recording_and_an_explanation(example, 
     assert example.grade("right").outcome is Outcome.PASSED
     verdict = example.grade("wrong")
     assert verdict.outcome is Outcome.FAILED
-    assert verdict.happened.endswith("largest > 0` is false for device 0: -1 > 0")
+    assert verdict.happened.endswith("` is false for device 0: -1 > 0")
     assert verdict.evidence.recording.is_file()
     assert "self.largest = -1" in "\n".join(verdict.evidence.lines)
 
@@ -144,14 +144,15 @@ def test_asserts_count_when_python_optimizes(example, program, reason):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("place", ["loop", "direct handler", "condition of a story", "invariant"])
-def test_a_class_gets_the_same_reason(example, place, tmp_path):
+def test_a_class_gets_the_same_reason(example, place, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
     example.write_case(PLACES[place])
     (tmp_path / "class").mkdir()
     (example.folder / "wrong").rename(tmp_path / "class/ann")
-    options = ["--course", example.folder, "--lecture", 42, "--out", tmp_path / "out"]
-    command("grade", *options, "--submissions", tmp_path / "class")
-    results = [file.read_text("utf-8") for file in (tmp_path / "out").rglob("*.json")]
-    assert any("is false for device 0: -1 > 0" in result for result in results)
+    command("grade", "--course", example.folder, "--lecture", 42, "--submissions", "class")
+    assert "is false for device 0: -1 > 0" in (tmp_path / "grades.results/ann.json").read_text(
+        "utf-8"
+    )
 
 
 @pytest.mark.parametrize("program", ["overwriting", "constant"])

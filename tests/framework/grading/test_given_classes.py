@@ -116,14 +116,14 @@ def test_a_template_is_not_compared_with_itself(handed_in):
 @case("Given", given=True)
 def runs_well(submission):
     """It runs."""
-    submission.runs(devices=(2, 3), seeds=2).satisfy()
+    submission.runs(devices=(2, 3), seeds=2).satisfy("none")
     submission.schedules(states=50).satisfy("deadlock")
 
 
 @case("Given", given=True)
 def runs_another(submission):
     """Another class runs."""
-    submission.runs("Task", devices=(2,), seeds=2).satisfy()
+    submission.runs("Task", devices=(2,), seeds=2).satisfy("none")
 
 
 @case("Given", given=True)

@@ -2,9 +2,7 @@
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE, using_course
-from emulators.course.provided_code import ProvidedCode
-from emulators.course.provided_templates import template_edition_paths
+from emulators.course.catalog import using_course
 from emulators.grading import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
@@ -38,13 +36,13 @@ CHEAT = "self.answer = 1"
 
 @pytest.fixture
 def grade(tmp_path):
-    def grade(setup, run="pass", template=DRAW, declared="", edit=("", "")):
+    def grade(setup, run="pass", template=DRAW, declared="", edit=("", ""), harness=("*",)):
         files = {
             "exercises/exercise42.py": PROGRAM.format(setup=template, run="todo('answer')"),
             "dan/exercise42.py": PROGRAM.format(setup=setup, run=run).replace(*edit),
             "tests/lectures/test_lecture42.py": SUITE,
             "lectures/lecture42.py": "from emulators.api.lectures import Lecture\n"
-            f"LECTURE = Lecture(reads=('number', 'answer'), {declared})",
+            f"LECTURE = Lecture(reads=('number', 'answer'), harness={harness}, {declared})",
         }
         for name, text in files.items():
             (tmp_path / name).parent.mkdir(parents=True)
@@ -155,12 +153,10 @@ def test_an_editable_input_may_be_chosen(grade):
     assert grade("self.number = 1", CHEAT, declared="editable=('Node.number',)") == (1, "")
 
 
-def test_the_draw_in_an_unfinished_constructor_may_be_the_task(grade):
-    assert grade("self.number = 1", CHEAT, f"{DRAW}; todo('choose better')") == (1, "")
-
-
-@pytest.mark.content
-@pytest.mark.parametrize("lecture", range(1, 21))
-def test_no_edition_of_a_built_in_template_has_an_input(lecture):
-    for template in template_edition_paths(BUILTIN_COURSE, lecture):
-        assert ProvidedCode(BUILTIN_COURSE, lecture, template).inputs == []
+def test_without_a_star_the_draw_may_be_the_task(grade):
+    chosen = "self.number = self.answer = 1"
+    assert (
+        grade(chosen, harness=())
+        == grade(chosen, declared="editable=('Node.number',)")
+        != grade(chosen)
+    )

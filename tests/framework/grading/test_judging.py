@@ -203,7 +203,7 @@ def test_a_fault_of_ours_is_neither_the_submissions_nor_the_suites(tmp_path, mon
     @case("PingPong")
     def test_it(submission):
         """Nothing is ever known."""
-        submission.runs(seeds=1).satisfy()
+        submission.runs(seeds=1).satisfy("none")
 
     monkeypatch.setattr(
         "emulators.runs.config.RunConfig.emulator_options", partial({}.pop, "nothing")

@@ -75,7 +75,7 @@ def test_five(submission):
 @case("Sleeper", needs=[test_two])
 def test_sleeps(submission):
     """It sleeps."""
-    submission.runs(devices=(2,), seeds=1).satisfy()
+    submission.runs(devices=(2,), seeds=1).satisfy("none")
 '''
 
 

@@ -233,7 +233,7 @@ def bad_weather(story):
 @case("Largest", task="1")
 def test_bad_weather(submission):
     """It fails."""
-    submission.runs(story=bad_weather, devices=(3,), seeds=1, types=("async",)).satisfy()
+    submission.runs(story=bad_weather, devices=(3,), seeds=1, types=("async",)).satisfy("none")
 '''
 
 

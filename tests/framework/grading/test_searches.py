@@ -83,6 +83,14 @@ class Keeps(Chat):
         self.medium.wait_for_message()
         self.letter = None
 
+class Greets(Chat):
+    def run(self):
+        self.say(1, "x" if self.index == 0 else "")
+        super().run()
+
+    def win(self):
+        self.leader = self.index
+
 class Unfinished(Chat):
     def run(self):
         self.medium.wait_for_message()
@@ -166,7 +174,7 @@ def test_a_goal_that_a_complete_search_misses_fails(search, kind):
     [("devices[0].heard == ''", Outcome.PASSED), ("devices[0].heard == 'a'", Outcome.FAILED)],
 )
 def test_a_goal_needs_no_story_and_may_be_a_text(search, goal, outcome):
-    assert search(None, goals=[goal]).outcome is outcome
+    assert search(None, goals=[goal], algorithm="Greets").outcome is outcome
 
 
 def crashed_0(stage):
@@ -228,7 +236,9 @@ def test_an_invariant_whose_value_never_comes_about_gets_a_note(search):
 
 @pytest.mark.parametrize("keyword", ["goals", "invariants"])
 def test_an_attribute_that_a_stopped_search_has_not_seen_costs_nothing(search, keyword):
-    verdict = search(held("abcdef"), states=20, **{keyword: ["device[1].leader == 2"]})
+    verdict = search(
+        held("abcdef"), states=20, algorithm="Greets", **{keyword: ["device[1].leader == 2"]}
+    )
     assert verdict.outcome is Outcome.PASSED
     assert "nothing ever had an attribute 'leader'" in verdict.notes[0]
 
@@ -461,7 +471,9 @@ def test_an_expectation_of_the_story_still_counts(search):
 
 def test_nothing_is_demanded_if_the_story_misses_its_situation(search):
     verdict = search(
-        lambda stage: stage.reach(heard(1, "a"), 1, "a arrives"), goals=[heard(1, "b")]
+        lambda stage: stage.reach(heard(1, "a"), 1, "a arrives"),
+        goals=[heard(1, "b")],
+        algorithm="Greets",
     )
     assert verdict.outcome is Outcome.PASSED
     assert "nothing was searched" in verdict.looked_at

@@ -435,7 +435,7 @@ def test_what_a_repair_sets_is_not_taken_for_shared_memory(tmp_path):
     @case("PingPong")
     def repaired(submission):
         """No device fails."""
-        replace(submission.runs(devices=(2,), seeds=1), repair=repair).satisfy()
+        replace(submission.runs(devices=(2,), seeds=1), repair=repair).satisfy("none")
 
     source = program(attribute="is_repaired = False", before="assert self.is_repaired")
     assert verdict_on(source, tmp_path, repaired).outcome is Outcome.PASSED

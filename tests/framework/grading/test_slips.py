@@ -87,6 +87,7 @@ def test_a_slip_is_a_suite_error_with_its_line(example, body):
         "if graded_run(runs(submission).configs[0]).failures: raise Failed('no')",
         SOUND + "runs(submission).satisfy(*[])",
         "runs(submission).satisfy('none')",
+        SOUND + "try: submission.runs()\nexcept LookupError: pass",
     ],
 )
 def test_a_correct_case_that_resembles_a_slip_passes_without_a_note(example, body):

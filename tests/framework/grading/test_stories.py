@@ -261,6 +261,7 @@ def seeking(word, seeds):
         seeds.append(stage.random.random())
         stage.cue(0, "say", "late" if len(seeds) > 2 else "early")
         stage.reach(heard(1, word), 1, f"device 1 hears {word}")
+        assert stage.sent()
 
     return story
 

@@ -61,7 +61,7 @@ def in_a_condition(submission, work):
     def story(stage):
         stage.throughout(lambda devices: work() or True, 20, "all is well")
 
-    submission.runs(story=story, **ONE_RUN).satisfy()
+    submission.runs(story=story, **ONE_RUN).satisfy("none")
 
 
 def in_a_story(submission, work):
@@ -69,7 +69,7 @@ def in_a_story(submission, work):
         work()
         stage.wait(20)
 
-    submission.runs(story=story, **ONE_RUN).satisfy()
+    submission.runs(story=story, **ONE_RUN).satisfy("none")
 
 
 def in_an_adversary(submission, work):
@@ -77,7 +77,7 @@ def in_an_adversary(submission, work):
         def on_send(self, event):
             work()
 
-    submission.runs(adversary=Busy, **ONE_RUN).satisfy()
+    submission.runs(adversary=Busy, **ONE_RUN).satisfy("none")
 
 
 def in_a_property(submission, work):
@@ -174,7 +174,7 @@ def test_an_endless_story_that_calls_the_program_is_a_suite_error(tmp_path):
             stage.device(0).quick()
 
     def tell(submission, _):
-        submission.runs(story=story, **ONE_RUN).satisfy()
+        submission.runs(story=story, **ONE_RUN).satisfy("none")
 
     assert verdict_of(tmp_path, tell, None).outcome is Outcome.SUITE_ERROR
 
@@ -185,7 +185,9 @@ def test_an_endless_story_that_calls_the_program_is_a_suite_error(tmp_path):
 def test_an_endless_method_that_the_suite_calls_is_the_programs_failure(caller, tmp_path):
     def call(submission, _):
         if caller == "story":
-            submission.runs(story=lambda stage: stage.device(0).endless(), **ONE_RUN).satisfy()
+            submission.runs(story=lambda stage: stage.device(0).endless(), **ONE_RUN).satisfy(
+                "none"
+            )
         else:
             submission.runs(**ONE_RUN).satisfy(lambda run: run.devices[0].endless())
 

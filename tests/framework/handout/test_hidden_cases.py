@@ -20,12 +20,12 @@ from tests.lectures.lecture42.secret import SEEDS as HIDDEN_SEEDS
 @case("Largest")
 def test_visible(submission):
     "It runs."
-    submission.runs(seeds=SEEDS).satisfy()
+    submission.runs(seeds=SEEDS).satisfy("none")
 
 @case("Largest", hidden=True)
 def test_invisible(submission):
     "It runs again."
-    submission.runs(seeds=HIDDEN_SEEDS).satisfy()
+    submission.runs(seeds=HIDDEN_SEEDS).satisfy("none")
 """
 
 

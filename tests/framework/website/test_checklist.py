@@ -27,7 +27,7 @@ def told(run):
 @case("Teller")
 def test_first(submission):
     """It runs."""
-    submission.runs(devices=(2, 3), seeds=1).satisfy()
+    submission.runs(devices=(2, 3), seeds=1).satisfy("none")
 
 @case("Teller", needs=[test_first])
 def test_second(submission):
@@ -42,7 +42,7 @@ def test_third(submission):
 @case("Listener")
 def test_other(submission):
     """Another class runs."""
-    submission.runs(devices=(2,), seeds=1).satisfy()
+    submission.runs(devices=(2,), seeds=1).satisfy("none")
 
 @case("Teller")
 def test_broken(submission):

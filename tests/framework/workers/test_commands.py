@@ -39,7 +39,7 @@ from emulators.grading import case
 @case("Waits")
 def test_ends(submission):
     "It ends."
-    submission.runs(devices=(2,), seeds=1).satisfy()
+    submission.runs(devices=(2,), seeds=1).satisfy("none")
 """
 OPTIONS = {
     "sweep": "--algorithm Waits --devices 2 --seeds 4 --measures messages",
