@@ -47,7 +47,9 @@ class CourseCodeLoader(SourceFileLoader):
     def get_code(self, fullname: str) -> CodeType | None:
         """Compile the file, unless it has nothing to rewrite and Python's bytecode will do."""
         source = self.get_data(self.path)
-        if b"assert" not in source.lower() and not sys.flags.optimize:
+        if b"assert" not in source.lower():
+            if sys.flags.optimize:  # Reports quote the docstrings, which ``-OO`` would remove.
+                return compile(source, self.path, "exec", dont_inherit=True, optimize=0)
             return super().get_code(fullname)
         from emulators.properties.assert_rewriting import compile_with_assertions
 

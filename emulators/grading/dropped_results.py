@@ -14,6 +14,9 @@ UNUSED_ANSWER = "the answer of passes is not used: to fail the case, call satisf
 
 def require_use(problem: str) -> None:
     """Raise `PropertyMistake` if the suite will drop the result of the function that calls this."""
-    frame = find_dropping_frame(sys._getframe(2))
-    if frame is not None:
+    caller = sys._getframe(2)
+    frame = find_dropping_frame(caller)
+    # A helper that checks something itself may return a result that not every case needs.
+    is_optional = frame is not caller and "satisfy" in caller.f_code.co_names
+    if frame is not None and not is_optional:
         raise mistake_in_frame(problem, frame)

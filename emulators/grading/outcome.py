@@ -149,7 +149,10 @@ class NotPassed(Exception):
         place: SourceLocation | None = None,
         check: str = "",
     ) -> None:
-        require_use("this outcome is built, but not raised: write raise before it, or use assert")
+        if type(self).__init__ is NotPassed.__init__:  # Otherwise a subclass is calling.
+            require_use(
+                "this outcome is built, but not raised: write raise before it, or use assert"
+            )
         super().__init__(happened)
         self.happened = happened
         self.expected = expected

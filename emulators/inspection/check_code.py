@@ -9,20 +9,21 @@ from __future__ import annotations
 
 import ast
 import dis
-import gc
 import linecache
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
 from functools import lru_cache, partial
 from inspect import unwrap
-from types import CodeType, FrameType, FunctionType, ModuleType
+from types import CellType, CodeType, FrameType, FunctionType, MethodType, ModuleType
 
 from emulators.base.source_locations import is_engine_file
+from emulators.inspection.attributes import variables_of
 from emulators.inspection.source import syntax_tree_or_empty
-from emulators.inspection.syntax_trees import first_line
+from emulators.inspection.syntax_trees import find_nodes, first_line
 
 RAISE = "raise"
-"""Among the names that some code uses, this stands for any `raise` or `assert`."""
+"""Among the names that some code uses, this stands for a way to raise, such as `assert`."""
 _TRUTH_FUNCTIONS = ("all", "any", "bool", "isinstance")
 
 
@@ -51,8 +52,28 @@ def find_reachable_names(*roots: object) -> set[str]:
             if not _is_ours_or_standard(value.__module__):
                 pending += [*vars(value).values(), *value.__bases__]
         elif not type(value).__module__.startswith("emulators."):
-            pending += gc.get_referents(value)
+            pending += _list_contents(value)
     return names
+
+
+def _list_contents(value: object) -> list[object]:
+    match value:
+        case list() | tuple() | set() | frozenset():
+            return [type(value), *value]
+        case dict():
+            return [*value.keys(), *value.values()]
+        case partial():
+            return [value.func, value.args, value.keywords]
+        case MethodType():
+            return [value.__func__, value.__self__]
+        case staticmethod() | classmethod():
+            return [value.__func__]
+        case property():
+            return [value.fget, value.fset]
+        case CellType():
+            with suppress(ValueError):  # The variable has no value yet.
+                return [value.cell_contents]
+    return [type(value), *variables_of(value).values()]
 
 
 def _is_ours_or_standard(module_name: str) -> bool:
@@ -87,15 +108,35 @@ def list_used_names(code: CodeType) -> frozenset[str]:
 # -- what a function returns
 
 
-def only_asserts(function: object) -> bool:
-    """Return whether a function can raise an exception, and never returns a value."""
+def only_asserts(function: object, depth: int = 3) -> bool:
+    """Return whether a function says with `assert` what is wrong, and not with its result."""
     function = _unwrap(function)
-    return isinstance(function, FunctionType) and _only_asserts(function)
+    return isinstance(function, FunctionType) and depth > 0 and _only_asserts(function, depth)
 
 
 @lru_cache(maxsize=256)  # A search asks in every state.
-def _only_asserts(function: FunctionType) -> bool:
-    return not _list_results(function.__code__) and RAISE in find_reachable_names(function)
+def _only_asserts(function: FunctionType, depth: int) -> bool:
+    code = function.__code__
+    if is_engine_file(code.co_filename):
+        return False
+    for result in _list_results(code):
+        match result:
+            case ast.Call(ast.Name(name)) if only_asserts(_resolve(name, function), depth - 1):
+                continue
+            case ast.Constant(True) if _ends_with_assert(code):  # It is an early exit.
+                continue
+        return False
+    return RAISE in find_reachable_names(function)
+
+
+def _ends_with_assert(code: CodeType) -> bool:
+    definitions = [node for node in _find_definitions(code) if isinstance(node, ast.FunctionDef)]
+    return any(list(find_nodes(ast.Assert, definition.body[-1])) for definition in definitions)
+
+
+def _resolve(name: str, function: FunctionType) -> object:
+    cells = dict(zip(function.__code__.co_freevars, function.__closure__ or (), strict=True))
+    return _list_contents(cells[name])[0] if name in cells else function.__globals__.get(name)
 
 
 def returns_only_truth_values(function: object, depth: int = 3) -> bool:
@@ -111,7 +152,7 @@ def returns_only_truth_values(function: object, depth: int = 3) -> bool:
             case ast.BoolOp(values=operands):
                 return all(map(is_truth_value, operands))
             case ast.Call(ast.Name(name)):
-                callee = function.__globals__.get(name)
+                callee = _resolve(name, function)
                 return name in _TRUTH_FUNCTIONS or returns_only_truth_values(callee, depth - 1)
         return False
 
@@ -126,15 +167,29 @@ def _unwrap(function: object) -> object:
 
 
 @lru_cache(maxsize=256)
-def _list_results(code: CodeType) -> list[ast.expr]:
-    """Return the expressions other than None that a function returns, if its source is known."""
+def _find_definitions(code: CodeType) -> list[ast.Lambda | ast.FunctionDef]:
+    """Return the functions that begin on the same line as some code, if its source is known."""
     linecache.checkcache(code.co_filename)
-    results = []
-    for node in ast.walk(syntax_tree_or_empty("".join(linecache.getlines(code.co_filename)))):
-        if isinstance(node, ast.Lambda) and node.lineno == code.co_firstlineno:
-            results.append(node.body)
-        elif isinstance(node, ast.FunctionDef) and first_line(node) == code.co_firstlineno:
-            results += _iter_returned(node)
+    tree = syntax_tree_or_empty("".join(linecache.getlines(code.co_filename)))
+    line = code.co_firstlineno
+    if code.co_name != "<lambda>":
+        return [node for node in find_nodes(ast.FunctionDef, tree) if first_line(node) == line]
+    parameters = list(code.co_varnames[: code.co_argcount])
+    return [
+        node
+        for node in find_nodes(ast.Lambda, tree)
+        if node.lineno == line and [argument.arg for argument in node.args.args] == parameters
+    ]
+
+
+def _list_results(code: CodeType) -> list[ast.expr]:
+    """Return the expressions other than None that a function returns."""
+    definitions = _find_definitions(code)
+    if not definitions:
+        return [ast.Constant(...)]  # It may return anything.
+    results: list[ast.expr] = []
+    for node in definitions:
+        results += [node.body] if isinstance(node, ast.Lambda) else _iter_returned(node)
     return [result for result in results if ast.unparse(result) != "None"]
 
 
@@ -173,10 +228,11 @@ def find_dropping_frame(frame: FrameType) -> FrameType | None:
 def _find_next_operation(code: CodeType, offset: int) -> str:
     """Return the name of the instruction after a call. Storing to an unread variable is a pop."""
     instructions = list(dis.get_instructions(code))
-    if any(instruction.opname.endswith("EXC_MATCH") for instruction in instructions):
-        return "NOP"  # Code with an `except` may make a call only to see whether it raises.
+    has_except = any(instruction.opname.endswith("EXC_MATCH") for instruction in instructions)
+    if has_except or "suppress" in code.co_names or "raises" in code.co_names:
+        return "NOP"  # Such code may make a call only to see whether it raises.
     following = next(instruction for instruction in instructions if instruction.offset > offset)
-    if following.opname != "STORE_FAST":
+    if following.opname != "STORE_FAST" or following.argval == "_":
         return following.opname
     for instruction in instructions:
         # Since Python 3.13, one instruction may have two variables.

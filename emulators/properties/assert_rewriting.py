@@ -58,8 +58,9 @@ class _StatementRewriter(ast.NodeTransformer):
         return bool(scopes) and isinstance(scopes[-1], ast.FunctionDef)
 
     def visit_Expr(self, node: ast.Expr) -> ast.stmt:
-        # Inside `try`, a comparison may test whether two values can be compared at all.
-        if self._is_in_function and not isinstance(self._parents[-1], ast.Try):
+        # Inside `try` or `with`, a comparison may test whether two values can be compared at all.
+        is_guarded = any(isinstance(parent, (ast.Try, ast.With)) for parent in self._parents)
+        if self._is_in_function and not is_guarded:
             match node.value:
                 case ast.Compare() | ast.Tuple([ast.Compare() | ast.Call(ast.Name("all")), _]):
                     return _refuse(node, "this condition has no effect: write assert before it")
@@ -79,7 +80,7 @@ class _StatementRewriter(ast.NodeTransformer):
         recorder = _ValueRecorder()
         test, pattern = recorder.rewrite_condition(node.test)
         texts = [ast.Constant(text) for text in (source, ast.unparse(pattern), *recorder.sources)]
-        assertion = ast.Call(ast.Name(ASSERTION_CLASS, ast.Load()), [*texts], [])
+        assertion = ast.Call(ast.Name(ASSERTION_CLASS, ast.Load()), list(texts), [])
         is_false = ast.UnaryOp(ast.Not(), _call(_VARIABLE, "holds", test))
         error = _call(_VARIABLE, "fail", node.msg or ast.Constant(None))
         statements = [
@@ -113,24 +114,25 @@ class _ValueRecorder(ast.NodeTransformer):
         match node:
             case ast.BoolOp(operator, operands):
                 tests, patterns = zip(*map(self.rewrite_condition, operands), strict=True)
-                return ast.BoolOp(operator, [*tests]), ast.BoolOp(operator, [*patterns])
+                return ast.BoolOp(operator, list(tests)), ast.BoolOp(operator, list(patterns))
             case ast.UnaryOp(ast.Not(), operand):
                 test, pattern = self.rewrite_condition(operand)
                 return ast.UnaryOp(ast.Not(), test), ast.UnaryOp(ast.Not(), pattern)
             case ast.Compare(left, operators, others):
                 tests, patterns = zip(*map(self._note, [left, *others]), strict=True)
                 return (
-                    ast.Compare(tests[0], operators, [*tests[1:]]),
-                    ast.Compare(patterns[0], operators, [*patterns[1:]]),
+                    ast.Compare(tests[0], operators, list(tests[1:])),
+                    ast.Compare(patterns[0], operators, list(patterns[1:])),
                 )
             case ast.Call(ast.Name("all"), [ast.GeneratorExp() as generator]):
                 # It stops at the first item that is false, so the last values are that item's.
+                first_number = ast.Constant(len(self.sources))
                 generator.elt, pattern = self.rewrite_condition(generator.elt)
-                return node, pattern
+                return _call(_VARIABLE, "end_all", first_number, node), pattern
             case ast.Call(function, [_, *_] as arguments, keywords):
                 tests, patterns = zip(*map(self._note, arguments), strict=True)
-                pattern = ast.Call(copy.deepcopy(function), [*patterns], keywords)
-                return ast.Call(self.visit(function), [*tests], keywords), pattern
+                pattern = ast.Call(copy.deepcopy(function), list(patterns), keywords)
+                return ast.Call(self.visit(function), list(tests), keywords), pattern
         return self._note(node)
 
     def _note(self, node: ast.expr) -> tuple[ast.expr, ast.expr]:
@@ -155,7 +157,7 @@ def _refuse(statement: ast.stmt, problem: str) -> ast.stmt:
 
 def _call(owner: str, method: str, *arguments: ast.expr) -> ast.expr:
     return ast.Call(
-        ast.Attribute(ast.Name(owner, ast.Load()), method, ast.Load()), [*arguments], []
+        ast.Attribute(ast.Name(owner, ast.Load()), method, ast.Load()), list(arguments), []
     )
 
 

@@ -7,6 +7,7 @@ in any other file of the user, such as a script, counts too, but has only its me
 from __future__ import annotations
 
 import builtins
+import itertools
 import linecache
 import re
 import sys
@@ -30,6 +31,8 @@ from emulators.properties.violation import Violation
 ASSERTION_CLASS = "@Assertion"
 """The global name by which rewritten code refers to `Assertion`."""
 PLACEHOLDER = "\0{}\0"
+SEQUENCE = itertools.count(1)
+"""Numbers the executions of `assert`, and whatever has to be put in order with them."""
 _MAX_VALUE_LENGTH = 100
 
 
@@ -42,6 +45,7 @@ class Assertion:
 
     def __init__(self, source: str, pattern: str, *expressions: str) -> None:
         self.source = source
+        self.number = next(SEQUENCE)
         self.values: dict[int, object] = {}
         self._pattern = pattern
         self._expressions = expressions
@@ -53,11 +57,20 @@ class Assertion:
         self.values[number] = value
         return value
 
+    def end_all(self, first_number: int, is_true: bool) -> bool:
+        """Return the result of an `all(…)`. If it is true, forget the values of its last item."""
+        if is_true:
+            self.values = {
+                number: value for number, value in self.values.items() if number < first_number
+            }
+        return is_true
+
     def holds(self, value: object) -> bool:
         """Return whether the condition is true. Raises `PropertyMistake` if it always would be."""
+        _, _, last_name = self.source.rpartition(".")
         if isinstance(value, Iterator):
             problem = "an iterator is true even if it is empty: use all(…), any(…) or list(…)"
-        elif isinstance(value, (FunctionType, MethodType)) and "(" not in self.source:
+        elif isinstance(value, (FunctionType, MethodType)) and value.__name__ == last_name:
             problem = f"a function is always true: call {self.source}(…)"
         elif isinstance(value, Violation):
             problem = "a violation is always true: write assert condition, run.wrong(…)"
@@ -67,7 +80,11 @@ class Assertion:
 
     def fail(self, message: object) -> AssertionError:
         """Return the exception to raise. Without a `message`, it has the condition's values."""
-        error = AssertionError(self._describe() if message in (None, "") else message)
+        if message is None or message == "":
+            message = self._describe()
+        elif not isinstance(message, (str, Violation)):
+            message = f"{self._describe()} ({format_value(message, _MAX_VALUE_LENGTH)})"
+        error = AssertionError(message)
         vars(error)["assertion"] = self
         return error
 
@@ -93,8 +110,10 @@ class Assertion:
         value = self.values.get(number)
         sample = value[0] if isinstance(value, list) and value else value
         # The name of a device, a run or a function says more than its contents.
-        is_large = isinstance(sample, Device) or type(sample).__module__.startswith(
-            "emulators.grad"
+        is_large = isinstance(sample, Device) or type(sample).__name__ in (
+            "GradedRun",
+            "Stage",
+            "Submission",
         )
         if number not in self.values or is_large or callable(value):
             return self._expressions[number]
@@ -115,10 +134,9 @@ def is_failed_check(error: BaseException) -> bool:
     return is_program_file(frame.f_code.co_filename) and not is_in_program
 
 
-def list_asserted_values(error: BaseException) -> list[object]:
-    """Return the objects that the condition of a failed `assert` has used, as far as is known."""
-    assertion = vars(error).get("assertion")
-    return list(assertion.values.values()) if assertion else []
+def get_assertion(error: BaseException) -> Assertion | None:
+    """Return what a failed `assert` has collected, or None if its file was not rewritten."""
+    return vars(error).get("assertion")
 
 
 def build_violation(error: BaseException, devices: Iterable[Any] = ()) -> Violation:
@@ -132,10 +150,16 @@ def build_violation(error: BaseException, devices: Iterable[Any] = ()) -> Violat
     if error.args and isinstance(error.args[0], Violation):
         return error.args[0]
     *_, (frame, line) = walk_tb(error.__traceback__)
-    statement = linecache.getline(frame.f_code.co_filename, line).strip() or "assert"
+    values: list[object] = []
+    if assertion := get_assertion(error):
+        statement = assertion.source  # A sandbox would blame the program for reading the file.
+        values = [
+            value for value in assertion.values.values() if isinstance(value, (Device, Event))
+        ]
+    else:
+        statement = linecache.getline(frame.f_code.co_filename, line).strip() or "assert"
     reason = remove_addresses(str(error)) or f"`{statement}` fails"
 
-    values = [value for value in list_asserted_values(error) if isinstance(value, (Device, Event))]
     values = values or list(frame.f_locals.values())
     # The names in the statement come last, which makes them the most relevant.
     own_names = re.findall(r"\.(\w+)", statement)

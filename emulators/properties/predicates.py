@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from emulators.inspection.check_code import only_asserts
+from emulators.properties.assertions import is_failed_check
 from emulators.properties.mistakes import mistake_at_definition
 from emulators.properties.read_tracking import track_reads
 
@@ -29,12 +30,24 @@ def call_predicate(function: Predicate, devices: list[Any]) -> object:
     return answer
 
 
+def is_true_yet(function: Predicate, devices: list[Any]) -> bool:
+    """Return whether a function that only asserts gets to its end."""
+    try:
+        function(devices)
+    except AssertionError as error:
+        if not is_failed_check(error):
+            raise
+        return False
+    return True
+
+
 def reject_hidden_falsehood(answer: object, function: Predicate, devices: list[Any]) -> None:
     """Raise `PropertyMistake` if a function has answered with several truth values, not one."""
     if isinstance(answer, Iterator):
         result = "a generator (is all(…) missing?)"
     elif isinstance(answer, (list, tuple)) and any(item is False for item in answer):
-        if _is_attribute_value(answer, function, devices):
+        is_truth_value = isinstance(answer[0], bool)  # of a device, or followed by a message
+        if not is_truth_value or _is_attribute_value(answer, function, devices):
             return
         result = f"{answer!r:.60} (is all(…) or assert missing?)"
     else:
@@ -44,4 +57,4 @@ def reject_hidden_falsehood(answer: object, function: Predicate, devices: list[A
 
 def _is_attribute_value(answer: object, function: Predicate, devices: list[Any]) -> bool:
     """Return whether an answer comes from a device, as in `return devices[0].decision`."""
-    return repr(answer) in repr(track_reads(function, devices))
+    return str(answer) in repr(track_reads(function, devices))

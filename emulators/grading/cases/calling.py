@@ -34,7 +34,7 @@ def call_case(case: Case, submission: Submission) -> None:
 
 def _call_within(steps: Sequence[CaseFunction], case: Case, submission: Submission) -> None:
     activity = submission.coverage.activity
-    activity.reset()  # What an outer step has done does not count for the case.
+    activity.begin_part()
     if not steps:
         with activity.blaming_assertions():
             result = case.function(submission)
@@ -47,7 +47,7 @@ def _call_within(steps: Sequence[CaseFunction], case: Case, submission: Submissi
         if not isinstance(prepared, Submission):
             raise mistake_at_definition("it has to yield the submission for the case", step)
         _call_within(inner_steps, case, prepared)
-        activity.reset()
+        activity.begin_part()
         for _ in generator:
             raise mistake_at_definition("it has to yield only once", step)
 
@@ -75,8 +75,6 @@ def _require_checks(case: Case, submission: Submission, result: object) -> None:
         raise slip("it checks nothing: call satisfy(…) on its runs, or assert something about each")
     if activity.idle_call is not None and RAISE not in names:
         raise activity.idle_call
-    # A loop that raises `Failed` itself is left to decide about a silent program too.
-    if ASSERTION_CLASS in names and activity.blame_silence and not activity.has_sent:
-        raise activity.blame_silence()
-    if not activity.has_described:
-        submission.coverage.add_caveat("it has asked for no runs")
+    # A case that raises `Failed` itself is left to decide about a silent program too.
+    if ASSERTION_CLASS in names:
+        activity.require_messages()

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import re
+import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -26,9 +27,9 @@ from emulators.Device import Device
 from emulators.events.model import CALL, MESSAGE_KINDS, Event, Trace, as_event
 from emulators.events.statistics import Statistics
 from emulators.grading.dropped_results import require_use
-from emulators.grading.outcome import Failed
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
+from emulators.properties.mistakes import mistake_in_frame
 from emulators.properties.property import Property
 from emulators.properties.subjects import Subjects, as_subjects
 from emulators.properties.violation import Violation
@@ -117,8 +118,8 @@ class GradedRun:
     """For each situation that the story has waited for, whether it came about."""
     expects_since: int = 0
     """The time, in ticks, at which the story last began to wait for something that must happen."""
-    blame: Callable[[GradedRun, Violation], Failed] | None = field(default=None, repr=False)
-    """Returns the failure for an `assert` about this run, once the case's own code has it."""
+    possible_slips: list[Exception] = field(default_factory=list)
+    """What a check has asked for in vain, which may be misspelled or just not in this program."""
 
     # -- for checks: looking at the run
 
@@ -141,13 +142,13 @@ class GradedRun:
 
         `of` is the name of a message class, and selects that class and its subclasses. Raises
         `Missing` if the lecture lists that class in `reads` and the program does not define it. A
-        name that neither the program nor the template has is an error.
+        name that is not in the program, the template or the reference solution is a suite error.
         """
         if kind not in MESSAGE_KINDS:
             advice = 'write it as in run.messages("send", of="Vote"), or with "receive"'
             raise ValueError(f"{kind!r} is not a kind of event with a message: {advice}")
         if of and not _is_visible_in(self.module, of):
-            self._reject_unknown_class(of)
+            self._note_unknown_class(of)
         is_selected_by_class: dict[type, bool] = {}  # A run has many messages, but few classes.
         for event in self.trace.of(kind):
             message_class = event.envelope.cls
@@ -159,8 +160,7 @@ class GradedRun:
                 assert message is not None
                 yield event, message
 
-    def _reject_unknown_class(self, name: str) -> None:
-        """Raise an exception unless a program may lack the message class with this name."""
+    def _note_unknown_class(self, name: str) -> None:
         if not isinstance(cast("object", name), str):
             raise TypeError('of takes the name of a message class, as in of="Vote"')
         if name in self.config.declared_lecture.reads:
@@ -177,7 +177,7 @@ class GradedRun:
         problem = f"neither the program nor the template has a message class {name}"
         if similar := closest_match(name, sorted(cls.__name__ for cls in classes), cutoff=0.5):
             problem += f"; did you mean {similar}?"
-        raise AttributeError(problem, name=name, obj=self.module)
+        self.possible_slips.append(mistake_in_frame(problem, sys._getframe(2)))
 
     def clock_of(self, device: int) -> DriftingClock:
         """Return the clock that a device had in this run. Without drift, that is an exact clock."""

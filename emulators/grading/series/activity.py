@@ -2,46 +2,74 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+import weakref
+from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass
+from typing import Protocol
 
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.outcome import Failed
-from emulators.properties.assertions import build_violation, is_failed_check, list_asserted_values
+from emulators.properties.assertions import build_violation, get_assertion, is_failed_check
+from emulators.properties.violation import Violation
 
 
-class FailedComparison(Failed):
-    """Stands for a failed `assert` after some runs, which is not about one run in particular.
+class _Series(Protocol):
+    """The part of `Runs` that reports a failure. Its module imports this one."""
 
-    It may compare the runs, or be a sanity check of the suite. The grader asks the reference
-    solution which it is. `__cause__` is the `AssertionError`.
-    """
+    def blame_assertion(self, run: GradedRun, violation: Violation) -> Failed: ...
+
+    def blame_silence(self, run: GradedRun) -> Failed: ...
 
 
 @dataclass
+class SeenRun:
+    """A run that the case's own code has got. The reference is weak, since runs can be large."""
+
+    reference: weakref.ref[GradedRun]
+    series: _Series
+    in_loop_until: float = 0
+    """The `SEQUENCE` number at which a loop stopped being at this run."""
+
+
 class CaseActivity:
     """The record of one call of a case. Unlike its `Coverage`, it includes the runs `aside`."""
 
-    has_described: bool = False
-    """Whether the case has asked for runs or a search."""
-    has_performed: bool = False
-    has_sent: bool = False
-    """Whether any run has sent a message."""
-    has_seen_results: bool = False
-    """Whether the case's own code has got a run, or the answer of `passes`."""
-    has_checked: bool = False
-    """Whether some `satisfy` had a check or a story that could have failed."""
-    idle_call: Exception | None = None
-    """The error for a `satisfy` that had neither."""
-    loops: list[GradedRun] = field(default_factory=list)
-    """The current run of each loop over runs that has not reached its end, the innermost last."""
-    blame_silence: Callable[[], Failed] | None = None
-    """Returns the failure for a loop that has reached its end before any message was sent."""
+    def __init__(self) -> None:
+        self.possible_slips: list[Exception] = []
+        """Errors that are the suite's, unless the reference solution passes without them."""
+        self.begin_part()
 
-    def reset(self) -> None:
-        """Forget all that has happened."""
-        vars(self).update(vars(CaseActivity()))
+    def begin_part(self) -> None:
+        """Start anew for the case or an `every_case` step, as neither vouches for the other."""
+        self.has_described = False
+        self.has_performed = False
+        self.has_sent = False
+        self.has_asked_passes = False
+        self.has_checked = False
+        """Whether some `satisfy` had a check or a story that could have failed."""
+        self.idle_call: Exception | None = None
+        """The error for a `satisfy` that had neither."""
+        self._seen_runs: list[SeenRun] = []
+        self._latest_run: GradedRun | None = None
+
+    def add(self, run: GradedRun) -> None:
+        """Record that a run was performed."""
+        self.has_performed = True
+        self.has_sent |= run.statistics.sent > 0
+        self.possible_slips += run.possible_slips
+
+    def hand_to_case(self, run: GradedRun, series: _Series) -> SeenRun:
+        """Prepare for an `assert` about a run in the code of the case."""
+        run.possible_slips = self.possible_slips
+        self._latest_run = run
+        self._seen_runs.append(SeenRun(weakref.ref(run), series))
+        return self._seen_runs[-1]
+
+    def require_messages(self) -> None:
+        """Raise `NotPassed` if the case has looked at runs, and none has sent a message."""
+        if self._latest_run is not None and not self.has_sent:
+            raise self._seen_runs[-1].series.blame_silence(self._latest_run)
 
     @contextmanager
     def blaming_assertions(self) -> Iterator[None]:
@@ -49,13 +77,34 @@ class CaseActivity:
         try:
             yield
         except AssertionError as error:
-            if not is_failed_check(error):
+            if not is_failed_check(error) or not (self._seen_runs or self.has_asked_passes):
                 raise
-            for run in [*list_asserted_values(error), *reversed(self.loops)]:
-                if isinstance(run, GradedRun) and run.blame is not None:
-                    self.loops.clear()
-                    raise run.blame(run, build_violation(error, run.devices)) from None
-            if not self.has_seen_results:
-                raise
+            seen = self._find_asserted_run(error)
+            if seen is None:
+                # It may be about something computed from the runs, or be a sanity check.
+                self.possible_slips.append(error)
+                if len(self._seen_runs) == 1 and not self.has_asked_passes:
+                    [seen] = self._seen_runs
+            if seen is not None and (run := seen.reference()):
+                raise seen.series.blame_assertion(
+                    run, build_violation(error, run.devices)
+                ) from None
             violation = build_violation(error)
-            raise FailedComparison(violation.reason, hint=violation.hint) from error
+            raise Failed(violation.reason, hint=violation.hint) from None
+
+    def _find_asserted_run(self, error: AssertionError) -> SeenRun | None:
+        """Return the latest run that an `assert` uses or is in a loop over, preferably both."""
+        assertion = get_assertion(error)
+        used_objects = set(map(id, assertion.values.values())) if assertion else set()
+        start = assertion.number if assertion else 0
+        candidates = []
+        for seen in reversed(self._seen_runs):
+            if run := seen.reference():
+                parts = (run, run.statistics, run.devices, *run.devices)
+                is_used = not used_objects.isdisjoint(map(id, parts))
+                is_in_loop = seen.in_loop_until > start
+                if is_used and is_in_loop:
+                    return seen
+                if is_used or is_in_loop:
+                    candidates.append(seen)
+        return candidates[0] if candidates else None

@@ -44,8 +44,7 @@ class Coverage:
 
     def add(self, run: GradedRun) -> None:
         """Count a run."""
-        self.activity.has_performed = True
-        self.activity.has_sent |= run.statistics.sent > 0
+        self.activity.add(run)
         self._run_count += 1
         self._sizes.add(run.config.devices)
         self._network_types[run.config.type] = None

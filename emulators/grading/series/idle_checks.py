@@ -33,13 +33,17 @@ def explain_idle_checks(
     problem = "its story demands nothing"
     if checks:
         problem += ", and stops the run before properties about the end are checked"
-    return f"{problem}: use story.until(…) or assert in the story"
+    return f'{problem}: use story.until or assert, or pass "none" to look only for failures'
 
 
 def list_checks_of_end(checks: Sequence[Judgement], config: RunConfig) -> list[str]:
-    """Return the names of the properties that a story keeps from being checked, except in "all"."""
+    """Return the course's properties that a story keeps from being checked, except in "all"."""
     classes = _resolve([check for check in checks if check != "all"], config)
-    return [cls.name or cls.__name__ for cls in classes if _needs_end_of_run(cls)]
+    return [
+        cls.name or cls.__name__
+        for cls in classes
+        if _needs_end_of_run(cls) and not is_framework_class(cls)
+    ]
 
 
 def _resolve(checks: Sequence[Judgement], config: RunConfig) -> Iterator[Any]:

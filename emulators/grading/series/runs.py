@@ -12,6 +12,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import groupby
+from math import inf
 from pathlib import Path
 from types import FrameType
 
@@ -45,6 +46,7 @@ from emulators.grading.series.run_batches import BatchRunner
 from emulators.grading.series.run_limits import Budget, build_limit_options
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
+from emulators.properties.assertions import SEQUENCE, is_failed_check
 from emulators.properties.mistakes import mistake_in_frame
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
@@ -101,29 +103,23 @@ class Runs:
 
     def __iter__(self) -> Iterator[GradedRun]:
         """Perform and yield the runs one by one. Raises `Failed` for a run that fails."""
-        activity = self.coverage.activity
-        depth = len(activity.loops)
-        run = None
-        for run in self._iter_runs_for_case():
-            activity.loops[depth:] = [run]
-            yield run
-        del activity.loops[depth:]
-        if run is not None and self._must_send and not activity.has_sent:
-            activity.blame_silence = partial(self._blame_silence, run)
+        for run in self._iter_passing_runs():
+            seen = self.coverage.activity.hand_to_case(run, self)
+            seen.in_loop_until = inf
+            try:
+                yield run
+            except GeneratorExit:
+                # Only the order tells whether a `break` or a failed `assert` has ended the loop.
+                seen.in_loop_until = next(SEQUENCE)
+                raise
+            seen.in_loop_until = 0
 
-    def _iter_runs_for_case(self) -> Iterator[GradedRun]:
+    def _iter_passing_runs(self) -> Iterator[GradedRun]:
         perform_run = partial(self.run_with_adversary, judgements=tuple(self.always))
         for run in BatchRunner(perform_run, self.coverage).iter_runs(self.configs):
             if run.violations:
                 raise self.blame(run)
-            yield self._hand_to_case(run)
-
-    def _hand_to_case(self, run: GradedRun) -> GradedRun:
-        """Prepare for an `assert` about a run in the code of the case."""
-        self.coverage.activity.has_performed = True
-        self.coverage.activity.has_seen_results = True
-        run.blame = self._blame_assertion
-        return run
+            yield run
 
     def __add__(self, other: Runs) -> Runs:
         if self.adversary is not None or other.adversary is not None:
@@ -194,7 +190,7 @@ class Runs:
         No run is shrunk or recorded. With `until_failure`, the first run that fails is the last.
         """
         probe = replace(self, shown=False, until_failure=until_failure or self.until_failure)
-        self.coverage.activity.has_seen_results = True
+        self.coverage.activity.has_asked_passes = True
         try:
             probe._check_series(judgements, each)
         except Failed:
@@ -204,7 +200,9 @@ class Runs:
 
     def first_run(self) -> GradedRun:
         """Perform only the first run, and return it. Raises `Failed` if a device fails in it."""
-        return next(self._iter_runs_for_case())
+        run = next(self._iter_passing_runs())
+        self.coverage.activity.hand_to_case(run, self)
+        return run
 
     def pilot(self) -> GradedRun | None:
         """Perform the first run to see how the program behaves, before you choose further runs.
@@ -227,7 +225,12 @@ class Runs:
             return False
         if check is None:
             return run.ended != "done"
-        return bool(check(run))
+        try:
+            return bool(check(run))
+        except AssertionError as error:
+            if not is_failed_check(error):
+                raise
+            return True
 
     def observe(self, *judgements: Judgement) -> GradedRun:
         """Perform the first run outside the case, and return it whatever goes wrong in it.
@@ -238,9 +241,10 @@ class Runs:
         config = self.configs[0]
         checks = (*judgements, *self.always)
         adversary = self._create_adversary(config)
-        return self._hand_to_case(
-            graded_run(config, checks, repair=self.repair, adversary=adversary)
-        )
+        run = graded_run(config, checks, repair=self.repair, adversary=adversary)
+        self.coverage.activity.add(run)
+        self.coverage.activity.hand_to_case(run, self)
+        return run
 
     def satisfy_only(self, judgement: Judgement, context: str = _DEFAULT_CONTEXT) -> None:
         """`observe` the first run, and raise `Failed` only if it fails this one check.
@@ -369,7 +373,7 @@ class Runs:
 
         if self._must_send and not tally.has_sent:
             assert tally.last_run is not None
-            raise self._blame_silence(tally.last_run)
+            raise self.blame_silence(tally.last_run)
         idle_reason = explain_lack_of_checks(tally.judged, tally.unjudged, each)
         if idle_reason is not None:
             raise NothingToCheck(idle_reason)
@@ -435,9 +439,13 @@ class Runs:
 
     # -- reporting a failure
 
-    def _blame_assertion(self, run: GradedRun, violation: Violation) -> Failed:
-        sentence = self.case.sentence if self.case else ""
-        run.violations.insert(0, replace(violation, property="assert", sentence=sentence))
+    def blame_assertion(self, run: GradedRun, violation: Violation) -> Failed:
+        """Return the failure for an `assert` in a case's own code, unless work is unfinished."""
+        if self.case is not None:
+            violation = replace(
+                violation, property=f"test_{self.case.name}", sentence=self.case.sentence
+            )
+        run.violations.insert(0, violation)
         raise_if_unfinished(run, run.failures, self.case, self.repair)
         return self.blame(run, shortens=False)
 
@@ -490,7 +498,7 @@ class Runs:
             )
         return tried
 
-    def _blame_silence(self, run: GradedRun) -> Failed:
+    def blame_silence(self, run: GradedRun) -> Failed:
         """Return the failure of a series in which no run sends a message, with `run` as an example.
 
         Raises `NotYetImplemented` instead if an empty method explains the silence.

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from random import Random
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn, TypeVar, cast
 
 from emulators.base.phrases import listed
 from emulators.base.time_units import seconds as ticks_to_seconds
@@ -16,8 +16,8 @@ from emulators.events.model import Event
 from emulators.grading.stories.message_rule import MessagePredicate, Rule
 from emulators.grading.stories.network_conditions import LatencyRange, LossRate
 from emulators.grading.stories.story_runner import STORY, StoryRunner
-from emulators.inspection.check_code import find_dropping_frame
-from emulators.properties.predicates import call_predicate, reject_hidden_falsehood
+from emulators.inspection.check_code import find_dropping_frame, only_asserts
+from emulators.properties.predicates import call_predicate, is_true_yet, reject_hidden_falsehood
 from emulators.properties.read_tracking import subjects_read_by
 from emulators.properties.subjects import Subject, Subjects, as_subjects, ignored
 from emulators.properties.violation import Violation
@@ -55,7 +55,8 @@ class Stage:
     - A failed `assert` ends the story and fails the case. Any other exception is a *suite error*.
 
     A condition is a function of the list of `devices`. It holds if it returns a true value, or the
-    index 0. Choose how to wait for it by what it means if the condition never holds:
+    index 0. One that only asserts holds if no `assert` fails. Choose how to wait for a condition by
+    what it means if it never holds:
 
     - `until`: the program is wrong.
     - `reach`: the program may be right, but this run has not tested what it was meant to test.
@@ -145,6 +146,8 @@ class Stage:
             verb = "has" if seconds == 1 else "have"
             self.tell(f"{seconds:g} s {verb} passed")
             return None
+        if only_asserts(until):
+            until = cast("Callable[[Devices], _Result]", partial(is_true_yet, until))
         while True:
             result = until(self.devices)
             if _is_true_or_index(result):

@@ -79,7 +79,11 @@ def build_error_verdict(
         return _build_slow_suite_verdict(case, error, is_sound)
 
     if is_failed_check(error):
-        return build_assertion_verdict(case, error)
+        problem = describe_course_error(error, _find_defining_file(case)) or describe(error)
+        advice = "to fail a program, assert in a check, a story or a loop over runs"
+        return Verdict(
+            case, Outcome.SUITE_ERROR, f"{problem}; this is about no single run: {advice}"
+        )
 
     cause = _unwrap_error(error)
     # An exception in the student's own code fails the case.
@@ -127,13 +131,6 @@ def build_pytest_call_verdict(case: Case, submission: Submission, error: BaseExc
     problem = describe_course_error(error) or describe(error)
     advice = "use assert to fail a case, or leave it out with @pytest.mark.skip"
     return Verdict(case, Outcome.SUITE_ERROR, f"{problem}; pytest cannot end a case: {advice}")
-
-
-def build_assertion_verdict(case: Case, error: BaseException) -> Verdict:
-    """Return the verdict on a case that a failed `assert` about no particular run has ended."""
-    problem = describe_course_error(error, _find_defining_file(case)) or describe(error)
-    advice = "to fail a program, assert in a check, a story or a loop over runs"
-    return Verdict(case, Outcome.SUITE_ERROR, f"{problem}; this concerns no run: {advice}")
 
 
 def build_undecided_verdict(case: Case, error: CannotTell) -> Verdict:

@@ -28,10 +28,8 @@ from emulators.grading.outcome import (
     NotPassed,
     Outcome,
 )
-from emulators.grading.series.activity import FailedComparison
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.error_verdicts import (
-    build_assertion_verdict,
     build_endless_loop_verdict,
     build_error_verdict,
     build_pytest_call_verdict,
@@ -89,6 +87,10 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
     """Test a case once, and add to its verdict what was checked and what was left undecided."""
     submission = submission.for_case(case)
     verdict = _call_case(case, submission)
+    if slips := submission.coverage.activity.possible_slips:
+        is_sound = _is_passed_by_reference if verdict.has_full_points else _is_sound
+        if not is_sound(case, submission):
+            return build_error_verdict(case, submission, slips[0], is_sound=lambda: False)
     if verdict.outcome is Outcome.PASSED:
         sentence = verdict.case.sentence.strip().rstrip(".")
         notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]
@@ -105,8 +107,6 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
         with optimized_for_many_runs(), SuiteWatchdog(list_suite_paths(case)):
             call_case(case, submission)
     except NotPassed as error:
-        if isinstance(error, FailedComparison) and not _is_sound(case, submission):
-            return build_assertion_verdict(case, error.__cause__ or error)
         broken_rule = submission.coverage.rules.broken
         if broken_rule is not None and isinstance(error, (Failed, CouldNotRun)):
             return _build_harmful_rule_verdict(case, submission, broken_rule, error)

@@ -27,7 +27,7 @@ EDITS = {
     "unwritten": (RUN, f"{RUN}        raise NotImplementedError\n"),
     "asserting": (RUN, f"{RUN}        assert self.index < 0\n"),
     "overwriting": (RUN, f"{RUN}        self.number = self.largest = 99\n"),
-    "constant": ("random.randint(1, 99)", "99"),
+    "constant": (RUN, f"        self.number = self.largest = 99\n{RUN}        self.largest = 99\n"),
 }
 
 

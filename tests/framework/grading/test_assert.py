@@ -14,6 +14,10 @@ PLACES = {
             assert devices[0].largest > 0""",
     "first run": "assert runs(submission).first_run().devices[0].largest > 0",
     "all": "assert all(run.devices[0].largest > 0 for run in runs(submission))",
+    "list of runs": """
+        for run in list(runs(submission)):
+            for device in run.devices:
+                assert device.largest > 0""",
     "check": """
         def check(run):
             assert run.devices[0].largest > 0
@@ -41,7 +45,7 @@ PLACES = {
     "invariant": """
         def check(devices):
             assert devices[0].largest > 0
-        submission.schedules(invariants=[check]).satisfy()""",
+        submission.schedules(invariants=[lambda devices: check(devices)]).satisfy()""",
 }
 
 
@@ -91,6 +95,8 @@ def test_a_condition_is_evaluated_once_and_shown_with_its_values(condition, valu
         "runs(submission).satisfy('termination')\nassert 1 == 2",
         "for run in runs(submission):\n    pass\nassert 1 == 2",
         "runs(submission).first_run()\nassert 1 == 2",
+        "for run in runs(submission):\n    break\nassert 1 == 2",
+        "runs(submission).first_run()\nwith submission.only_a_rule():\n    assert 1 == 2",
         "class P(Property):\n    def begin(self, n): assert 1 == 2\nruns(submission).satisfy(P)",
     ],
 )
@@ -110,6 +116,49 @@ def test_an_assert_that_compares_runs_fails_without_a_run_to_show(example):
     example.write_case("assert sum(run.devices[0].largest for run in runs(submission)) > 0")
     verdict = example.grade("wrong")
     assert (verdict.outcome, verdict.evidence) == (Outcome.FAILED, None)
+
+
+def test_the_run_of_the_loop_is_shown_rather_than_its_baseline(example):
+    example.write_case("""
+        base = runs(submission).first_run()
+        for run in runs(submission, devices=(5,)):
+            sent = run.statistics.sent
+            assert sent <= base.statistics.sent""")
+    assert "5 devices" in example.grade("right").evidence.run
+
+
+def test_a_story_can_wait_until_an_assert_holds(example):
+    example.write_case("""
+        def agree(devices):
+            assert len({device.largest for device in devices}) == 1
+        runs(submission, story=lambda story: story.until(agree, 5, "all agree")).satisfy()""")
+    assert example.grade("right").outcome is Outcome.PASSED
+
+
+@pytest.mark.slow
+def test_the_sandbox_does_not_blame_a_program_for_what_a_handler_does(
+    example, tmp_path, monkeypatch
+):
+    example.write_case("""
+        class Old(Property):
+            def on_send(self, event):
+                return event.device < 0 and self.violated("never")
+        class New(Property):
+            def on_send(self, event):
+                assert event.device == 0
+        submission.runs().satisfy(Old, New)""")
+    result = grade_in_a_class(example, tmp_path, monkeypatch)
+    assert ("1 == 0" in result, "not allowed" in result) == (True, False)
+
+
+def grade_in_a_class(example, folder, monkeypatch):
+    monkeypatch.chdir(folder)
+    (folder / "class").mkdir()
+    (example.folder / "wrong").rename(folder / "class/ann")
+    command("grade", "--course", example.folder, "--lecture", 42, "--submissions", "class")
+    return (folder / "grades.results/ann.json").read_text("utf-8") + (
+        folder / "grades.csv"
+    ).read_text("utf-8")
 
 
 def test_an_assert_can_be_only_a_rule(example):
@@ -145,14 +194,8 @@ def test_asserts_count_when_python_optimizes(example, program, reason):
 @pytest.mark.slow
 @pytest.mark.parametrize("place", ["loop", "direct handler", "condition of a story", "invariant"])
 def test_a_class_gets_the_same_reason(example, place, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
     example.write_case(PLACES[place])
-    (tmp_path / "class").mkdir()
-    (example.folder / "wrong").rename(tmp_path / "class/ann")
-    command("grade", "--course", example.folder, "--lecture", 42, "--submissions", "class")
-    assert "is false for device 0: -1 > 0" in (tmp_path / "grades.results/ann.json").read_text(
-        "utf-8"
-    )
+    assert "is false for device 0: -1 > 0" in grade_in_a_class(example, tmp_path, monkeypatch)
 
 
 @pytest.mark.parametrize("program", ["overwriting", "constant"])

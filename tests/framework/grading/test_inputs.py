@@ -128,7 +128,7 @@ def test_the_note_names_the_input(grade, template):
 
 def test_a_deleted_function_is_restored_for_the_draw(grade):
     deleted = "TOP = 99\ndef pick(): return random.randint(1, TOP)"
-    points, _ = grade("self.number = 1", CHEAT, declared="harness=('*',)", edit=(deleted, ""))
+    points, _ = grade("self.number = 1", CHEAT, edit=(deleted, ""))
     assert points == 0
 
 
@@ -154,9 +154,4 @@ def test_an_editable_input_may_be_chosen(grade):
 
 
 def test_without_a_star_the_draw_may_be_the_task(grade):
-    chosen = "self.number = self.answer = 1"
-    assert (
-        grade(chosen, harness=())
-        == grade(chosen, declared="editable=('Node.number',)")
-        != grade(chosen)
-    )
+    assert grade("self.number = 1", CHEAT, harness=()) == (1, "")

@@ -87,6 +87,10 @@ def test_a_slip_is_a_suite_error_with_its_line(example, body):
         "if graded_run(runs(submission).configs[0]).failures: raise Failed('no')",
         SOUND + "runs(submission).satisfy(*[])",
         "runs(submission).satisfy('none')",
+        "if 'import os' in submission.text: raise Failed('no')",
+        check("method = run.devices[0].run; assert method"),
+        SOUND
+        + "class Late(Failed):\n    def __init__(self): super().__init__('no')\nprint(Late())",
         SOUND + "try: submission.runs()\nexcept LookupError: pass",
     ],
 )
@@ -94,6 +98,13 @@ def test_a_correct_case_that_resembles_a_slip_passes_without_a_note(example, bod
     example.write_case(body)
     verdict = example.grade("right")
     assert (verdict.outcome, verdict.notes) == (Outcome.PASSED, ())
+
+
+def test_a_message_class_of_the_solution_is_optional(example):
+    with (example.folder / "tests/solutions/exercise42.py").open("a") as solution:
+        solution.write("class Ack(MessageStub): pass")
+    example.write_case(check("assert not list(run.messages(of='Ack'))"))
+    assert example.grade("right").outcome is Outcome.PASSED
 
 
 def test_a_property_that_a_story_cuts_off_gets_a_note(example):
