@@ -7,13 +7,16 @@ sends nothing fails even an empty case. A sound case may have no such edit, so t
 
 from __future__ import annotations
 
+import ast
 import inspect
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import pairwise
 from math import inf
+from pathlib import Path
 
 from emulators.base.clock import running_time
 from emulators.base.phrases import listed, plural
@@ -22,8 +25,10 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case, CaseFunction
+from emulators.grading.cases.current_case import CurrentCase
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.execution.builtin_checks import BUILTIN_CHECKS
+from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.failures.failure_order import classify_property
 from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.locating.candidates import (
@@ -37,6 +42,8 @@ from emulators.grading.locating.scratch_folder import ScratchFolder, confining_e
 from emulators.grading.locating.trials import SearchOver, TrialRunner
 from emulators.grading.outcome import FailureKind, Outcome
 from emulators.grading.submission import Submission
+from emulators.inspection.source import syntax_tree_or_empty
+from emulators.inspection.syntax_trees import find_nodes
 from emulators.runs.signal_handlers import handle_signals
 
 BUDGET = 10.0
@@ -66,7 +73,17 @@ def _check_suite(number: int) -> Iterator[str]:
         raise UsageError(f"there is no solution, tests/solutions/{solution.name}")
     cases = load_cases(number)
     prepare_data(number)
-    grader = Grader(cases, Submission(number, solution.parent, evidence=False, sound_cases=()))
+    yield from _find_dedented_asserts(current_course().suite_path(number))
+    affected_counts: Counter[tuple[str, str]] = Counter()
+
+    def count_affected_messages(case: CurrentCase, run: GradedRun) -> None:
+        for description, events in run.affected_messages:
+            affected_counts[case.name, description] += len(events)
+
+    submission = Submission(
+        number, solution.parent, evidence=False, sound_cases=(), on_run=count_affected_messages
+    )
+    grader = Grader(cases, submission)
 
     probes = []
     reported_cases = set()
@@ -84,6 +101,7 @@ def _check_suite(number: int) -> Iterator[str]:
             if verdict.shortcut:
                 problem += f"; {verdict.hint}"
             yield f"{_format_case(case)} does not pass with the solution; {problem}"
+    yield from _describe_idle_rules(affected_counts, grader)
     if not probes:
         return
 
@@ -91,6 +109,28 @@ def _check_suite(number: int) -> Iterator[str]:
     with confining_edits() as scratch, Progress(title, budget=BUDGET):
         _try_edits(probes, grader, scratch)
     yield from _describe_doubts(probes)
+
+
+def _describe_idle_rules(
+    affected_counts: Counter[tuple[str, str]], grader: Grader
+) -> Iterator[str]:
+    for (name, description), count in affected_counts.items():
+        if not count and name in grader.cases:
+            problem = f"its rule for “{description}” meets no message of the solution"
+            yield f"{_format_case(grader.cases[name])} may miss its situation: {problem}"
+
+
+def _find_dedented_asserts(suite: Path) -> Iterator[str]:
+    """Yield a warning for each `assert` that follows a loop, and uses that loop's variable."""
+    for block in ast.walk(syntax_tree_or_empty(suite.read_bytes())):
+        for loop, statement in pairwise(ast.iter_child_nodes(block)):
+            if isinstance(loop, ast.For) and isinstance(statement, ast.Assert):
+                variables = {name.id for name in find_nodes(ast.Name, loop.target)}
+                uses = [name for name in find_nodes(ast.Name, statement) if name.id in variables]
+                is_read = bool(uses) and all(isinstance(use.ctx, ast.Load) for use in uses)
+                if is_read and not any(find_nodes(ast.Break, loop)):
+                    place = f"line {statement.lineno} of {display_path(str(suite))}"
+                    yield f"the assert in {place} checks only the last {uses[0].id} of its loop"
 
 
 def _only_prepare(step: CaseFunction, submission: Submission) -> Iterator[Submission]:

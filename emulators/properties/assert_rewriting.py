@@ -17,6 +17,7 @@ from importlib.util import decode_source
 from types import CodeType
 
 from emulators.inspection.source import parse_source
+from emulators.inspection.syntax_trees import called_name
 from emulators.properties.assertions import ASSERTION_CLASS, PLACEHOLDER, Assertion
 
 _VARIABLE = "@assertion"  # No program can use this name.
@@ -64,6 +65,12 @@ class _StatementRewriter(ast.NodeTransformer):
             match node.value:
                 case ast.Compare() | ast.Tuple([ast.Compare() | ast.Call(ast.Name("all")), _]):
                     return _refuse(node, "this condition has no effect: write assert before it")
+                case ast.Call(ast.Attribute(attr="satisfy"), checks) if any(
+                    map(_joins_checks, checks)
+                ):
+                    return _refuse(
+                        node, "and/or keeps only one of the checks: separate them with commas"
+                    )
         return node
 
     def visit_Assert(self, node: ast.Assert) -> ast.stmt | list[ast.stmt]:
@@ -72,6 +79,9 @@ class _StatementRewriter(ast.NodeTransformer):
         if _is_always_true(node.test):
             advice = 'write assert condition, "message", and use all(…) for several conditions'
             return _refuse(node, f"this assert is always true: {advice}")
+
+        if called_name(node.test) == "satisfy":
+            return _refuse(node, "satisfy fails the case by itself: leave out the assert")
 
         source = ast.unparse(node.test)
         if node.test.lineno == node.test.end_lineno:  # Keep the author's spelling.
@@ -89,6 +99,13 @@ class _StatementRewriter(ast.NodeTransformer):
             ast.Delete([ast.Name(_VARIABLE, ast.Del())]),
         ]
         return [_at(node, statement) for statement in statements]
+
+
+def _joins_checks(argument: ast.expr) -> bool:
+    match argument:
+        case ast.BoolOp(ast.And()) | ast.BoolOp(ast.Or(), [ast.Constant(str()), *_]):
+            return True
+    return False
 
 
 def _is_always_true(condition: ast.expr) -> bool:

@@ -63,6 +63,8 @@ _REPLAYS_BEFORE_KEEPING_DUPLICATES = 100
 """After this many replays, several devices are kept in the same state, to save further replays."""
 _MAX_JOINED_STEPS = 2000
 """If a transition has more steps than this, the device is assumed not to stop by itself."""
+_MAX_DRAWS = 100_000
+"""A limit on states does not bound the draws within one transition, or of all constructors."""
 _MAX_JOINED_OUTPUTS = 64
 """If a transition has more outputs than this, other devices may interrupt it."""
 _FULLY_CHECKED_REPLAYS = 300
@@ -558,15 +560,19 @@ class ProcessAutomaton:
             return cached
         finished: dict[Any, Transition] = {}
         seen: set[Any] = set()
+        draw_count = 0
         # A depth-first search. To detect cycles, each transition is paired with the results that it
-        # has passed through.
-        pending = [(self.take_step(state, step, shared), frozenset[Any]())]
+        # has passed through, and with those since its last step other than a draw.
+        pending = [(self.take_step(state, step, shared), frozenset[Any](), frozenset[Any]())]
         while pending:
             self.check_deadline()
-            transition, earlier_results = pending.pop()
+            transition, earlier_results, while_drawing = pending.pop()
+            draw_count += len(while_drawing)  # Each branch has to repeat the draws before it.
+            self.limit_draws(draw_count)
             result = (transition.device_state, transition.outputs, transition.shared_state)
             is_cycle = result in earlier_results
-            if result in seen and not is_cycle:
+            # A loop that draws until it gets a new value has had its other outcomes tried.
+            if result in while_drawing or (result in seen and not is_cycle):
                 continue
             seen.add(result)
             continuations = self._continuations(
@@ -574,13 +580,20 @@ class ProcessAutomaton:
             )
             if not continuations:
                 finished.setdefault(result, transition)
-            pending += [
-                (transition.then(continuation), earlier_results | {result})
-                for continuation in continuations
-            ]
+            for continuation in continuations:
+                is_draw = continuation.steps[0].kind == "draw"
+                drawn = while_drawing | {result} if is_draw else frozenset()
+                pending.append((transition.then(continuation), earlier_results | {result}, drawn))
+        if not finished:
+            raise Unsupported(f"device {self.index} draws until it gets a value that is not tried")
         transitions = list(finished.values())
         self._joined_cache[state, step, shared] = transitions
         return transitions
+
+    def limit_draws(self, count: int) -> None:
+        """Stop a search without a time limit if random draws branch too often within one state."""
+        if count > _MAX_DRAWS and self.deadline == inf and self.program.work_limit.is_enforced:
+            raise SearchStopped("work")
 
     def construction_transitions(self, shared: int, life: int = 0) -> list[Transition]:
         """Return the transitions that construct the device, up to the start of `run`.

@@ -128,6 +128,7 @@ class TransitionSystem:
         """
         for path in self._ways_to_construct():
             self._check_deadline()
+            self.automata[0].limit_draws(len(self.construction_paths))
             state = self._state_after_construction(path)
             if state not in self.construction_paths:
                 self.construction_paths[state] = path

@@ -36,6 +36,11 @@ def _call_within(steps: Sequence[CaseFunction], case: Case, submission: Submissi
     activity = submission.coverage.activity
     activity.begin_part()
     if not steps:
+        try:
+            inspect.signature(case.function, follow_wrapped=False).bind(submission)
+        except TypeError:
+            problem = "a case takes only the submission: for parameters, use a loop in the case"
+            raise mistake_at_definition(problem, case.function) from None
         with activity.blaming_assertions():
             result = case.function(submission)
         _require_checks(case, submission, result)

@@ -116,6 +116,8 @@ class GradedRun:
     """The checks that were applied to the run."""
     reached: dict[str, bool] = field(default_factory=dict)
     """For each situation that the story has waited for, whether it came about."""
+    affected_messages: Sequence[tuple[str, list[Event]]] = ()
+    """The description of each `lose` and `hold` of the story, with the messages that it has met."""
     expects_since: int = 0
     """The time, in ticks, at which the story last began to wait for something that must happen."""
     possible_slips: list[Exception] = field(default_factory=list)

@@ -135,7 +135,10 @@ class Schedules:
         self._require_work(answer, options)
         if answer.counterexample is not None:
             raise _build_failure(answer.counterexample, options, ending)
-        self.coverage.note(_describe_extent(answer, options))
+        if answer.stop_reason == "work" and ending is None:
+            self.coverage.add_caveat("its search stopped, as random draws have too many outcomes")
+        else:
+            self.coverage.note(_describe_extent(answer, options))
         # Report the goals and invariants that could not be evaluated. Skip this if the program has
         # called `todo`, since its unwritten part may be what sets the attributes that they read.
         if not answer.todos:

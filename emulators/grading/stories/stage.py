@@ -146,6 +146,8 @@ class Stage:
             verb = "has" if seconds == 1 else "have"
             self.tell(f"{seconds:g} s {verb} passed")
             return None
+        if not callable(until):
+            raise TypeError("a condition is a function, as in lambda devices: devices[0].done")
         if only_asserts(until):
             until = cast("Callable[[Devices], _Result]", partial(is_true_yet, until))
         while True:
@@ -368,6 +370,7 @@ class Stage:
     ) -> Rule:
         """Start and report a rule that applies `action` to messages. `fate` is its participle."""
         rule = Rule(self._runner, which, action, ending=f"{what} are no longer {fate}")
+        self._runner.affected_messages.append((what, rule.events))
         self._rules_to_heal.append(rule)
         self.tell(f"from now on, {_to_clause(what)} are {fate}")
         return rule

@@ -80,6 +80,8 @@ class StoryRunner(Adversary):
         self.sent: list[Event] = []
         self.rules: list[SendHandler] = []
         """The rules that lose or hold messages, or crash their senders. All of them apply."""
+        self.affected_messages: list[tuple[str, list[Event]]] = []
+        """The description of each `lose` and `hold` so far, with the messages that it has met."""
         self.latency_rules: list[SendHandler] = []
         self.loss_rules: list[SendHandler] = []
         self.drop_filters: dict[object, MessageFilter] = {}

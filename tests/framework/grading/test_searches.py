@@ -554,3 +554,18 @@ def test_an_unknown_keyword_is_a_suite_error_with_a_suggestion(search):
 )
 def test_options_that_make_no_sense_are_a_suite_error(search, options):
     assert search(held("a"), **options).outcome is Outcome.SUITE_ERROR
+
+
+@pytest.mark.parametrize(
+    ("draw", "extent"),
+    [
+        ("while random.randrange(4): pass", "some schedules"),
+        ("self.items = random.sample(range(100), 3)", "too many outcomes"),
+    ],
+)
+def test_a_search_ends_although_a_step_draws_again_and_again(example, monkeypatch, draw, extent):
+    monkeypatch.setattr("emulators.explore.device.process_automaton._MAX_DRAWS", 1_000)
+    file = example.folder / "right/exercise42.py"
+    file.write_text(file.read_text().replace("  last = ", f"  {draw}\n        last = "))
+    example.write_case("submission.schedules(states=2_000).satisfy('deadlock')")
+    assert extent in example.grade("right").looked_at

@@ -4,7 +4,9 @@ import re
 
 import pytest
 
+from emulators.course.catalog import using_course
 from emulators.grading.outcome import Outcome
+from emulators.handout.suite_checks import check_own_suites
 from tests.framework.command_line import command
 
 LOOP = "for run in runs(submission): "
@@ -38,6 +40,8 @@ SLIPS = {
     "submission.with_defaults(seeds=1)\n" + SOUND: "changed copy",
     SOUND + "runs(submission).passes('all')": "answer of passes",
     SOUND + "return False": "what a case returns",
+    "runs(submission).satisfy('all' and 'termination')": "commas",
+    "assert runs(submission).satisfy('all')": "leave out the assert",
     SOUND + "yield": "cannot use yield",
     LOOP + "is_safe(run.devices)": "checks nothing",
     LOOP + "runs(submission).blame(run)": "not raised",
@@ -134,3 +138,25 @@ def test_a_test_without_the_decorator_gets_a_warning(example):
         "grade", "--course", example.folder, "--lecture", 42, "--out", example.folder / "out"
     )
     assert "test_other has no @case" in answer.err
+
+
+def test_a_case_with_another_parameter_is_a_suite_error(example):
+    example.write_case(SOUND)
+    example.suite.write_text(example.suite.read_text().replace("it(submission", "it(submission, n"))
+    assert "takes only the submission" in example.grade("right").happened
+
+
+@pytest.mark.parametrize(
+    ("body", "warning"),
+    [
+        (LOOP + "pass\nassert is_safe(run.devices)", "checks only the last run"),
+        (
+            story("story.hold(lambda message: False, 'votes'); story.wait(1)", "'all'"),
+            "meets no message",
+        ),
+    ],
+)
+def test_a_handout_warns_of_a_likely_slip(example, body, warning):
+    example.write_case(body)
+    with using_course(example.folder):
+        assert warning in next(check_own_suites([42]))
