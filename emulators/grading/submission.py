@@ -495,14 +495,12 @@ class Submission(StudentProgram):
         one mistake does not cost points twice. `until_failure` works as it does for `Runs.passes`.
         """
         activity = self.coverage.activity
-        slip_count = len(activity.possible_slips)
         probe = replace(self.quietly(), until_failure=until_failure or self.until_failure)
         try:
-            with activity.blaming_assertions():
+            with activity.blaming_assertions(may_fail=True):
                 test(probe)
         except Failed:
             require_use(UNUSED_ANSWER)
-            del activity.possible_slips[slip_count:]  # The reference solution may fail here too.
             return False
         finally:
             activity.has_asked_passes = True

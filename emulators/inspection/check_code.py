@@ -19,7 +19,7 @@ from types import CellType, CodeType, FrameType, FunctionType, MethodType, Modul
 
 from emulators.base.source_locations import is_engine_file
 from emulators.inspection.attributes import variables_of
-from emulators.inspection.source import syntax_tree_or_empty
+from emulators.inspection.source import current_source_text, syntax_tree_or_empty
 from emulators.inspection.syntax_trees import find_nodes, first_line
 
 RAISE = "raise"
@@ -130,8 +130,10 @@ def _only_asserts(function: FunctionType, depth: int) -> bool:
 
 
 def _ends_with_assert(code: CodeType) -> bool:
-    definitions = [node for node in _find_definitions(code) if isinstance(node, ast.FunctionDef)]
-    return any(list(find_nodes(ast.Assert, definition.body[-1])) for definition in definitions)
+    last: ast.AST = _find_definitions(code)[0]
+    while isinstance(last, (ast.FunctionDef, ast.For, ast.If)):
+        last = last.body[-1]
+    return isinstance(last, ast.Assert)
 
 
 def _resolve(name: str, function: FunctionType) -> object:
@@ -169,8 +171,7 @@ def _unwrap(function: object) -> object:
 @lru_cache(maxsize=256)
 def _find_definitions(code: CodeType) -> list[ast.Lambda | ast.FunctionDef]:
     """Return the functions that begin on the same line as some code, if its source is known."""
-    linecache.checkcache(code.co_filename)
-    tree = syntax_tree_or_empty("".join(linecache.getlines(code.co_filename)))
+    tree = syntax_tree_or_empty(current_source_text(code.co_filename))
     line = code.co_firstlineno
     if code.co_name != "<lambda>":
         return [node for node in find_nodes(ast.FunctionDef, tree) if first_line(node) == line]

@@ -13,10 +13,9 @@ from __future__ import annotations
 
 import ast
 import copy
-from importlib.util import decode_source
 from types import CodeType
 
-from emulators.inspection.source import parse_source
+from emulators.inspection.source import decode_source_leniently, parse_source
 from emulators.inspection.syntax_trees import called_name
 from emulators.properties.assertions import ASSERTION_CLASS, PLACEHOLDER, Assertion
 
@@ -27,7 +26,9 @@ _OWN_SCOPES = (ast.Lambda, ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.Dict
 def compile_with_assertions(source: bytes | str, file: str) -> CodeType:
     """Compile the file of a suite, a declaration or a property. Raises SyntaxError."""
     tree = parse_source(source, file)
-    _StatementRewriter(source if isinstance(source, str) else decode_source(source)).visit(tree)
+    _StatementRewriter(
+        source if isinstance(source, str) else decode_source_leniently(source)
+    ).visit(tree)
     # Import the class after the docstring and any `from __future__`, which have to come first.
     for position, statement in enumerate(tree.body):
         if not isinstance(statement, (ast.Expr, ast.ImportFrom)):
@@ -59,9 +60,7 @@ class _StatementRewriter(ast.NodeTransformer):
         return bool(scopes) and isinstance(scopes[-1], ast.FunctionDef)
 
     def visit_Expr(self, node: ast.Expr) -> ast.stmt:
-        # Inside `try` or `with`, a comparison may test whether two values can be compared at all.
-        is_guarded = any(isinstance(parent, (ast.Try, ast.With)) for parent in self._parents)
-        if self._is_in_function and not is_guarded:
+        if self._is_in_function and not any(map(_may_catch, self._parents)):
             match node.value:
                 case ast.Compare() | ast.Tuple([ast.Compare() | ast.Call(ast.Name("all")), _]):
                     return _refuse(node, "this condition has no effect: write assert before it")
@@ -99,6 +98,13 @@ class _StatementRewriter(ast.NodeTransformer):
             ast.Delete([ast.Name(_VARIABLE, ast.Del())]),
         ]
         return [_at(node, statement) for statement in statements]
+
+
+def _may_catch(node: ast.AST) -> bool:
+    """Return whether a comparison in a block may only test that two values can be compared."""
+    if isinstance(node, ast.With):
+        return any(called_name(item.context_expr) in ("suppress", "raises") for item in node.items)
+    return isinstance(node, ast.Try)
 
 
 def _joins_checks(argument: ast.expr) -> bool:

@@ -31,6 +31,7 @@ from emulators.properties.violation import Violation
 ASSERTION_CLASS = "@Assertion"
 """The global name by which rewritten code refers to `Assertion`."""
 PLACEHOLDER = "\0{}\0"
+_ANY_PLACEHOLDER = re.compile(PLACEHOLDER.format(r"(\d+)"))
 SEQUENCE = itertools.count(1)
 """Numbers the executions of `assert`, and whatever has to be put in order with them."""
 _MAX_VALUE_LENGTH = 100
@@ -49,6 +50,12 @@ class Assertion:
         self.values: dict[int, object] = {}
         self._pattern = pattern
         self._expressions = expressions
+
+    @property
+    def has_variable_operand(self) -> bool:
+        """Whether an operand of the condition is a plain variable, whose origin is unknown."""
+        numbers = _ANY_PLACEHOLDER.findall(self._pattern)
+        return any(self._expressions[int(number)].isidentifier() for number in numbers)
 
     def note(self, number: int, value: object) -> object:
         """Remember and return the value of an expression."""
@@ -98,10 +105,9 @@ class Assertion:
         indices = {value._id for value in self.values.values() if isinstance(value, Device)}
         if len(indices) == 1:
             text += f" for device {indices.pop()}"
-        placeholder = PLACEHOLDER.format(r"(\d+)")
-        with_values = re.sub(placeholder, self._format_operand, self._pattern)
-        with_names = re.sub(
-            placeholder, lambda match: self._expressions[int(match[1])], self._pattern
+        with_values = _ANY_PLACEHOLDER.sub(self._format_operand, self._pattern)
+        with_names = _ANY_PLACEHOLDER.sub(
+            lambda match: self._expressions[int(match[1])], self._pattern
         )
         return text if with_values in (with_names, "False") else f"{text}: {with_values}"
 

@@ -72,6 +72,7 @@ _FULLY_CHECKED_REPLAYS = 300
 _REPLAY_CHECK_INTERVAL = 16
 """After those, one replay out of this many is."""
 
+DRAWS_IN_VAIN = "draws until it gets a value that is not tried"
 ABSENT = -1
 """The state of a device that is not constructed yet, or has crashed."""
 
@@ -585,7 +586,7 @@ class ProcessAutomaton:
                 drawn = while_drawing | {result} if is_draw else frozenset()
                 pending.append((transition.then(continuation), earlier_results | {result}, drawn))
         if not finished:
-            raise Unsupported(f"device {self.index} draws until it gets a value that is not tried")
+            raise Unsupported(f"device {self.index} {DRAWS_IN_VAIN}")
         transitions = list(finished.values())
         self._joined_cache[state, step, shared] = transitions
         return transitions

@@ -114,7 +114,7 @@ def case(
 
     An `assert` fails the case if it is in a check, a property, a story or a loop over runs, or if
     its condition uses a run. After the runs, one about their results fails the case too, provided
-    that there is a reference solution and it passes. Any other failed `assert` is
+    that the reference solution passes, which a handout assumes. Any other failed `assert` is
     a *suite error*, as is a call to `pytest.skip` or `pytest.fail`. So is any other exception,
     unless the submission caused it: if the reference solution passes, the outcome is *not tested*.
     """

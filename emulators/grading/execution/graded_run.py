@@ -144,7 +144,8 @@ class GradedRun:
 
         `of` is the name of a message class, and selects that class and its subclasses. Raises
         `Missing` if the lecture lists that class in `reads` and the program does not define it. A
-        name that is not in the program, the template or the reference solution is a suite error.
+        name that neither the program nor the template has gets a note. If it looks misspelled, and
+        the reference solution lacks it too, that is a suite error.
         """
         if kind not in MESSAGE_KINDS:
             advice = 'write it as in run.messages("send", of="Vote"), or with "receive"'
@@ -177,9 +178,15 @@ class GradedRun:
                 if re.search(rf"\b{re.escape(name)}\b".encode(), source):
                     return
         problem = f"neither the program nor the template has a message class {name}"
-        if similar := closest_match(name, sorted(cls.__name__ for cls in classes), cutoff=0.5):
-            problem += f"; did you mean {similar}?"
-        self.possible_slips.append(mistake_in_frame(problem, sys._getframe(2)))
+        for value in vars(self.module).values():
+            if isinstance(value, type) and MessageStub in value.__mro__[1:]:
+                classes.add(value)
+        names = {cls.__name__.removesuffix("Message"): cls.__name__ for cls in classes}
+        if similar := closest_match(name.removesuffix("Message"), sorted(names)):
+            problem += f"; did you mean {names[similar]}?"
+            self.possible_slips.append(mistake_in_frame(problem, sys._getframe(2)))
+        else:  # It may be a class that students are free to add.
+            self.possible_slips.append(UserWarning(problem))
 
     def clock_of(self, device: int) -> DriftingClock:
         """Return the clock that a device had in this run. Without drift, that is an exact clock."""

@@ -204,7 +204,7 @@ class TrialRunner:
         self._scratch = scratch
         self._meter = meter
         self._unchanged_classes = grader.unchanged_classes
-        # With `until_failure`, no case asks the reference solution whether it is sound.
+        # With `until_failure`, no failing case asks the reference solution whether it is sound.
         self._submission = replace(
             grader.submission,
             folder=grader.submission.folder.absolute(),

@@ -37,7 +37,10 @@ class CaseActivity:
 
     def __init__(self) -> None:
         self.possible_slips: list[Exception] = []
-        """Errors that are the suite's, unless the reference solution passes without them."""
+        """Errors that are the suite's, unless the reference solution passes without them.
+
+        A `Warning` among them only becomes a note.
+        """
         self.begin_part()
 
     def begin_part(self) -> None:
@@ -58,10 +61,10 @@ class CaseActivity:
         self.has_performed = True
         self.has_sent |= run.statistics.sent > 0
         self.possible_slips += run.possible_slips
+        run.possible_slips = self.possible_slips  # The case may look at the run later.
 
     def hand_to_case(self, run: GradedRun, series: _Series) -> SeenRun:
         """Prepare for an `assert` about a run in the code of the case."""
-        run.possible_slips = self.possible_slips
         self._latest_run = run
         self._seen_runs.append(SeenRun(weakref.ref(run), series))
         return self._seen_runs[-1]
@@ -72,19 +75,22 @@ class CaseActivity:
             raise self._seen_runs[-1].series.blame_silence(self._latest_run)
 
     @contextmanager
-    def blaming_assertions(self) -> Iterator[None]:
-        """Context manager: a failed `assert` about runs is raised as `Failed`."""
+    def blaming_assertions(self, may_fail: bool = False) -> Iterator[None]:
+        """Context manager: a failed `assert` about runs is raised as `Failed`.
+
+        `may_fail` says that the reference solution need not pass the block.
+        """
         try:
             yield
         except AssertionError as error:
             if not is_failed_check(error) or not (self._seen_runs or self.has_asked_passes):
                 raise
             seen = self._find_asserted_run(error)
-            if seen is None:
+            if (seen is None or get_assertion(error) is None) and not may_fail:
                 # It may be about something computed from the runs, or be a sanity check.
                 self.possible_slips.append(error)
-                if len(self._seen_runs) == 1 and not self.has_asked_passes:
-                    [seen] = self._seen_runs
+            if seen is None and len(self._seen_runs) == 1 and not self.has_asked_passes:
+                [seen] = self._seen_runs
             if seen is not None and (run := seen.reference()):
                 raise seen.series.blame_assertion(
                     run, build_violation(error, run.devices)
@@ -97,14 +103,18 @@ class CaseActivity:
         assertion = get_assertion(error)
         used_objects = set(map(id, assertion.values.values())) if assertion else set()
         start = assertion.number if assertion else 0
-        candidates = []
+        used = []
+        in_loops = []
         for seen in reversed(self._seen_runs):
             if run := seen.reference():
-                parts = (run, run.statistics, run.devices, *run.devices)
-                is_used = not used_objects.isdisjoint(map(id, parts))
-                is_in_loop = seen.in_loop_until > start
-                if is_used and is_in_loop:
-                    return seen
-                if is_used or is_in_loop:
-                    candidates.append(seen)
-        return candidates[0] if candidates else None
+                if not used_objects.isdisjoint(
+                    map(id, (run, run.statistics, run.devices, *run.devices))
+                ):
+                    used.append(seen)
+                if seen.in_loop_until > start:
+                    in_loops.append(seen)
+        both = [seen for seen in used if seen.in_loop_until > start]
+        # In `sent <= baseline.statistics.sent`, the variable probably comes from the loop's run.
+        if assertion and assertion.has_variable_operand:
+            return next(iter(both + in_loops + used), None)
+        return next(iter(both + used + in_loops), None)

@@ -49,7 +49,7 @@ from emulators.grading.stories.story_runner import StoryRunner
 from emulators.properties.assertions import SEQUENCE, is_failed_check
 from emulators.properties.mistakes import mistake_in_frame
 from emulators.properties.violation import Violation
-from emulators.runs.config import RunConfig
+from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.simulation.faults.adversary import Adversary
 
 _DEFAULT_CONTEXT = "the first run that fails"
@@ -179,6 +179,8 @@ class Runs:
         shrunk first, which works best if it violates a property that the algorithm promises.
         """
         self._note_checks((*judgements, *rules, *self.always), caller=sys._getframe(1))
+        # In a recording, "none" would keep a replay from showing what a story has found.
+        judgements = tuple(check for check in judgements if check != NO_CHECKS)
         check_series = partial(self._check_series, each=each)
         self.coverage.rules.check(check_series, judgements, rules, self.configs[0], fallback)
 
@@ -447,7 +449,7 @@ class Runs:
             )
         run.violations.insert(0, violation)
         raise_if_unfinished(run, run.failures, self.case, self.repair)
-        return self.blame(run, shortens=False)
+        return self.blame(run, "the failed check uses this run", shortens=False)
 
     def _blame_in_comparison(
         self, run: GradedRun, tally: _SeriesTally, judgements: Sequence[Judgement]

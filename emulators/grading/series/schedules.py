@@ -16,6 +16,7 @@ from emulators.Device import Device
 from emulators.explanation.answer import Why
 from emulators.explore.answer import HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
+from emulators.explore.device.process_automaton import DRAWS_IN_VAIN
 from emulators.explore.explorer import Explorer
 from emulators.explore.goals import GoalAnswer, search_for_goal
 from emulators.explore.monitors.conditions import DOES_NOT_HOLD, ConditionError
@@ -114,7 +115,7 @@ class Schedules:
             self._search(checks, ending)
 
     def _check_random_schedules(self, properties: Sequence[str]) -> None:
-        """Check some ordinary runs, because a search cannot give devices separate memory."""
+        """Check some ordinary runs instead of a search, as when devices need separate memory."""
         with contextlib.suppress(CouldNotRun):  # An inconclusive search would pass too.
             self._build_ordinary_runs().satisfy(*properties)
 
@@ -135,7 +136,9 @@ class Schedules:
         self._require_work(answer, options)
         if answer.counterexample is not None:
             raise _build_failure(answer.counterexample, options, ending)
-        if answer.stop_reason == "work" and ending is None:
+        draws_in_vain = any(DRAWS_IN_VAIN in reason for reason in answer.because)
+        if ending is None and (answer.stop_reason == "work" or draws_in_vain):
+            self._check_random_schedules(options.run_properties)
             self.coverage.add_caveat("its search stopped, as random draws have too many outcomes")
         else:
             self.coverage.note(_describe_extent(answer, options))

@@ -55,8 +55,8 @@ class Stage:
     - A failed `assert` ends the story and fails the case. Any other exception is a *suite error*.
 
     A condition is a function of the list of `devices`. It holds if it returns a true value, or the
-    index 0. One that only asserts holds if no `assert` fails. Choose how to wait for a condition by
-    what it means if it never holds:
+    index 0. Except in `wait`, one that only asserts holds if no `assert` fails. Choose how to wait
+    for a condition by what it means if it never holds:
 
     - `until`: the program is wrong.
     - `reach`: the program may be right, but this run has not tested what it was meant to test.
@@ -148,8 +148,6 @@ class Stage:
             return None
         if not callable(until):
             raise TypeError("a condition is a function, as in lambda devices: devices[0].done")
-        if only_asserts(until):
-            until = cast("Callable[[Devices], _Result]", partial(is_true_yet, until))
         while True:
             result = until(self.devices)
             if _is_true_or_index(result):
@@ -175,7 +173,7 @@ class Stage:
         """
         expected = _to_clause(expected)
         timeout = self._runner.begin_expectation(within)
-        result = self.wait(timeout, until=find)
+        result = self.wait(timeout, until=_as_awaited(find))
         if result is None:
             actual = self._resolve_text(otherwise) or f"it is still not true that {expected}"
             self.fail(
@@ -204,7 +202,7 @@ class Stage:
         is called only once.
         """
         situation = _to_clause(situation)
-        result = self.wait(within, until=find)
+        result = self.wait(within, until=_as_awaited(find))
         if result is None:
             self._runner.reached.setdefault(situation, False)  # An earlier attempt still counts.
         else:
@@ -512,6 +510,12 @@ def _resolve_selection(which: MessagePredicate | None, what: str) -> tuple[Messa
             'and a description such as "the votes" as what'
         )
     return which, _to_clause(what)
+
+
+def _as_awaited(condition: Callable[[Devices], _Result]) -> Callable[[Devices], _Result]:
+    if only_asserts(condition):
+        return cast("Callable[[Devices], _Result]", partial(is_true_yet, condition))
+    return condition
 
 
 def _infer_subjects(condition: object) -> SubjectSource:

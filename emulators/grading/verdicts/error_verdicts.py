@@ -80,7 +80,7 @@ def build_error_verdict(
 
     if is_failed_check(error):
         problem = describe_course_error(error, _find_defining_file(case)) or describe(error)
-        advice = "to fail a program, assert in a check, a story or a loop over runs"
+        advice = "assert in a check, a story or `for run in submission.runs()`"
         return Verdict(
             case, Outcome.SUITE_ERROR, f"{problem}; this is about no single run: {advice}"
         )

@@ -88,7 +88,7 @@ def retest_with_provided_harness(
         return replace(verdict, harness_misfits=True)
 
     run_options = {**submission.run_options, "provided_harness": True}
-    retest = test(replace(submission, run_options=run_options))
+    retest = test(replace(submission, run_options=run_options, sound_cases=[verdict.case.name]))
     if retest.has_full_points or (retest.only_rule and verdict.only_rule):
         return verdict
     if not _is_proof_of_mistake(retest):

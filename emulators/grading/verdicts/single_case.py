@@ -87,10 +87,14 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
     """Test a case once, and add to its verdict what was checked and what was left undecided."""
     submission = submission.for_case(case)
     verdict = _call_case(case, submission)
-    if slips := submission.coverage.activity.possible_slips:
-        is_sound = _is_passed_by_reference if verdict.has_full_points else _is_sound
-        if not is_sound(case, submission):
-            return build_error_verdict(case, submission, slips[0], is_sound=lambda: False)
+    slips = submission.coverage.activity.possible_slips
+    is_sound = _is_passed_by_reference if verdict.has_full_points else _is_sound
+    errors = [slip for slip in slips if not isinstance(slip, Warning)]
+    if errors and not is_sound(case, submission):
+        return build_error_verdict(case, submission, errors[0], is_sound=lambda: False)
+    for slip in slips:
+        if isinstance(slip, Warning):
+            submission.coverage.add_caveat(str(slip))
     if verdict.outcome is Outcome.PASSED:
         sentence = verdict.case.sentence.strip().rstrip(".")
         notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]

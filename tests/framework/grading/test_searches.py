@@ -569,3 +569,11 @@ def test_a_search_ends_although_a_step_draws_again_and_again(example, monkeypatc
     file.write_text(file.read_text().replace("  last = ", f"  {draw}\n        last = "))
     example.write_case("submission.schedules(states=2_000).satisfy('deadlock')")
     assert extent in example.grade("right").looked_at
+
+
+def test_ordinary_runs_replace_a_search_that_draws_in_vain(example):
+    file = example.folder / "wrong/exercise42.py"
+    draw = "while random.randrange(9) != 5: pass"
+    file.write_text(file.read_text().replace("  last = ", f"  {draw}\n        last = "))
+    example.write_case("submission.schedules().satisfy('largest_known')")
+    assert "ends with -1" in example.grade("wrong").happened

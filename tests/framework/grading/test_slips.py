@@ -106,8 +106,8 @@ def test_a_correct_case_that_resembles_a_slip_passes_without_a_note(example, bod
 
 def test_a_message_class_of_the_solution_is_optional(example):
     with (example.folder / "tests/solutions/exercise42.py").open("a") as solution:
-        solution.write("class Ack(MessageStub): pass")
-    example.write_case(check("assert not list(run.messages(of='Ack'))"))
+        solution.write("class Numbers(MessageStub): pass")
+    example.write_case(check("assert not list(run.messages(of='Numbers'))"))
     assert example.grade("right").outcome is Outcome.PASSED
 
 
@@ -160,3 +160,23 @@ def test_a_handout_warns_of_a_likely_slip(example, body, warning):
     example.write_case(body)
     with using_course(example.folder):
         assert warning in next(check_own_suites([42]))
+
+
+def test_a_message_class_that_only_students_may_add_gets_a_note(example):
+    example.write_case(check("assert not list(run.messages(of='AckMessage'))"))
+    [note] = example.grade("right").notes
+    assert "has a message class AckMessage" in note
+
+
+def test_a_condition_with_a_sanity_check_still_has_to_return_true(example):
+    example.write_case("""
+        def is_positive(devices):
+            for device in devices:
+                assert device.index >= 0
+                if device.largest > 0:
+                    return True
+        def story(story):
+            story.wait(5)
+            story.until(is_positive, 1, "a number is positive")
+        runs(submission, story=story).satisfy()""")
+    assert example.grade("wrong").outcome is Outcome.FAILED
