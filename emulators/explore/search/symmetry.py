@@ -211,6 +211,9 @@ class SymmetryReduction:
         concrete = [path[0]]
         for representative in path[1:]:
             concrete.append(self._successor_in_class(concrete[-1], pack_state(representative)))
+        # The violation was seen in the representative. Without symmetry, no run need reach that.
+        if concrete[-1] != path[-1] and self.describe_asymmetry():
+            raise self._build_restart()
         return concrete
 
     def _successor_in_class(self, state: GlobalState, representative: int) -> GlobalState:
@@ -222,9 +225,13 @@ class SymmetryReduction:
         for successor in successors:
             if self.representative(pack_state(successor)) == representative:
                 return successor
+        raise self._build_restart()
+
+    def _build_restart(self) -> RestartSearch:
+        """Return the exception that starts the search over without symmetry."""
         abstraction = self.system.program.abstraction
         asymmetry = self.describe_asymmetry()
-        raise RestartSearch(abstraction._replace(symmetric=False, asymmetry=asymmetry))
+        return RestartSearch(abstraction._replace(symmetric=False, asymmetry=asymmetry))
 
     def describe_asymmetry(self) -> str:
         """Return a sentence on why the devices are not symmetric, or "" if they are.

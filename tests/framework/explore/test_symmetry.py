@@ -52,6 +52,22 @@ def test_who_is_not_symmetric_is_named(tmp_path):
     assert answer.because == [f"{reason}device 1 does"]
 
 
+def test_a_deadlock_that_only_exchanged_devices_have_is_not_reported(tmp_path):
+    almost_two_laps = """
+note = Note(self.index, (self.index + 1) % 3)
+if self.index != 0:
+    self.medium.wait_for_message()
+self.medium.send(note)
+if self.index != 2:
+    self.medium.wait_for_message()
+if self.index == 0:
+    self.medium.send(Note(0, 1, "again"))
+"""
+    answer = ask_about(tmp_path, almost_two_laps, 3, symmetric=(1, 2), strategy="bfs")
+    assert answer.verdict == UNKNOWN
+    assert answer.because[0].startswith("devices 1 and 2 are not symmetric")
+
+
 def test_a_violation_among_symmetric_devices_is_a_run_like_any_other(tmp_path):
     third = """
 if self.index:
