@@ -193,7 +193,8 @@ def truncate_at_repetition(counterexample: StressCounterexample) -> StressCounte
     original_config, defect, size = counterexample.run
     is_long = size.messages > MAX_READABLE_MESSAGES
     is_long_liveness_failure = defect.violation.at_end and is_long
-    can_end_at_a_time = not original_config.has_own_clocks and original_config.takeover is None
+    follows_schedule = original_config.plan is not None or original_config.takeover is not None
+    can_end_at_a_time = not original_config.has_own_clocks and not follows_schedule
     if not is_long_liveness_failure or not can_end_at_a_time:
         return counterexample
 
