@@ -179,7 +179,7 @@ def call_guarded(
     finally:
         thread_state.active = previous_state
     if result is not None and arguments and _is_returned_verdict(result, judge, method):
-        problem = "what this method returns or yields is ignored: use assert to report a violation"
+        problem = "what this method returns or yields is ignored: say with assert what must hold"
         raise mistake_at_definition(problem, method, type(judge))
     return result
 

@@ -39,6 +39,7 @@ from emulators.grading.outcome import Failed
 def test_first(submission):
     "First."
     {first}
+    assert submission.has("PingPong")
 
 @case("PingPong")
 def test_wrong(submission):
@@ -52,11 +53,13 @@ def test_blocked(submission):
 @case("PingPong", needs=[test_wrong], anyway=True)
 def test_anyway(submission):
     "Anyway."
+    assert submission.has("PingPong")
 
 @case("PingPong")
 def test_last(submission):
     "Last."
     {last}
+    assert submission.has("PingPong")
 """
 RUNS = "submission.runs(devices=(2,), seeds=1).satisfy('none')"
 

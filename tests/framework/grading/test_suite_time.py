@@ -95,8 +95,9 @@ def in_a_check(submission, work):
 
 
 def in_the_case(submission, work):
-    for _ in submission.runs(**{**ONE_RUN, "seeds": 2}):
+    for run in submission.runs(**{**ONE_RUN, "seeds": 2}):
         work()
+        assert not run.failures
 
 
 PLACES = [in_a_condition, in_a_story, in_an_adversary, in_a_property, in_a_check, in_the_case]
@@ -235,6 +236,7 @@ def test_slow(submission):
     end = time.process_time() + 6
     while time.process_time() < end:
         pass
+    assert submission.has("Largest")
 '''
 
 

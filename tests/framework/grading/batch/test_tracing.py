@@ -27,6 +27,7 @@ def test_first(submission):
 @case("Largest")
 def test_second(submission):
     """It passes."""
+    assert submission.has("Largest")
 '''
 MISHAPS = {
     "hangs": ("threading.Event().wait()", ProcessLimits(patience=0.02)),
