@@ -104,6 +104,23 @@ def run_search(
     return question, answer
 
 
+def check_random_schedules(options: SearchOptions, count: int) -> ExploreAnswer:
+    """Check `count` random schedules, with the faults, properties and invariants of a search."""
+    checks = options.random_run_checks.checks
+    question = replace(options, checks=checks)
+    prunes = {condition.name for condition in options.guiding_conditions()}
+    answer = ExploreAnswer(UNVIOLATED)
+    for run in Explorer(question).random_runs(count):
+        answer.todos = answer.todos or run.todos
+        if run.violations and run.violations[0].property not in prunes:
+            example = run.to_counterexample(run.violations[0])
+            answer = _confirm(options, replace(answer, verdict=VIOLATED, counterexample=example))
+            break
+    if answer.counterexample is not None and options.save is not None:
+        save_recording(answer.counterexample, options.run_properties, options.save)
+    return answer
+
+
 def _confirm(options: SearchOptions, answer: ExploreAnswer) -> ExploreAnswer:
     """Return an answer with what the replay of its counterexample says about that run.
 

@@ -92,6 +92,9 @@ def _check_suite(number: int) -> Iterator[str]:
         if case.given and verdict.outcome in (Outcome.PASSED, Outcome.NOT_YET_IMPLEMENTED):
             continue  # A solution may leave out a provided class.
         if verdict.outcome is Outcome.PASSED:
+            yield from (
+                f"{_format_case(case)}, with the solution: {note}" for note in verdict.notes
+            )
             seeds = 1 if verdict.seconds > _SLOW_CASE_SECONDS else None
             steps = tuple(partial(_only_prepare, step) for step in case.shared_steps)
             probes.append(_CaseProbe(replace(case, shared_steps=steps), verdict.seconds, seeds))
@@ -122,10 +125,13 @@ def _describe_idle_rules(
 
 def _find_dedented_asserts(suite: Path) -> Iterator[str]:
     """Yield a warning for each `assert` that follows a loop, and uses that loop's variable."""
-    for block in ast.walk(syntax_tree_or_empty(suite.read_bytes())):
-        for loop, statement in pairwise(ast.iter_child_nodes(block)):
+    nodes = ast.walk(syntax_tree_or_empty(suite.read_bytes()))
+    fields = (value for node in nodes for _, value in ast.iter_fields(node))
+    for block in [value for value in fields if isinstance(value, list)]:
+        for loop, statement in pairwise(block):
             if isinstance(loop, ast.For) and isinstance(statement, ast.Assert):
                 variables = {name.id for name in find_nodes(ast.Name, loop.target)}
+                variables -= {parameter.arg for parameter in find_nodes(ast.arg, statement)}
                 uses = [name for name in find_nodes(ast.Name, statement) if name.id in variables]
                 is_read = bool(uses) and all(isinstance(use.ctx, ast.Load) for use in uses)
                 if is_read and not any(find_nodes(ast.Break, loop)):

@@ -123,17 +123,17 @@ def _only_asserts(function: FunctionType, depth: int) -> bool:
         match result:
             case ast.Call(ast.Name(name)) if only_asserts(_resolve(name, function), depth - 1):
                 continue
-            case ast.Constant(True) if _ends_with_assert(code):  # It is an early exit.
-                continue
+            case ast.Constant(True) if _ends_with_assert(_find_definitions(code)[0]):
+                continue  # It is an early exit.
         return False
     return RAISE in find_reachable_names(function)
 
 
-def _ends_with_assert(code: CodeType) -> bool:
-    last: ast.AST = _find_definitions(code)[0]
-    while isinstance(last, (ast.FunctionDef, ast.For, ast.If)):
-        last = last.body[-1]
-    return isinstance(last, ast.Assert)
+def _ends_with_assert(node: ast.AST) -> bool:
+    """Return whether some branch of a statement has an `assert` as its last statement."""
+    blocks = [getattr(node, name, None) for name in ("body", "orelse")]
+    endings = [block[-1] for block in blocks if isinstance(block, list) and block]
+    return isinstance(node, ast.Assert) or any(map(_ends_with_assert, endings))
 
 
 def _resolve(name: str, function: FunctionType) -> object:

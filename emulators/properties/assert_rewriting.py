@@ -109,6 +109,8 @@ def _may_catch(node: ast.AST) -> bool:
 
 def _joins_checks(argument: ast.expr) -> bool:
     match argument:
+        case ast.BoolOp(ast.And(), [_, ast.Subscript()]):
+            return False  # The first part guards the second, as in `names and names[0]`.
         case ast.BoolOp(ast.And()) | ast.BoolOp(ast.Or(), [ast.Constant(str()), *_]):
             return True
     return False

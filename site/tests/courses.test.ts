@@ -83,6 +83,21 @@ class Waiting(Device):
     assert.match(await student.text("#verdict"), /forever|deadlock/i);
   });
 
+  test("shows the message of a check's assert", async () => {
+    await student.goTo(1);
+    await student.write(`${buildSolution(1)}
+class RingGossip(Gossip):
+    def run(self):
+        self.medium.broadcast(GossipMessage(self.index, None, self._secrets))
+        while len(self._secrets) < self.number_of_devices:
+            self._secrets.update(self.medium.wait_for_message().secrets)
+`);
+    await student.type("grade --lecture 1");
+    const report = await student.text("#output");
+    assert.match(report, /is\s+not\s+its\s+neighbor/);
+    assert.doesNotMatch(report, /AssertionError/);
+  });
+
   test("offers the systems of a lecture with given code and servers, and runs one", async () => {
     await student.goTo(17);
     assert.deepEqual(await page.locator("#algorithm option").allTextContents(), [

@@ -73,6 +73,7 @@ _REPLAY_CHECK_INTERVAL = 16
 """After those, one replay out of this many is."""
 
 DRAWS_IN_VAIN = "draws until it gets a value that is not tried"
+TOO_MANY_DRAWS = "random draws have too many outcomes within one step"
 ABSENT = -1
 """The state of a device that is not constructed yet, or has crashed."""
 
@@ -594,7 +595,7 @@ class ProcessAutomaton:
     def limit_draws(self, count: int) -> None:
         """Stop a search without a time limit if random draws branch too often within one state."""
         if count > _MAX_DRAWS and self.deadline == inf and self.program.work_limit.is_enforced:
-            raise SearchStopped("work")
+            raise Unsupported(TOO_MANY_DRAWS)
 
     def construction_transitions(self, shared: int, life: int = 0) -> list[Transition]:
         """Return the transitions that construct the device, up to the start of `run`.

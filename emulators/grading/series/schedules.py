@@ -16,13 +16,13 @@ from emulators.Device import Device
 from emulators.explanation.answer import Why
 from emulators.explore.answer import HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
-from emulators.explore.device.process_automaton import DRAWS_IN_VAIN
+from emulators.explore.device.process_automaton import DRAWS_IN_VAIN, TOO_MANY_DRAWS
 from emulators.explore.explorer import Explorer
 from emulators.explore.goals import GoalAnswer, search_for_goal
 from emulators.explore.monitors.conditions import DOES_NOT_HOLD, ConditionError
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.report import format_state_count
-from emulators.explore.run_search import run_search
+from emulators.explore.run_search import check_random_schedules, run_search
 from emulators.explore.search_options import SearchOptions
 from emulators.grading.cases.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import NO_FAILURE, NO_FAILURE_CHECK
@@ -43,6 +43,8 @@ from emulators.simulation.watchdog import strict_watchdog_for_search
 
 _SUBSTITUTE_RUNS = 10
 """How many random schedules replace a search when each device needs its own memory."""
+_SAMPLED_SCHEDULES = 100
+_SAMPLED_OUTCOMES = 2**16
 _PROBE_LIMITS: dict[str, Any] = {"max_time": 10, "max_messages": 200}
 """The limits of the ordinary run that shows which variables the devices share."""
 
@@ -88,7 +90,7 @@ class Schedules:
         if self.story is not None:
             self._search_after_story(self.story, checks, properties)
         elif self.config.separate:
-            self._check_random_schedules(properties)
+            self._check_ordinary_runs(properties)
         else:
             self._search(checks, ending=None)
             self._probe_shared_variables()
@@ -114,8 +116,8 @@ class Schedules:
         for ending in endings:
             self._search(checks, ending)
 
-    def _check_random_schedules(self, properties: Sequence[str]) -> None:
-        """Check some ordinary runs instead of a search, as when devices need separate memory."""
+    def _check_ordinary_runs(self, properties: Sequence[str]) -> None:
+        """Check some ordinary runs, because a search cannot give devices separate memory."""
         with contextlib.suppress(CouldNotRun):  # An inconclusive search would pass too.
             self._build_ordinary_runs().satisfy(*properties)
 
@@ -133,14 +135,12 @@ class Schedules:
         with _guard_search():
             options = self._build_options(checks, ending)
             _, answer = run_search(options)
-        self._require_work(answer, options)
-        if answer.counterexample is not None:
-            raise _build_failure(answer.counterexample, options, ending)
-        draws_in_vain = any(DRAWS_IN_VAIN in reason for reason in answer.because)
-        if ending is None and (answer.stop_reason == "work" or draws_in_vain):
-            self._check_random_schedules(options.run_properties)
-            self.coverage.add_caveat("its search stopped, as random draws have too many outcomes")
+        reasons = " ".join(answer.because)
+        if ending is None and (DRAWS_IN_VAIN in reasons or TOO_MANY_DRAWS in reasons):
+            self._raise_for_todos(answer.todos)
+            self._sample_schedules(options)
         else:
+            self._require_success(answer, options, ending)
             self.coverage.note(_describe_extent(answer, options))
         # Report the goals and invariants that could not be evaluated. Skip this if the program has
         # called `todo`, since its unwritten part may be what sets the attributes that they read.
@@ -156,6 +156,23 @@ class Schedules:
 
         for goal in self.goals:
             self._require_goal(goal, options, ending)
+
+    def _sample_schedules(self, options: SearchOptions) -> None:
+        """Check random schedules, whose draws are not limited to a search's few outcomes."""
+        options = replace(options, bounds=options.bounds._replace(most=_SAMPLED_OUTCOMES))
+        with _guard_search():
+            answer = check_random_schedules(options, _SAMPLED_SCHEDULES)
+        self._require_success(answer, options, ending=None)
+        self.coverage.add_caveat(
+            f"random draws stopped its search; {_SAMPLED_SCHEDULES} random schedules were checked"
+        )
+
+    def _require_success(
+        self, answer: ExploreAnswer, options: SearchOptions, ending: StoryEnding | None
+    ) -> None:
+        self._require_work(answer, options)
+        if answer.counterexample is not None:
+            raise _build_failure(answer.counterexample, options, ending)
 
     @property
     def _awaits_message(self) -> bool:

@@ -560,7 +560,7 @@ def test_options_that_make_no_sense_are_a_suite_error(search, options):
     ("draw", "extent"),
     [
         ("while random.randrange(4): pass", "some schedules"),
-        ("self.items = random.sample(range(100), 3)", "too many outcomes"),
+        ("self.items = random.sample(range(100), 3)", "100 random schedules"),
     ],
 )
 def test_a_search_ends_although_a_step_draws_again_and_again(example, monkeypatch, draw, extent):
@@ -571,9 +571,39 @@ def test_a_search_ends_although_a_step_draws_again_and_again(example, monkeypatc
     assert extent in example.grade("right").looked_at
 
 
-def test_ordinary_runs_replace_a_search_that_draws_in_vain(example):
+def test_random_schedules_replace_a_search_that_draws_in_vain(example):
     file = example.folder / "wrong/exercise42.py"
     draw = "while random.randrange(9) != 5: pass"
     file.write_text(file.read_text().replace("  last = ", f"  {draw}\n        last = "))
     example.write_case("submission.schedules().satisfy('largest_known')")
     assert "ends with -1" in example.grade("wrong").happened
+
+
+DRAWS = ["while random.randrange(9) != 5: pass", "self.items = random.sample(range(100), 2)"]
+
+
+@pytest.mark.parametrize("draw", DRAWS)
+def test_draws_do_not_hide_a_broken_invariant(example, monkeypatch, draw):
+    monkeypatch.setattr("emulators.explore.device.process_automaton._MAX_DRAWS", 1_000)
+    file = example.folder / "wrong/exercise42.py"
+    file.write_text(file.read_text().replace("  last = ", f"  {draw}\n        last = "))
+    example.write_case("submission.schedules(invariants=[is_safe]).satisfy()")
+    assert "is_safe" in example.grade("wrong").happened
+
+
+@pytest.mark.parametrize(("losses", "outcome"), [(0, Outcome.PASSED), (1, Outcome.FAILED)])
+def test_draws_do_not_hide_a_deadlock_after_a_loss(example, losses, outcome):
+    file = example.folder / "right/exercise42.py"
+    file.write_text(file.read_text().replace("  last = ", f"  {DRAWS[0]}\n        last = "))
+    example.write_case(
+        f"submission.schedules(faults=Faults(losses={losses})).satisfy()",
+        above="from emulators.api.suites import Faults",
+    )
+    verdict = example.grade("right")
+    assert verdict.outcome is outcome
+    if losses:
+        recording = verdict.evidence.recording
+        replay = command(
+            "--replay", recording, "--course", example.folder, "--exercises", file.parent
+        )
+        assert replay.status == 1

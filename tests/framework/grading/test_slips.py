@@ -150,6 +150,7 @@ def test_a_case_with_another_parameter_is_a_suite_error(example):
     ("body", "warning"),
     [
         (LOOP + "pass\nassert is_safe(run.devices)", "checks only the last run"),
+        (check("assert not list(run.messages(of='NumMsg'))"), "has a message class NumMsg"),
         (
             story("story.hold(lambda message: False, 'votes'); story.wait(1)", "'all'"),
             "meets no message",
@@ -180,3 +181,14 @@ def test_a_condition_with_a_sanity_check_still_has_to_return_true(example):
             story.until(is_positive, 1, "a number is positive")
         runs(submission, story=story).satisfy()""")
     assert example.grade("wrong").outcome is Outcome.FAILED
+
+
+def test_a_condition_may_return_early_and_assert_in_its_else(example):
+    example.write_case("""
+        def holds(devices):
+            if not devices:
+                return True
+            else:
+                assert is_safe(devices)
+        runs(submission, story=lambda story: story.until(holds, 5, "it holds")).satisfy()""")
+    assert example.grade("right").outcome is Outcome.PASSED
