@@ -116,6 +116,9 @@ def check_random_schedules(options: SearchOptions, count: int) -> ExploreAnswer:
             example = run.to_counterexample(run.violations[0])
             answer = _confirm(options, replace(answer, verdict=VIOLATED, counterexample=example))
             break
+        if run.mismatch:  # A device keeps drawing, which makes a run slow and shows nothing.
+            break
+        answer.walks += 1
     if answer.counterexample is not None and options.save is not None:
         save_recording(answer.counterexample, options.run_properties, options.save)
     return answer

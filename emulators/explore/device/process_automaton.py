@@ -592,6 +592,14 @@ class ProcessAutomaton:
         self._joined_cache[state, step, shared] = transitions
         return transitions
 
+    def has_truncated_draw(self) -> bool:
+        """Return whether the device has made a random draw with more outcomes than were tried."""
+        for state in self.states.values():
+            for request in state.requests:
+                if request.kind == DRAW and request.possible_outcomes > request.tried_outcomes:
+                    return True
+        return False
+
     def limit_draws(self, count: int) -> None:
         """Stop a search without a time limit if random draws branch too often within one state."""
         if count > _MAX_DRAWS and self.deadline == inf and self.program.work_limit.is_enforced:

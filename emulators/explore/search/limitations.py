@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from emulators.base.phrases import devices, plural
-from emulators.explore.device.requests import DRAW
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search.local_states import MAX_COUNTING_STATES
 
@@ -136,9 +135,4 @@ def has_untried_draws(system: TransitionSystem) -> bool:
 
 def _has_truncated_draw(system: TransitionSystem) -> bool:
     """Return whether any device has made a random draw with more outcomes than were tried."""
-    for automaton in system.automata:
-        for state in automaton.states.values():
-            for request in state.requests:
-                if request.kind == DRAW and request.possible_outcomes > request.tried_outcomes:
-                    return True
-    return False
+    return any(automaton.has_truncated_draw() for automaton in system.automata)

@@ -12,7 +12,7 @@ from functools import cache
 from typing import Any
 
 from emulators.Device import Device
-from emulators.explore.device.process_automaton import ABSENT, ProcessAutomaton
+from emulators.explore.device.process_automaton import ABSENT, DRAWS_IN_VAIN, ProcessAutomaton
 from emulators.explore.device.requests import BEGIN, ENDED, LISTEN, WAIT, DeviceRequest
 from emulators.explore.search.global_states import (
     CONTEXT_FIELD,
@@ -131,7 +131,10 @@ class RoundLocalStates(LocalStates):
             yield one.then(continuation), rest
 
     def _endless_turn_error(self) -> Unsupported:
-        return Unsupported(f"device {self.index} runs forever without waiting for a round")
+        reason = f"device {self.index} runs forever without waiting for a round"
+        if self.automaton.has_truncated_draw() or self.automaton.has_drawn_float:
+            reason += f", or {DRAWS_IN_VAIN}"
+        return Unsupported(reason)
 
 
 class RoundBasedSystem(TransitionSystem):

@@ -144,8 +144,9 @@ class GradedRun:
 
         `of` is the name of a message class, and selects that class and its subclasses. Raises
         `Missing` if the lecture lists that class in `reads` and the program does not define it. A
-        name that neither the program nor the template has gets a note, unless it resembles one of
-        the program's classes. That is a suite error if the reference solution shows it too.
+        name that neither the program nor the template has gets a note, unless it resembles the name
+        of a message class. Such a misspelling is a suite error if the reference solution has the
+        similar class, and not the named one.
         """
         if kind not in MESSAGE_KINDS:
             advice = 'write it as in run.messages("send", of="Vote"), or with "receive"'

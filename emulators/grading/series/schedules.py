@@ -44,7 +44,8 @@ from emulators.simulation.watchdog import strict_watchdog_for_search
 _SUBSTITUTE_RUNS = 10
 """How many random schedules replace a search when each device needs its own memory."""
 _SAMPLED_SCHEDULES = 100
-_SAMPLED_OUTCOMES = 2**16
+_SAMPLED_OUTCOMES = 2**53
+"""How many outcomes one draw can have in those schedules: as many as `random.random` has."""
 _PROBE_LIMITS: dict[str, Any] = {"max_time": 10, "max_messages": 200}
 """The limits of the ordinary run that shows which variables the devices share."""
 
@@ -117,7 +118,7 @@ class Schedules:
             self._search(checks, ending)
 
     def _check_ordinary_runs(self, properties: Sequence[str]) -> None:
-        """Check some ordinary runs, because a search cannot give devices separate memory."""
+        """Check some ordinary runs instead of a search, as when devices need separate memory."""
         with contextlib.suppress(CouldNotRun):  # An inconclusive search would pass too.
             self._build_ordinary_runs().satisfy(*properties)
 
@@ -159,12 +160,14 @@ class Schedules:
 
     def _sample_schedules(self, options: SearchOptions) -> None:
         """Check random schedules, whose draws are not limited to a search's few outcomes."""
+        # Only an ordinary run lasts long enough to show that a program never ends.
+        self._check_ordinary_runs(options.run_properties)
         options = replace(options, bounds=options.bounds._replace(most=_SAMPLED_OUTCOMES))
         with _guard_search():
             answer = check_random_schedules(options, _SAMPLED_SCHEDULES)
         self._require_success(answer, options, ending=None)
         self.coverage.add_caveat(
-            f"random draws stopped its search; {_SAMPLED_SCHEDULES} random schedules were checked"
+            f"random draws stopped its search; {answer.walks} random schedules were checked"
         )
 
     def _require_success(

@@ -571,15 +571,20 @@ def test_a_search_ends_although_a_step_draws_again_and_again(example, monkeypatc
     assert extent in example.grade("right").looked_at
 
 
-def test_random_schedules_replace_a_search_that_draws_in_vain(example):
+@pytest.mark.parametrize("network", ["async", "sync"])
+def test_random_schedules_replace_a_search_that_draws_in_vain(example, network):
     file = example.folder / "wrong/exercise42.py"
     draw = "while random.randrange(9) != 5: pass"
     file.write_text(file.read_text().replace("  last = ", f"  {draw}\n        last = "))
-    example.write_case("submission.schedules().satisfy('largest_known')")
+    example.write_case(f"submission.schedules(type='{network}').satisfy('largest_known')")
     assert "ends with -1" in example.grade("wrong").happened
 
 
-DRAWS = ["while random.randrange(9) != 5: pass", "self.items = random.sample(range(100), 2)"]
+DRAWS = [
+    "while random.randrange(9) != 5: pass",
+    "while not 1e5 < random.randrange(10**6) < 9e5: pass",
+    "self.items = random.sample(range(100), 2)",
+]
 
 
 @pytest.mark.parametrize("draw", DRAWS)
@@ -607,3 +612,16 @@ def test_draws_do_not_hide_a_deadlock_after_a_loss(example, losses, outcome):
             "--replay", recording, "--course", example.folder, "--exercises", file.parent
         )
         assert replay.status == 1
+
+
+def test_draws_do_not_hide_that_a_program_never_ends(example):
+    file = example.folder / "right/exercise42.py"
+    lines = [
+        DRAWS[0],
+        "self.medium.broadcast(NumberMessage(self.index, 0, 0))",
+        "while True: self.medium.wait_for_next_round()",
+        "last = ",
+    ]
+    file.write_text(file.read_text().replace("  last = ", "  " + "\n        ".join(lines)))
+    example.write_case("submission.schedules().satisfy('termination')")
+    assert "had not ended" in example.grade("right").happened
