@@ -42,6 +42,9 @@ from emulators.runs.verdict import unfinished_parts, verdict_of
 from emulators.scenarios.network import fixed_byzantine_devices
 from emulators.stand_ins.output_capture import suppress_output
 
+_MAX_CUT_OFF_RUNS = 10
+"""A random run in which a device keeps drawing is slow, and shows nothing."""
+
 
 def explore(
     config: RunConfig,
@@ -110,15 +113,16 @@ def check_random_schedules(options: SearchOptions, count: int) -> ExploreAnswer:
     question = replace(options, checks=checks)
     prunes = {condition.name for condition in options.guiding_conditions()}
     answer = ExploreAnswer(UNVIOLATED)
-    for run in Explorer(question).random_runs(count):
+    for run_count, run in enumerate(Explorer(question).random_runs(count), start=1):
         answer.todos = answer.todos or run.todos
         if run.violations and run.violations[0].property not in prunes:
             example = run.to_counterexample(run.violations[0])
             answer = _confirm(options, replace(answer, verdict=VIOLATED, counterexample=example))
             break
-        if run.mismatch:  # A device keeps drawing, which makes a run slow and shows nothing.
+        if not run.mismatch:
+            answer.walks += 1
+        elif run_count - answer.walks >= _MAX_CUT_OFF_RUNS:
             break
-        answer.walks += 1
     if answer.counterexample is not None and options.save is not None:
         save_recording(answer.counterexample, options.run_properties, options.save)
     return answer

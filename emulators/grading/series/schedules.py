@@ -160,8 +160,10 @@ class Schedules:
 
     def _sample_schedules(self, options: SearchOptions) -> None:
         """Check random schedules, whose draws are not limited to a search's few outcomes."""
-        # Only an ordinary run lasts long enough to show that a program never ends.
-        self._check_ordinary_runs(options.run_properties)
+        # Only an ordinary run lasts long enough to show that a program never ends. But it
+        # knows no prunes, and would blame the program for what the case has excluded.
+        if not options.prunes:
+            self._check_ordinary_runs(options.run_properties)
         options = replace(options, bounds=options.bounds._replace(most=_SAMPLED_OUTCOMES))
         with _guard_search():
             answer = check_random_schedules(options, _SAMPLED_SCHEDULES)

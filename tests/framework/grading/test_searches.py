@@ -625,3 +625,12 @@ def test_draws_do_not_hide_that_a_program_never_ends(example):
     file.write_text(file.read_text().replace("  last = ", "  " + "\n        ".join(lines)))
     example.write_case("submission.schedules().satisfy('termination')")
     assert "had not ended" in example.grade("right").happened
+
+
+def test_draws_do_not_bring_back_what_a_case_prunes(example):
+    file = example.folder / "wrong/exercise42.py"
+    draw = f"  {DRAWS[0]}\n        self.is_excluded = True\n        last = "
+    file.write_text(file.read_text().replace("  last = ", draw))
+    prune = "lambda devices: hasattr(devices[0], 'is_excluded')"
+    example.write_case(f"submission.schedules(prunes=[{prune}]).satisfy('largest_known')")
+    assert example.grade("wrong").outcome is Outcome.PASSED
