@@ -108,14 +108,19 @@ def run_search(
 
 
 def check_random_schedules(options: SearchOptions, count: int) -> ExploreAnswer:
-    """Check `count` random schedules, with the faults, properties and invariants of a search."""
+    """Check `count` random schedules, with the faults, properties and invariants of a search.
+
+    Without a violation, the verdict is `BOUNDED` if a prune has ended one of them.
+    """
     checks = options.random_run_checks.checks
     question = replace(options, checks=checks)
     prunes = {condition.name for condition in options.guiding_conditions()}
     answer = ExploreAnswer(UNVIOLATED)
     for run_count, run in enumerate(Explorer(question).random_runs(count), start=1):
         answer.todos = answer.todos or run.todos
-        if run.violations and run.violations[0].property not in prunes:
+        if run.violations and run.violations[0].property in prunes:
+            answer.verdict = BOUNDED
+        elif run.violations:
             example = run.to_counterexample(run.violations[0])
             answer = _confirm(options, replace(answer, verdict=VIOLATED, counterexample=example))
             break

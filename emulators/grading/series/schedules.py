@@ -14,7 +14,7 @@ from emulators.base.phrases import plural
 from emulators.course.unfinished import has_unfinished_parts
 from emulators.Device import Device
 from emulators.explanation.answer import Why
-from emulators.explore.answer import HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
+from emulators.explore.answer import BOUNDED, HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
 from emulators.explore.device.process_automaton import DRAWS_IN_VAIN, TOO_MANY_DRAWS
 from emulators.explore.explorer import Explorer
@@ -42,7 +42,7 @@ from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.simulation.watchdog import strict_watchdog_for_search
 
 _SUBSTITUTE_RUNS = 10
-"""How many random schedules replace a search when each device needs its own memory."""
+"""How many ordinary runs replace a search that cannot be made."""
 _SAMPLED_SCHEDULES = 100
 _SAMPLED_OUTCOMES = 2**53
 """How many outcomes one draw can have in those schedules: as many as `random.random` has."""
@@ -160,14 +160,14 @@ class Schedules:
 
     def _sample_schedules(self, options: SearchOptions) -> None:
         """Check random schedules, whose draws are not limited to a search's few outcomes."""
-        # Only an ordinary run lasts long enough to show that a program never ends. But it
-        # knows no prunes, and would blame the program for what the case has excluded.
-        if not options.prunes:
-            self._check_ordinary_runs(options.run_properties)
         options = replace(options, bounds=options.bounds._replace(most=_SAMPLED_OUTCOMES))
         with _guard_search():
             answer = check_random_schedules(options, _SAMPLED_SCHEDULES)
         self._require_success(answer, options, ending=None)
+        # Only an ordinary run lasts long enough to show that a program never ends. But it
+        # knows no prunes, and would blame the program for what the case has excluded.
+        if answer.verdict != BOUNDED:
+            self._check_ordinary_runs(options.run_properties)
         self.coverage.add_caveat(
             f"random draws stopped its search; {answer.walks} random schedules were checked"
         )

@@ -614,7 +614,8 @@ def test_draws_do_not_hide_a_deadlock_after_a_loss(example, losses, outcome):
         assert replay.status == 1
 
 
-def test_draws_do_not_hide_that_a_program_never_ends(example):
+@pytest.mark.parametrize("prunes", [[], ["device[0].number < 0"]])
+def test_draws_do_not_hide_that_a_program_never_ends(example, prunes):
     file = example.folder / "right/exercise42.py"
     lines = [
         DRAWS[0],
@@ -623,7 +624,7 @@ def test_draws_do_not_hide_that_a_program_never_ends(example):
         "last = ",
     ]
     file.write_text(file.read_text().replace("  last = ", "  " + "\n        ".join(lines)))
-    example.write_case("submission.schedules().satisfy('termination')")
+    example.write_case(f"submission.schedules(prunes={prunes}).satisfy('termination')")
     assert "had not ended" in example.grade("right").happened
 
 
