@@ -19,9 +19,9 @@ from benchmarks.installations import CURRENT, RUNNER, build_call_arguments
 from benchmarks.measuring import Stopwatch, measure_rates
 from benchmarks.paths import SOLUTIONS
 from benchmarks.tables import print_rates, print_table
+from emulators.classroom.batch.isolated_process import GradingJob, grade_in_parallel
+from emulators.classroom.batch.submitted_files import Entry
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.grading.batch.isolated_process import GradingJob, grade_in_parallel
-from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader

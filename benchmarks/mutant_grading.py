@@ -28,7 +28,7 @@ from benchmarks.submissions import write_submission
 from emulators.base.errors import UsageError
 from emulators.base.files import temporary_folder, write_atomically
 from emulators.base.input_limits import read_toml
-from emulators.grading.batch.sandbox import ProcessLimits
+from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader

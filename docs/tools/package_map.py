@@ -27,7 +27,11 @@ GROUPS = (
     ),
     Group(
         "Grading",
-        {"grading": "test cases, points and reports", "handout": "the students' copy of a course"},
+        {
+            "grading": "test cases, points and reports",
+            "classroom": "a whole class and its gradebook",
+            "handout": "the students' copy of a course",
+        },
     ),
     Group(
         "Search",

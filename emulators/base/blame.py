@@ -42,7 +42,7 @@ _VALIDATING_PATHS = (
     "requests.py",
     "todo.py",
     "bootstrap/",
-    "grading/batch/access_rules.py",
+    "grading/isolation/access_rules.py",
     "grading/locating/scratch_folder.py",
     "inspection/legacy_syntax.py",
     "stand_ins/",

@@ -17,23 +17,23 @@ from emulators.base.file_copies import list_copies
 from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import format_command_line
-from emulators.commands.grade_request import ClassRequest
-from emulators.course.catalog import current_course
-from emulators.course.declared_names import check_declared_names
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.downloads.download import read_download
-from emulators.grading.gradebook.decisions import (
+from emulators.classroom.downloads.download import read_download
+from emulators.classroom.gradebook.decisions import (
     Decisions,
     describe_mismatch,
     find_decision_files,
     find_students,
     read_decisions,
 )
-from emulators.grading.gradebook.paths import choose_paths
-from emulators.grading.gradebook.table import check_gradebook, is_workbook
-from emulators.grading.gradebook.written_files import WrittenFiles
-from emulators.grading.sheets import GradeSheet, check_feedback, read_sheet
-from emulators.grading.sheets.filling import list_default_targets
+from emulators.classroom.gradebook.paths import choose_paths
+from emulators.classroom.gradebook.table import check_gradebook, is_workbook
+from emulators.classroom.gradebook.written_files import WrittenFiles
+from emulators.classroom.sheets import GradeSheet, check_feedback, read_sheet
+from emulators.classroom.sheets.filling import list_default_targets
+from emulators.commands.grade_request import ClassRequest
+from emulators.course.catalog import current_course
+from emulators.course.declared_names import check_declared_names
+from emulators.grading.cases.suites import load_cases
 
 Value = TypeVar("Value")
 """Unused here, but earlier releases have exported it."""

@@ -11,13 +11,13 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from emulators.base.phrases import listed
+from emulators.classroom.downloads.file_names import make_portable
+from emulators.classroom.gradebook.decisions import format_table_header
+from emulators.classroom.gradebook.table import write_gradebook
+from emulators.classroom.sheets import FilledSheet, write_feedback
 from emulators.commands.class_input import ClassInput
 from emulators.commands.grade_request import ClassRequest
-from emulators.grading.downloads.file_names import make_portable
-from emulators.grading.gradebook.decisions import format_table_header
-from emulators.grading.gradebook.table import write_gradebook
 from emulators.grading.grades import Concern, Grade, Status, Student, System
-from emulators.grading.sheets import FilledSheet, write_feedback
 
 _MAX_LISTED_BACKUPS = 5
 """How many backups in the results folder are reported by name."""

@@ -211,10 +211,10 @@ def _run_cases(
 
 def _grade_in_sandbox(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
     """Grade an untrusted program in an isolated process. Raises `NotGraded` if that fails."""
+    from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
+    from emulators.classroom.downloads.paths import read_submission
+    from emulators.classroom.gradebook.rows import compose_note
     from emulators.commands.grade_class import prepare_isolation
-    from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
-    from emulators.grading.downloads.paths import read_submission
-    from emulators.grading.gradebook.rows import compose_note
 
     cases = load_cases(request.lecture, warns=True)
     check_suite_imports(request.lecture)

@@ -17,21 +17,24 @@ from emulators.base.outcomes import GOOD, OPEN
 from emulators.base.usage_error import UsageError, write_text
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
+from emulators.classroom.batch.isolated_process import GradingJob
+from emulators.classroom.batch.record import SUBMISSION_FOLDER, GradingRecord
+from emulators.classroom.batch.submitted_files import Entry
+from emulators.classroom.batch.worker_answer import has_suite_load_error
+from emulators.classroom.downloads.hand_in import HandIn
+from emulators.classroom.gradebook.class_results import ClassGrader
+from emulators.classroom.gradebook.rows import compute_grade
 from emulators.commands.class_input import ClassInput
 from emulators.commands.class_output import report_backups, summarize_grades, write_output
 from emulators.commands.grade_request import ClassRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import EXIT_FAILURE, EXIT_SUCCESS, CommandResult, Row, Table
 from emulators.course.catalog import current_course
-from emulators.grading.batch.isolated_process import GradingJob
-from emulators.grading.batch.os_isolation import describe_weak_isolation, find_strongest_isolation
-from emulators.grading.batch.record import SUBMISSION_FOLDER, GradingRecord
-from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.worker_answer import has_suite_load_error
-from emulators.grading.downloads.hand_in import HandIn
-from emulators.grading.gradebook.class_results import ClassGrader
-from emulators.grading.gradebook.rows import compute_grade
 from emulators.grading.grades import Grade
+from emulators.grading.isolation.os_isolation import (
+    describe_weak_isolation,
+    find_strongest_isolation,
+)
 from emulators.grading.reports.class_page import ClassOverview
 from emulators.grading.reports.student_page import render_student_page
 from emulators.processes.child_process import available_cores

@@ -8,13 +8,13 @@ from pathlib import Path
 
 from emulators.base.input_limits import MAX_DURATION
 from emulators.base.usage_error import UsageError
+from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.commands.request import Request
 from emulators.commands.run_request import RECORD_FLAGS
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
 from emulators.course.template_detection import has_original_template
-from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.cases.suite_files import describe_known_suites
 from emulators.options import values
 from emulators.options.declaration import PathOption, option

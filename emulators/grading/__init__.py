@@ -13,9 +13,8 @@ To follow one submission from its suite to its points, read these in order:
 - `verdicts` turns the `outcome` of a case into points.
 
 `parallel` spreads the cases over several cores, `pytest_hooks` runs them under pytest, `locating`
-searches for the faulty line, and `mutants` tests the suites themselves. A whole class goes from
-`downloads` through `batch` to `gradebook`, `reports` and `sheets`, which share the types in
-`grades`.
+searches for the faulty line, and `mutants` tests the suites themselves. `isolation` limits what a
+program may do, and `reports` shows the result. A whole class is the job of `emulators.classroom`.
 
 The suites of the lectures are in tests/lectures. The properties that they use are in
 emulators/properties and lectures.

@@ -25,7 +25,7 @@ from typing import Any, NoReturn
 from emulators.base.files import temporary_folder
 from emulators.base.source_locations import is_engine_file, is_program_file, location_of_frame
 from emulators.course.provided_templates import folder_for_copies
-from emulators.grading.batch import access_rules
+from emulators.grading.isolation import access_rules
 from emulators.grading.locating.edited_program import is_edited_code
 
 _MAX_COPIED_FILES = 500

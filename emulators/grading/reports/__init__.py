@@ -30,7 +30,7 @@ These texts appear in reports, but come from elsewhere:
   ``explanation/step_text.py``. The sentence for a single event is in ``events/wording.py``.
 - The names of outcomes, such as "not tested", are in `emulators.base.outcomes`. Those of a
   student's status, such as "needs a look", are in `emulators.grading.grades`.
-- The note and the comment in a gradebook are in `emulators.grading.gradebook.rows`.
+- The note and the comment in a gradebook are in `emulators.classroom.gradebook.rows`.
 
 The other modules have no sentences. `json_report` writes JSON, `causes` groups failed cases by what
 went wrong first, and `equal_files` finds equal submissions by their `program_fingerprint`.

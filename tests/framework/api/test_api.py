@@ -9,10 +9,10 @@ from types import FunctionType, ModuleType
 
 import pytest
 
+from emulators.classroom.batch import tamper_detection
 from emulators.cli.handlers.new_lecture import _render_files as scaffold
 from emulators.events.envelopes import Envelope
 from emulators.events.model import Event
-from emulators.grading.batch import tamper_detection
 from emulators.inspection.device_classes import find_algorithms
 from tests.framework.command_line import ROOT
 

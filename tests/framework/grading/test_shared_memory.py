@@ -7,12 +7,12 @@ import pytest
 
 from emulators.api.scripts import run
 from emulators.base.errors import UsageError
+from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.gradebook.rows import compose_note, compute_grade
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.released_templates import released_editions
 from emulators.grading import Submission, case
-from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.case import get_cases
-from emulators.grading.gradebook.rows import compose_note, compute_grade
 from emulators.grading.grades import Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import group_by_cause

@@ -5,15 +5,15 @@ import re
 
 import pytest
 
+from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
+from emulators.classroom.batch.submitted_files import Entry
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
-from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
 from tests.exercises.pasting import pasted
+from tests.framework.classroom.batch.attacking import outcomes, words
 from tests.framework.command_line import ROOT
-from tests.framework.grading.batch.attacking import outcomes, words
 from tests.framework.grading.respelling import respelled
 from tests.framework.grading.suites import told
 

@@ -79,8 +79,8 @@ def test_a_pause_leaves_stress_its_budget(tmp_path):
 
 SUPERVISE = f"""
 import subprocess, sys
-from emulators.grading.batch.sandbox import ProcessLimits
-from emulators.grading.batch.supervision import supervise
+from emulators.classroom.batch.sandbox import ProcessLimits
+from emulators.classroom.batch.supervision import supervise
 worker = subprocess.Popen(
     ["sh", "-c", sys.argv[1]], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True
 )

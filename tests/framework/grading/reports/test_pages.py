@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from emulators.bootstrap.file_locations import format_command_line
-from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
-from emulators.grading.batch.submitted_files import Entry
+from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
+from emulators.classroom.batch.submitted_files import Entry
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grades import Grade, Status, Student

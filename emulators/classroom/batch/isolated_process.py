@@ -1,0 +1,339 @@
+"""Grades each submission in a process of its own, on all cores or on other machines.
+
+For each submission, we write its files to a temporary folder, start a `worker` in a sandbox, and
+supervise it until it ends or has to be killed. Only the outcome of each case is taken from the
+worker. The points are those of the suite.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import secrets
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Generator, Iterable
+from dataclasses import asdict, dataclass, field, replace
+from functools import lru_cache
+from pathlib import Path
+
+from emulators.base.clutter import find_paths
+from emulators.base.errors import describe
+from emulators.base.usage_error import UsageError
+from emulators.bootstrap.dependencies import child_main_code
+from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
+from emulators.classroom.batch import suite_time_file, worker
+from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.batch.sandbox import (
+    MEGABYTE,
+    ProcessLimits,
+    create_scratch_folder,
+    find_memory_for_worker,
+)
+from emulators.classroom.batch.submitted_files import Entry
+from emulators.classroom.batch.supervision import (
+    ERROR_LOG,
+    ProgressCallback,
+    WorkerExit,
+    kill_all_workers,
+    supervise,
+)
+from emulators.classroom.batch.versions import choose_version
+from emulators.classroom.batch.worker_answer import read_answer, read_recordings
+from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
+from emulators.course.course_errors import describe_course_error
+from emulators.grading.isolation.os_isolation import (
+    find_package_folders,
+    find_strongest_isolation,
+    list_spoiler_paths,
+    wrap_in_sandbox,
+)
+from emulators.grading.outcome import Outcome
+from emulators.grading.verdicts.provided_changes import list_solution_edits
+from emulators.workers.pool import ClusterErrorText, Pool, ThreadPool
+
+_WORKER_CODE = f"import sys; sys.path += sys.argv[1:-1]; {child_main_code(worker.__name__)}"
+_GRADER_ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
+_INHERITED_VARIABLES = ("PATH", "SYSTEMROOT", "LANG")
+"""The only environment variables that a worker inherits. Others may be private."""
+_SECRET_BYTES = 16
+_CLUSTER_ERROR_TEXT = ClusterErrorText(
+    "grade", recovery_hint="the results so far are kept, and the same command resumes from there"
+)
+
+
+def _get_user_course_folder() -> str:
+    """Return the folder of the current course, or "" if it is the framework's own course."""
+    # The last root is always the framework's course, and at most one root comes before it.
+    *user_roots, _framework_root = current_course().roots
+    return user_roots[0] if user_roots else ""
+
+
+@dataclass(frozen=True)
+class GradingJob:
+    """A request to grade one submission. It includes the files, so another machine can do it.
+
+    `seeds`, `names`, `rests_on`, `sound_cases` and `in_turns` are as in a `Submission`, and `full`
+    is as in a `Grader`.
+    """
+
+    lecture: int
+    entry: Entry
+    seeds: int | None = None
+    limits: ProcessLimits = field(default_factory=ProcessLimits)
+    hidden: tuple[str, ...] = ()
+    """Paths that the submission must not see, besides the solutions."""
+    wall: str = ""
+    """The kind of isolation. By default, it is the strongest that the grading machine has."""
+    names: tuple[tuple[str, str], ...] = ()
+    course: str = field(default_factory=_get_user_course_folder)
+    """The folder of the course, unless it is the framework's. Other machines must have it there."""
+    rests_on: str = ""
+    full: bool = False
+    watch: ProgressCallback | None = None
+    sound_cases: tuple[str, ...] = ()
+    in_turns: bool = False
+    too_large: tuple[str, ...] = ()
+    """The cases that have exceeded the memory limit in an earlier attempt."""
+
+
+def grade_in_parallel(
+    jobs: Iterable[GradingJob], count: int, cluster: str = ""
+) -> Generator[GradingRecord]:
+    """Grade many submissions in parallel, and yield each result as soon as it is ready.
+
+    `count` jobs run at a time. If `cluster` is the address of a Dask scheduler, as many run as its
+    workers have threads. Raises `UsageError` if the cluster cannot be reached or is lost. Closing
+    the generator kills the jobs that are running on this machine.
+    """
+    from emulators.workers.cluster import ClusterPool
+
+    pool: Pool
+    if cluster:
+        pool = ClusterPool(cluster, _CLUSTER_ERROR_TEXT)
+    else:
+        pool = ThreadPool(count, kill_all_workers)
+    with pool:
+        for _, future in pool.run_unordered(grade_in_isolation, jobs):
+            yield future.result()
+
+
+def grade_in_isolation(job: GradingJob) -> GradingRecord:
+    """Grade one submission in an isolated process, and return the result.
+
+    If several files may be the student's work, each is graded in a process of its own. After a
+    failure of the machine or the grader, we try once more. If that fails too, the `trouble` of the
+    result says why.
+    """
+    versions = (job.entry, *job.entry.rivals)
+    records = [_grade_with_retry(replace(job, entry=version)) for version in versions]
+    record = choose_version(versions, records)
+    return replace(record, digest=job.entry.digest)
+
+
+def _grade_with_retry(job: GradingJob) -> GradingRecord:
+    """Grade one version of a submission, and try again if the machine or the grader has failed."""
+    record = _grade_once(job)
+    crashed_cases = [
+        verdict["name"] for verdict in record.verdicts if verdict["outcome"] in _GRADER_ERRORS
+    ]
+    if crashed_cases:
+        # If such a case works on the reference solution, the next attempt blames the submission.
+        job = replace(job, sound_cases=_find_sound_cases(job, crashed_cases))
+    return _grade_once(job) if record.trouble else record
+
+
+def _find_sound_cases(job: GradingJob, crashed_cases: list[str]) -> tuple[str, ...]:
+    """Return the names of the cases that are known to work, as the reference solution passes them.
+
+    The solution is graded from here, because a worker cannot see it. If the lecture has no
+    solution, the `crashed_cases` count as working only if their suite comes with the framework.
+    """
+    course = _get_course(job)
+    solution = course.solution_path(job.lecture)
+    if not solution.is_file():
+        return tuple(crashed_cases) if course.has_provided_suite(job.lecture) else ()
+    paths = find_paths(solution.parent, "*.py")
+    files = tuple((path.name, path.read_bytes()) for path in paths)
+    entry = Entry(solution.name, files, file=solution.name)
+    solution_job = replace(job, entry=entry, names=(), rests_on="", full=True, watch=None)
+    return _find_passing_cases(solution_job)
+
+
+@lru_cache(maxsize=4)
+def _find_passing_cases(job: GradingJob) -> tuple[str, ...]:
+    """Grade a job, and return the names of the cases that pass."""
+    record = _grade_once(job)
+    return tuple(
+        verdict["name"] for verdict in record.verdicts if verdict["outcome"] == str(Outcome.PASSED)
+    )
+
+
+def _grade_once(job: GradingJob) -> GradingRecord:
+    """Grade one version of a submission. Failures of the machine become the record's `trouble`."""
+    record = _create_empty_record(job)
+    if record.problem:
+        return record
+
+    oversized_case = None
+    try:
+        with create_scratch_folder() as folder:
+            oversized_case = _grade_in_folder(job, record, folder)
+            record.recordings = read_recordings(folder / "recordings", record)
+            _check_free_space(folder)
+    except OSError as error:
+        record.trouble = f"{error.strerror or error}, in {tempfile.gettempdir()}"
+    except UsageError as error:
+        record.trouble = str(error)
+
+    if oversized_case is not None:
+        # Start over without that case. Too much memory then costs only one case, as it does on a
+        # system that refuses the allocation.
+        return _grade_once(replace(job, too_large=(*job.too_large, oversized_case)))
+    return record
+
+
+def _create_empty_record(job: GradingJob) -> GradingRecord:
+    """Return a record with what is known about a submission before it is graded."""
+    entry = job.entry
+    return GradingRecord(
+        entry.name,
+        entry.digest,
+        job.lecture,
+        wall=job.wall or find_strongest_isolation(),
+        problem=entry.problem,
+        remark=entry.remark,
+        file=entry.file,
+        undecided=entry.undecided,
+    )
+
+
+def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> str | None:
+    """Run a worker in an empty folder, and enter its results into `record`.
+
+    If it has run out of memory in a case that is not yet in `job.too_large`, return the
+    name of that case. Otherwise return None.
+    """
+    course = _get_course(job)
+    _prepare_folder(folder, job, course)
+    secret = secrets.token_hex(_SECRET_BYTES)
+    worker_exit = _run_worker(job, course, folder, record.wall, secret)
+    last_case = read_answer(worker_exit.output, secret, record, folder)
+    if record.done:
+        return None
+
+    if not record.problem:
+        record.trouble = worker_exit.describe_grader_failure(folder, job.limits)
+        record.problem = record.trouble or worker_exit.describe_cause(folder, job.limits)
+    if worker_exit.has_run_out_of_memory(job.limits) and last_case not in job.too_large:
+        return last_case
+    return None
+
+
+def _check_free_space(folder: Path) -> None:
+    """Raise `OSError` if the disk is nearly full, since a submission may have failed for that."""
+    (folder / "room").write_bytes(bytes(MEGABYTE))
+
+
+def _get_course(job: GradingJob) -> Course:
+    """Return the course of a job. Raises `UsageError` on a machine that does not have it."""
+    if job.course and not os.path.isdir(job.course):
+        raise UsageError(f"the grading machine has no course in {job.course}")
+    if job.course == _get_user_course_folder():
+        return current_course()
+    return Course(job.course, PROVIDED_COURSE_DIR) if job.course else BUILTIN_COURSE
+
+
+def _prepare_folder(folder: Path, job: GradingJob, course: Course) -> None:
+    """Write the files of a submission, and the data of its lecture, into a worker's folder."""
+    for name in ("submission", "work", "recordings"):
+        (folder / name).mkdir()
+    job.entry.write(folder / "submission")
+    lecture = course.lecture(job.lecture)
+
+    # The data files are copied, because a program may write beside them.
+    work_folder = folder / "work"
+    for name, source in course.data_files(job.lecture).items():
+        target = work_folder / name
+        target.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(source, target)
+
+    if lecture.prepare is None:
+        return
+    try:
+        lecture.prepare(work_folder, {})
+    except (OSError, UsageError):
+        raise
+    except Exception as error:  # `prepare` is the instructor's code.
+        raise UsageError(describe_course_error(error) or describe(error)) from None
+
+
+def _run_worker(
+    job: GradingJob, course: Course, folder: Path, isolation: str, secret: str
+) -> WorkerExit:
+    """Start a worker in its prepared folder, and wait until it has ended or has been killed."""
+    command = _build_command(job, course, folder, isolation)
+    request = _build_request(job, course, folder, secret)
+    with (
+        (folder / ERROR_LOG).open("wb") as error_log,
+        suite_time_file.open_in(folder / "recordings") as suite_time,
+    ):
+        process = subprocess.Popen(
+            command,
+            cwd=folder / "work",
+            env=_build_environment(course, folder),
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=error_log,
+            start_new_session=True,
+        )
+        return supervise(process, request, job.limits, job.watch, suite_time)
+
+
+def _build_command(job: GradingJob, course: Course, folder: Path, isolation: str) -> list[str]:
+    """Return the command line that starts a worker in a sandbox."""
+    import_folders = [os.path.dirname(PACKAGE_DIR), *find_package_folders()]
+    # -s ignores the user's site-packages, and -B writes no bytecode.
+    command = [sys.executable, "-s", "-B", "-c", _WORKER_CODE, *import_folders, PROVIDED_COURSE_DIR]
+    hidden_paths = [Path(path) for path in job.hidden] + list_spoiler_paths(course)
+    return wrap_in_sandbox(isolation, command, folder, hidden_paths, Path(course.folder))
+
+
+def _build_request(job: GradingJob, course: Course, folder: Path, secret: str) -> bytes:
+    """Return the line of JSON that a worker reads from its standard input."""
+    request = {
+        "secret": secret,
+        "lecture": job.lecture,
+        "folder": str(folder / "submission"),
+        "scratch": str(folder / "work"),
+        "out": str(folder / "recordings"),
+        "seeds": job.seeds,
+        "in_turns": job.in_turns,
+        "names": job.names,
+        "rests_on": job.rests_on,
+        "full": job.full,
+        "sound_cases": job.sound_cases,
+        "solution_edits": list_solution_edits(course, job.lecture),
+        "too_large": job.too_large,
+        "limits": asdict(job.limits),
+        "available_memory": find_memory_for_worker(),
+    }
+    return json.dumps(request).encode() + b"\n"
+
+
+def _build_environment(course: Course, folder: Path) -> dict[str, str]:
+    """Return the environment variables of a worker that runs in `folder`."""
+    inherited = {name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ}
+    work_folder = str(folder / "work")
+    return {
+        **inherited,
+        "HOME": work_folder,
+        "USERPROFILE": work_folder,
+        "TMPDIR": work_folder,
+        "OMP_NUM_THREADS": "1",  # Otherwise, importing numpy takes memory for each core.
+        "PYTHONHASHSEED": "0",
+        "PYTHONUTF8": "1",
+        COURSE_VARIABLE: os.path.realpath(course.folder),
+    }

@@ -1,0 +1,198 @@
+"""The result of grading one submission, which can be stored in a file or turned into a report."""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import asdict, dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from emulators.base.files import write_atomically
+from emulators.base.source_locations import SourceLocation
+from emulators.bootstrap.file_locations import command
+from emulators.classroom.batch.received_explanation import parse_untrusted_why
+from emulators.explanation.answer import Why
+from emulators.grading.cases.case import Case
+from emulators.grading.outcome import Evidence, FailureKind, Outcome
+from emulators.grading.submission import Submission
+from emulators.grading.verdicts.error_verdicts import FRAMEWORK_BUG_HINT
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
+
+FORMAT_VERSION = 1
+SUBMISSION_FOLDER = "submission"
+"""The folder beside the recordings that has the submitted files, so that they can be replayed."""
+_FAILURE_KINDS = {kind.name.lower(): kind for kind in FailureKind}
+_CHECK_OPTION = re.compile(r""" (--check) ['"]?([^\s'"]+)""")
+"""The only option in the replay command of a failed run that is the same on every computer."""
+
+
+@dataclass
+class GradingRecord:
+    """The result of grading one submission. The names of the fields are the keys of a stored file.
+
+    A record that has `trouble`, or that is `undecided`, is not a grade.
+    """
+
+    name: str
+    digest: str
+    """The hash of the submitted files."""
+    lecture: int
+    wall: str
+    """The kind of isolation in which the submission was graded."""
+    verdicts: list[dict[str, Any]] = field(default_factory=list)
+    """The verdicts as JSON data, in the form that a JSON report has for its cases."""
+    problem: str = ""
+    """Why some cases have no verdict."""
+    remark: str = ""
+    """Anything else that the instructor should know."""
+    trouble: str = ""
+    """What went wrong with the machine or the grader."""
+    offences: list[str] = field(default_factory=list)
+    """The forbidden things that the submission has tried."""
+    done: bool = False
+    """Whether the worker has reported that there are no more verdicts."""
+    recordings: dict[str, str] = field(default_factory=dict)
+    """The contents of the recordings by file name. `save` leaves them out."""
+    template: str = ""
+    """As in a `Report`."""
+    file: str = ""
+    """The path of the graded file among the submitted ones, or "" if there was none."""
+    undecided: bool = False
+    """Whether a person has to look at the `problem` and decide."""
+    uses: dict[str, str] = field(default_factory=dict)
+    """The fingerprints of the files that the suite has used. Paths in the course are relative."""
+    note: str = ""
+    """As in a `Report`."""
+    load_error: str = ""
+    """Why the file does not load."""
+    ungraded_classes: list[str] = field(default_factory=list)
+    """The student's own device classes that no case has tested."""
+    missing_classes: list[str] = field(default_factory=list)
+    """If there are such classes, the ones that the cases ask for and that the file lacks."""
+
+    def save(self, path: Path, key: str) -> None:
+        """Write the result to a file. `load_record` accepts it only with the same `key`."""
+        path.parent.mkdir(parents=True, exist_ok=True)
+        contents = {"version": FORMAT_VERSION, "key": key, **asdict(self)}
+        del contents["recordings"]
+        text = json.dumps(contents, indent=1, ensure_ascii=False)
+        write_atomically(path, f"{text}\n".encode())
+
+    def to_report(self, cases: list[Case], recordings: Path | None = None) -> Report:
+        """Convert the result to a report. The points come from the suite's `cases`.
+
+        `recordings` is the folder to which the recordings of this result were written.
+        """
+        stored_verdicts = {verdict.get("name"): verdict for verdict in self.verdicts}
+        verdicts = []
+        for case in cases:
+            if case.name in stored_verdicts:
+                verdicts.append(_parse_verdict(stored_verdicts[case.name], case, recordings))
+            elif self.problem or not case.given:  # A case of provided code may have been left out.
+                reason = self.problem or "no verdict was given"
+                verdicts.append(Verdict(case, Outcome.COULD_NOT_RUN, reason))
+        submission = Submission(self.lecture, Path(self.name))
+        return Report(submission, tuple(verdicts), self.template, note=self.note)
+
+
+def load_record(path: Path, key: str) -> GradingRecord | None:
+    """Read a stored result. Return None if it is missing, damaged, or saved with another key."""
+    try:
+        fields = json.loads(path.read_text(encoding="utf-8"))
+        version = fields.pop("version")
+        stored_key = fields.pop("key")
+        if version != FORMAT_VERSION or stored_key != key:
+            return None
+        return GradingRecord(**fields)
+    except (OSError, ValueError, TypeError, KeyError):
+        return None
+
+
+def join_remarks(*remarks: str) -> str:
+    """Join the remarks that are not empty with semicolons."""
+    return "; ".join(remark for remark in remarks if remark)
+
+
+def _parse_verdict(data: dict[str, Any], case: Case, recordings: Path | None) -> Verdict:
+    """Convert the JSON data of a verdict, which is untrusted, to a verdict on `case`.
+
+    `recordings` is the folder that has the recording of a failed run.
+    """
+    outcome = Outcome(data["outcome"])
+    why = parse_untrusted_why(data.get("why"))
+    evidence = _parse_evidence(data, recordings, why)
+
+    # A verdict without a failed run stores its location as the only line of an explanation.
+    location = None
+    if evidence is None and why and why.lines:
+        first_line = why.lines[0]
+        location = SourceLocation(first_line.file, first_line.line, first_line.function)
+
+    hint = FRAMEWORK_BUG_HINT if outcome is Outcome.FRAMEWORK_ERROR else str(data["hint"])
+    sentence = str(data.get("sentence", case.sentence))
+    return Verdict(
+        replace(case, sentence=sentence),
+        outcome,
+        happened=str(data["happened"]),
+        expected=str(data["expected"]),
+        hint=hint,
+        evidence=evidence,
+        details=tuple(map(str, data["details"])),
+        seconds=float(data["seconds"]),
+        looked_at=str(data.get("looked_at", "")),
+        place=location,
+        shortcut=str(data.get("shortcut", "")),
+        notes=tuple(map(str, data.get("notes", ()))),
+        blocker=str(data.get("follows", "")),
+        only_rule=outcome is Outcome.FAILED and bool(data.get("only_rule")),
+        failure_kind=_FAILURE_KINDS.get(str(data.get("failure_kind")), FailureKind.VIOLATION),
+    )
+
+
+def _parse_evidence(
+    verdict_data: dict[str, Any], recordings: Path | None, why: Why | None
+) -> Evidence | None:
+    """Return the failed run in the JSON data of a verdict, or None if it has none.
+
+    The stored commands were for the worker's temporary folder, so they are built anew for the
+    folder `recordings`.
+    """
+    data = verdict_data.get("evidence")
+    if not data:
+        return None
+    file_name = Path(data["recording"] or "").name
+    recording = None
+    if recordings is not None and file_name:
+        recording = recordings / file_name
+
+    options = _extract_check_options(data.get("replay", ""))
+    replay_command = _build_replay_command(recording, options)
+    return Evidence(
+        run=str(data["run"]),
+        lines=tuple(map(str, data["events"])),
+        recording=recording,
+        replay=replay_command,
+        window=f"{replay_command} --gui" if replay_command else "",
+        played=verdict_data.get("played"),
+        exempt=str(data.get("exempt", "")),
+        options=options,
+        why=why,
+    )
+
+
+def _extract_check_options(command_line: str) -> tuple[str, ...]:
+    """Return the ``--check NAME`` options in a command line, as a flat tuple of arguments."""
+    arguments = []
+    for option, value in _CHECK_OPTION.findall(command_line):
+        arguments += [option, value]
+    return tuple(arguments)
+
+
+def _build_replay_command(recording: Path | None, options: tuple[str, ...]) -> str:
+    """Return the command that replays a recording with the submitted files, or "" if it is gone."""
+    if recording is None or not recording.is_file():
+        return ""
+    folder = recording.parent / SUBMISSION_FOLDER
+    return command("--replay", recording.as_posix(), "--exercises", folder.as_posix(), *options)

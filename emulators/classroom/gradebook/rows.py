@@ -1,0 +1,158 @@
+"""Computes a student's row in the gradebook from their result and the instructor's decision.
+
+Besides the points, a row has a note for the instructor and a comment for the student.
+"""
+
+from __future__ import annotations
+
+import textwrap
+from dataclasses import replace
+
+from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.gradebook.concerns import find_concerns
+from emulators.classroom.gradebook.decisions import POINT_DECIMALS, Decision
+from emulators.course.earlier_templates import ORIGINAL
+from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.outcome import Outcome
+from emulators.grading.reports.causes import group_by_cause
+from emulators.grading.reports.student_project import StudentProject
+from emulators.grading.reports.text_report import format_quantity, format_total
+from emulators.grading.verdicts.report import Report
+
+_MAX_COMMENT_LENGTH = 900
+"""Blackboard accepts 1,000 characters."""
+_MAX_NOTED_OFFENCES = 5
+
+
+def compute_grade(
+    student: Student, record: GradingRecord, report: Report, decision: Decision | None = None
+) -> Grade:
+    """Return a student's row in the gradebook, given the result and the report built from it."""
+    status = _determine_status(record)
+    grade = Grade(student, status, report.max_points, note=compose_note(record))
+    if status in (Status.GRADED, Status.NO_PROGRAM):
+        bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
+        grade = replace(
+            grade,
+            points=round(report.points - bonus, POINT_DECIMALS),
+            bonus=round(bonus, POINT_DECIMALS),
+            total=round(report.points, POINT_DECIMALS),
+            comment=_compose_comment(record, report),
+            counts=report.counts,
+            by_case={verdict.case.name: verdict.points for verdict in report.verdicts},
+        )
+    if status is Status.GRADED:
+        project = StudentProject(record.lecture, record.file)
+        case_notes = [project.rewrite_text(note) for note in report.notes]
+        full_note = _join_notes([grade.note, *case_notes])
+        grade = replace(grade, concerns=find_concerns(record, report), note=full_note)
+    if decision is not None:
+        grade = _apply_decision(grade, decision)
+    return grade
+
+
+def _apply_decision(grade: Grade, decision: Decision) -> Grade:
+    """Return a grade as the instructor's decision changes it."""
+    if decision.total is not None:
+        # A total that is set by hand settles whatever the grader has left open.
+        note = grade.note.removeprefix(f"{grade.status}: ")
+        grade = replace(grade, status=Status.GRADED, note=note, comment="", concerns={})
+    description = str(decision)
+    comment = f"Decided by your instructor: {description.rstrip('.')}. {grade.comment}"
+    return replace(
+        grade,
+        total=decision.apply_to(grade.total),
+        comment=comment.strip(),
+        decision=description,
+        deducted=max(0, -decision.add),
+    )
+
+
+def _determine_status(record: GradingRecord) -> Status:
+    if record.trouble:
+        return Status.NOT_GRADED
+    if record.undecided:
+        return Status.NEEDS_A_LOOK
+    if record.file or record.verdicts:
+        return Status.GRADED
+    return Status.NO_PROGRAM
+
+
+# -- the note for the instructor
+
+
+def compose_note(record: GradingRecord) -> str:
+    """Return what the instructor should know about a submission, such as why it could not run."""
+    status = _determine_status(record)
+    if status is Status.NOT_GRADED:
+        return f"{status}: {record.trouble}"
+    if status is Status.NEEDS_A_LOOK:
+        project = StudentProject(record.lecture, record.file)
+        return f"{status}: {project.rewrite_text(record.problem)}"
+
+    problem = record.problem or _find_common_error(record)
+    shortcuts = [str(verdict.get("shortcut", "")) for verdict in record.verdicts]
+    distinct_shortcuts = dict.fromkeys(shortcuts)
+    notes = [problem, *distinct_shortcuts, record.remark, record.note]
+    if record.template == ORIGINAL:
+        notes.append(_describe_original_template(record))
+    notes.extend(
+        f"not allowed: {offence}"
+        for offence in record.offences[:_MAX_NOTED_OFFENCES]
+        if offence not in problem
+    )
+    return _join_notes(notes)
+
+
+def _join_notes(notes: list[str]) -> str:
+    return "; ".join(note for note in notes if note)
+
+
+def _describe_original_template(record: GradingRecord) -> str:
+    """Return the note that a file was graded by the tasks of the original course."""
+    note = "based on the original course's template"
+    outcomes = [verdict["outcome"] for verdict in record.verdicts]
+    if not_asked_count := outcomes.count(str(Outcome.NOT_ASKED)):
+        note += f", which does not ask for {format_quantity(not_asked_count, 'case')}"
+    return note
+
+
+def _find_common_error(record: GradingRecord) -> str:
+    """Return the one error that has kept all cases from running, or an empty string."""
+    outcomes = {verdict["outcome"] for verdict in record.verdicts}
+    reasons = {verdict["happened"] for verdict in record.verdicts}
+    if outcomes != {str(Outcome.COULD_NOT_RUN)} or len(reasons) != 1:
+        return ""
+    project = StudentProject(record.lecture, record.file)
+    return project.rewrite_text(str(reasons.pop()))
+
+
+# -- the comment for the student
+
+
+def _compose_comment(record: GradingRecord, report: Report) -> str:
+    """Return a few sentences for the student: the points, and why some are missing."""
+    reasons = _list_reasons(record, report) if record.verdicts else [record.problem]
+    sentences = [format_total(report)]
+    sentences.extend(_capitalize_first_word(reason) for reason in reasons)
+    comment = " ".join(f"{sentence.rstrip('.')}." for sentence in sentences)
+    return textwrap.shorten(comment, _MAX_COMMENT_LENGTH, placeholder=" …")
+
+
+def _list_reasons(record: GradingRecord, report: Report) -> list[str]:
+    """Return one line for each cause of lost points, with the student's name for the file."""
+    project = StudentProject(record.lecture, record.file)
+    reasons = []
+    for cause in group_by_cause(report.verdicts):
+        verdict = cause.verdict
+        first_line, _, _ = project.rewrite_text(verdict.happened_with_names).partition("\n")
+        reasons.append(f"{verdict.outcome.label}: {first_line}")
+    return reasons
+
+
+def _capitalize_first_word(line: str) -> str:
+    """Capitalize the first word of a line, unless it looks like the name of a file."""
+    first_word, space, rest = line.partition(" ")
+    if "." in first_word:
+        return line
+    return f"{first_word.capitalize()}{space}{rest}"

@@ -1,0 +1,133 @@
+"""Writes and reads the gradebook, a table with a row for each student, as CSV or as a workbook.
+
+Add new columns at the end, because scripts may refer to the existing ones by position.
+"""
+
+from __future__ import annotations
+
+import codecs
+import csv
+import io
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+
+from emulators.base.errors import UsageError
+from emulators.base.spreadsheet_cells import escape_formula
+from emulators.base.usage_error import write_text
+from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.downloads.named_rows import parse_named_rows, read_named_rows
+from emulators.classroom.gradebook.rows import compute_grade
+from emulators.classroom.sheets import read_workbook, write_workbook
+from emulators.classroom.sheets.suffixes import check_suffix
+from emulators.grading.cases.case import Case
+from emulators.grading.grades import Grade, Student
+from emulators.grading.outcome import Outcome
+from emulators.grading.verdicts.report import Report
+
+CellValue = str | float | None
+
+_COUNTED_OUTCOMES = [
+    outcome for outcome in Outcome if outcome not in (Outcome.SUITE_ERROR, Outcome.NOT_ASKED)
+]
+"""The outcomes that have a column. The note mentions the others."""
+LEADING_COLUMNS = ("submission", "points", "of", "bonus", *map(str, _COUNTED_OUTCOMES), "note")
+"""The headers before those of the cases."""
+_STUDENT_FIELDS = ("name", "number", "login", "email", "group", "attempt", "late", "time")
+_TRAILING_COLUMNS = ("total", "status", "decision", *_STUDENT_FIELDS, "lecture")
+_SUFFIXES = (".csv", ".tsv", ".txt", ".xlsx")
+
+
+def write_gradebook(
+    path: Path, grades: Iterable[Grade], cases: Sequence[Case], lecture: int
+) -> None:
+    """Write the gradebook in the format that the suffix of `path` stands for."""
+    check_gradebook(path)
+    rows = _build_rows(grades, cases, lecture)
+    if is_workbook(path):
+        write_workbook(path, rows)
+    else:
+        separator = "\t" if path.suffix.lower() == ".tsv" else ","
+        write_table(path, _format_csv(rows, separator))
+
+
+def check_gradebook(path: Path) -> None:
+    """Raise `UsageError` if the suffix of a path stands for a format that cannot be written."""
+    check_suffix(path, _SUFFIXES, "--gradebook", "a gradebook must be a .csv, .tsv or .xlsx file")
+
+
+def is_workbook(path: Path) -> bool:
+    """Return whether a gradebook with this path is an Excel workbook."""
+    return path.suffix.lower() == ".xlsx"
+
+
+def format_table(reports: Iterable[tuple[GradingRecord, Report]], cases: list[Case]) -> str:
+    """Return a gradebook as CSV text, given the result and the report of each submission."""
+    grades = []
+    lecture_number = 0  # only the rows of students use it
+    for record, report in reports:
+        grades.append(compute_grade(Student(record.name), record, report))
+        lecture_number = record.lecture  # all results are for the same lecture
+    return _format_csv(_build_rows(grades, cases, lecture_number))
+
+
+def write_table(path: Path, text: str) -> None:
+    """Write CSV text with a byte order mark, so that spreadsheets read it as UTF-8."""
+    write_text(path, text, "utf-8-sig")
+
+
+def _build_rows(
+    grades: Iterable[Grade], cases: Sequence[Case], lecture: int
+) -> Iterator[list[CellValue]]:
+    """Yield the header of the gradebook, and then a row for each grade."""
+    case_names = [case.name for case in cases]
+    yield [*LEADING_COLUMNS, *case_names, *_TRAILING_COLUMNS]
+    for grade in grades:
+        # If no case has run, these cells stay empty, so that nobody takes a number for a grade.
+        has_run = grade.points is not None
+        max_points = grade.most if has_run else None
+        outcome_counts = [
+            grade.counts.get(outcome, 0) if has_run else None for outcome in _COUNTED_OUTCOMES
+        ]
+        row: list[CellValue] = [grade.student.submission, grade.points, max_points, grade.bonus]
+        row.extend(outcome_counts)
+        row.append(grade.note)
+        row.extend(grade.by_case.get(name) for name in case_names)
+        row.extend([grade.total, str(grade.status), grade.decision])
+        row.extend(getattr(grade.student, field) for field in _STUDENT_FIELDS)
+        row.append(lecture)
+        yield row
+
+
+def _format_csv(rows: Iterable[list[CellValue]], separator: str = ",") -> str:
+    buffer = io.StringIO()
+    writer = csv.writer(buffer, delimiter=separator, lineterminator="\n")
+    for row in rows:
+        writer.writerow([_format_cell(value) for value in row])
+    return buffer.getvalue()
+
+
+def _format_cell(value: CellValue) -> str:
+    """Return the text of a cell, escaped if a spreadsheet could take it for a formula."""
+    if value is None:
+        return ""
+    if isinstance(value, str):
+        return escape_formula(value)
+    return f"{value:g}"
+
+
+def read_gradebook(path: Path) -> list[dict[str, str]]:
+    """Return the rows of a gradebook, even if a spreadsheet program has saved it since.
+
+    There are no rows if the file is missing, cannot be read, or is not a gradebook.
+    """
+    try:
+        if not path.is_file():
+            return []
+        if is_workbook(path):
+            return read_named_rows(read_workbook(path), "submission")
+        content = path.read_bytes()
+    except (OSError, UsageError):
+        return []
+    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    encoding = "utf-16" if is_utf16 else "utf-8-sig"
+    return parse_named_rows(content.decode(encoding, "replace"), "submission")

@@ -1,0 +1,185 @@
+"""Packs the students' pages into the zip archive that Moodle or ILIAS accepts as feedback.
+
+Both systems find the student by the name of a folder in the archive. ILIAS also provides an archive
+of empty folders for this purpose, which is then filled.
+"""
+
+from __future__ import annotations
+
+import re
+import zipfile
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path, PurePosixPath
+
+from emulators.base.errors import UsageError
+from emulators.base.phrases import replace_unprintable
+from emulators.classroom.sheets.suffixes import check_suffix
+from emulators.classroom.sheets.table import open_for_replacing
+from emulators.grading.grades import Student, System
+
+_PAGE_NAME = "feedback.html"
+_MOODLE_FOLDER_SUFFIX = "_assignsubmission_file"
+_TRAILING_USER_ID = re.compile(r"_(?P<id>\d+)/?$")
+
+
+def check_feedback(path: Path, system: System) -> None:
+    """Raise `UsageError` unless the system accepts feedback, and `path` may be overwritten."""
+    _read_provided_folders(path, system)
+
+
+def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[str]:
+    """Write an archive of the students' pages, and return lines to print. Raises `UsageError`.
+
+    If `path` is the archive of empty folders that ILIAS provides, these folders are filled.
+    """
+    student_pages = list(pages)
+    system = _detect_system(student for student, _ in student_pages)
+    if system is None:
+        return [f"No student in the download has a report, so {path} was not written."]
+
+    provided_folders = _read_provided_folders(path, system)
+    contents = _ArchiveContents(path, system, provided_folders)
+    for student, page in student_pages:
+        contents.add(student, page)
+    _write_archive(path, provided_folders, contents.pages_by_folder)
+
+    lines = [f"Feedback for {len(contents.pages_by_folder)} is in {path}, to upload to {system}."]
+    for reason, submissions in contents.omissions.items():
+        lines.append(f"No feedback, because {reason}: {', '.join(submissions)}.")
+    if system is System.ILIAS and not provided_folders:
+        lines.append(
+            "ILIAS expects the name of the archive that it provides for feedback "
+            "(multi_feedback_….zip), so it is best to pass that file to --feedback."
+        )
+    return [replace_unprintable(line) for line in lines]
+
+
+def _detect_system(students: Iterable[Student]) -> System | None:
+    """Return the course system of a download. Plain folders were added to it by hand."""
+    for student in students:
+        if student.system is not System.FOLDERS:
+            return student.system
+    return None
+
+
+class _ArchiveContents:
+    """Decides in which folder of the archive each student's page goes."""
+
+    def __init__(self, path: Path, system: System, provided_folders: Sequence[str]) -> None:
+        self.pages_by_folder: dict[str, Path] = {}
+        self.omissions: dict[str, list[str]] = defaultdict(list)
+        """The submissions that get no feedback, by the reason."""
+        self._path = path
+        self._system = system
+        self._has_provided_folders = bool(provided_folders)
+        self._folders_by_user = _index_by_user_id(provided_folders)
+
+    def add(self, student: Student, page: Path) -> None:
+        """Assign a student's page to their folder, or record why they get no feedback."""
+        if self._system is System.MOODLE:
+            folder = _name_moodle_folder(student)
+            reason_if_missing = "the download has no number for them"
+        elif self._has_provided_folders:
+            folder = self._folders_by_user.get(_get_user_id(student))
+            reason_if_missing = f"{self._path} has no folder for them"
+        else:
+            folder = _name_ilias_folder(student, self._path)
+            reason_if_missing = "the download has no user id for them"
+
+        if folder is None:
+            self.omissions[reason_if_missing].append(student.submission)
+        elif folder in self.pages_by_folder:
+            self.omissions["another submission has the same number"].append(student.submission)
+        elif not page.is_file():
+            self.omissions["they have no report"].append(student.submission)
+        else:
+            self.pages_by_folder[folder] = page
+
+
+def _write_archive(
+    path: Path, provided_folders: Sequence[str], pages_by_folder: Mapping[str, Path]
+) -> None:
+    with (
+        open_for_replacing(path) as file,
+        zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
+    ):
+        for folder in provided_folders:
+            archive.writestr(folder, b"")
+        for folder, page in pages_by_folder.items():
+            archive.write(page, folder + _PAGE_NAME)
+
+
+def _name_moodle_folder(student: Student) -> str | None:
+    """Return the folder for a student in Moodle's archive, or None if they have no number."""
+    if not student.number.isdigit():
+        return None
+    # Moodle splits the folder's name at underscores, and skips a folder that looks hidden.
+    name = re.sub(r"[\s_/\\]+", " ", replace_unprintable(student.name)).strip(" .~")
+    if not name:
+        name = "Participant"
+    return f"{name}_{student.number}{_MOODLE_FOLDER_SUFFIX}/"
+
+
+def _name_ilias_folder(student: Student, archive_path: Path) -> str | None:
+    """Return the folder for a student in a new ILIAS archive, or None without a user id."""
+    if not student.submission.endswith(f"_{_get_user_id(student)}"):
+        return None
+    return f"{archive_path.stem}/{student.submission}/"
+
+
+def _get_user_id(student: Student) -> str:
+    """Return a student's id in ILIAS, or an empty string if the download does not show it."""
+    if student.number:
+        return student.number
+    match = _TRAILING_USER_ID.search(student.submission)
+    return match["id"] if match else ""
+
+
+def _index_by_user_id(folders: Sequence[str]) -> dict[str, str]:
+    """Return the students' folders of an ILIAS archive by the user id that ends their name."""
+    # The folder around them ends in a number too, so only the innermost ones count.
+    outer_folders: set[str] = set()
+    for folder in folders:
+        outer_folders.update(f"{parent}/" for parent in PurePosixPath(folder).parents)
+    folders_by_user = {}
+    for folder in folders:
+        match = _TRAILING_USER_ID.search(folder)
+        if match and folder not in outer_folders:
+            folders_by_user[match["id"]] = folder
+    return folders_by_user
+
+
+def _read_provided_folders(path: Path, system: System) -> list[str]:
+    """Return the folders of the archive that ILIAS provides, if that is the file at `path`.
+
+    Raises `UsageError` if the system takes no feedback, or if the file holds anything but feedback,
+    which would be lost.
+    """
+    if system not in (System.MOODLE, System.ILIAS):
+        source = "plain folders and files" if system is System.FOLDERS else f"from {system}"
+        raise UsageError(f"--feedback is for Moodle and ILIAS, and these submissions are {source}")
+
+    refusal = UsageError(f"{path} exists and is not a feedback archive: give --feedback a new name")
+    try:
+        with zipfile.ZipFile(path) as archive:
+            names = archive.namelist()
+    except FileNotFoundError:
+        check_suffix(path, [".zip"], "--feedback", "feedback must be a zip archive")
+        return []
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+    except (zipfile.BadZipFile, ValueError, NotImplementedError):
+        raise refusal from None
+
+    if not all(_is_feedback_entry(name, system) for name in names):
+        raise refusal
+    folders = [name for name in names if name.endswith("/")]
+    return list(dict.fromkeys(folders))
+
+
+def _is_feedback_entry(name: str, system: System) -> bool:
+    """Return whether an entry of a zip archive is a feedback page, or one of ILIAS's folders."""
+    if system is System.MOODLE:
+        return name.endswith(f"{_MOODLE_FOLDER_SUFFIX}/{_PAGE_NAME}")
+    return name.endswith(("/", f"/{_PAGE_NAME}"))

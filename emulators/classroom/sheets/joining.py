@@ -1,0 +1,277 @@
+"""Matches the students of a download to the rows of a sheet.
+
+A grade in the wrong row is worse than no grade. So if a row fits two students equally well, or two
+rows fit one student, nothing is filled in, and the match says why.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+
+from emulators.classroom.sheets.layout import SheetLayout, StudentRow
+from emulators.classroom.sheets.names import (
+    are_names_compatible,
+    fold_as_file_name,
+    fold_text,
+    spell_group_name,
+    spell_name,
+    split_name,
+)
+from emulators.grading.grades import Student, System
+
+_SEVERAL_ROWS = "several rows match"
+_SEVERAL_SUBMISSIONS = "several submissions match one row"
+_DIFFERENT_NAME = "the row with their number has a different name"
+_ANONYMOUS = "an anonymous download does not identify the student (download again with names shown)"
+
+_WHOLE_NUMBER = re.compile(r"0*(?P<digits>[1-9]\d*)(?:[.,]0+)?")
+_SYSTEMS_WITH_STUDENT_NUMBERS = (System.GRADESCOPE, System.BRIGHTSPACE, System.FOLDERS)
+"""Systems whose number for a student may also be known to other systems."""
+
+
+@dataclass(frozen=True)
+class RowMatch:
+    """The rows that belong to one submission. There are several for a group."""
+
+    rows: Sequence[StudentRow] = ()
+    doubt: str = ""
+    """If not empty, the reason why the rows must not be filled."""
+    is_by_name: bool = False
+    """Whether only the name matches, which is weaker evidence than an identifier."""
+    is_perhaps_group: bool = False
+    """Whether the submission may be from a group, of which only this member is known."""
+
+
+def match_students(students: Sequence[Student], layout: SheetLayout) -> list[RowMatch]:
+    """Find the rows of the sheet that belong to each student. Return the matches in order.
+
+    A match is ambiguous if another student claims one of its rows too. Pass the students without a
+    grade as well, because they may be namesakes of the others.
+    """
+    finder = _RowFinder(students, layout)
+    matches = [finder.match(student) for student in students]
+    all_claims = _count_claims(matches)
+    identifier_claims = _count_claims(match for match in matches if not match.is_by_name)
+
+    checked_matches = []
+    for match in matches:
+        # A match by name cannot contest a match by an identifier, which is more reliable.
+        claims = all_claims if match.is_by_name else identifier_claims
+        if not match.doubt and any(claims[row.index] > 1 for row in match.rows):
+            checked_matches.append(RowMatch(match.rows, doubt=_SEVERAL_SUBMISSIONS))
+        else:
+            checked_matches.append(match)
+    return checked_matches
+
+
+def _count_claims(matches: Iterable[RowMatch]) -> Counter[int]:
+    """Return how many of the undoubted matches include each row, by the index of the row."""
+    claims: Counter[int] = Counter()
+    for match in matches:
+        if not match.doubt:
+            claims.update(row.index for row in match.rows)
+    return claims
+
+
+class _RowIndex:
+    """Looks up rows by a text. `list_texts` gives the texts under which a row is found."""
+
+    def __init__(
+        self, rows: Iterable[StudentRow], list_texts: Callable[[StudentRow], Iterable[str]]
+    ) -> None:
+        self._rows_by_text: dict[str, list[StudentRow]] = defaultdict(list)
+        for row in rows:
+            for text in set(list_texts(row)):
+                if text:
+                    self._rows_by_text[text].append(row)
+
+    def find(self, text: str) -> list[StudentRow]:
+        """Return the rows that have this text."""
+        return self._rows_by_text.get(text, [])
+
+
+class _RowFinder:
+    """Finds the rows of one student at a time, regardless of who else claims them."""
+
+    def __init__(self, students: Sequence[Student], layout: SheetLayout) -> None:
+        rows = layout.rows
+        self._system = layout.system
+        self._by_system_id = _RowIndex(rows, lambda row: [_normalize_key(row.system_id)])
+        self._by_key = _RowIndex(rows, lambda row: [_normalize_key(key) for key in row.keys])
+        self._by_login_tail = _RowIndex(rows, _list_login_tails)
+        self._by_name = _RowIndex(rows, _spell_row_names)
+        download_names = [_get_download_name(student) for student in students]
+        self._anonymous_names = _collect_anonymous_names(download_names, layout)
+        self._group_indices = _index_group_columns(rows, download_names)
+
+    def match(self, student: Student) -> RowMatch:
+        """Return the rows of a student."""
+        if student.system is System.CANVAS and not student.number:
+            return RowMatch(doubt=_ANONYMOUS)
+        if student.system is self._system:
+            if student.system is System.MOODLE:
+                return self._match_in_moodle(student)
+            if student.system is System.CANVAS:
+                return self._match_in_canvas(student)
+            if student.system is System.BLACKBOARD and student.login:
+                return self._match_in_blackboard(student)
+        return self._match_in_any_table(student)
+
+    def _match_in_moodle(self, student: Student) -> RowMatch:
+        """Match a Moodle submission to the rows of a group, or else to the row of one participant.
+
+        A download does not say whether its number is a group's or a participant's. So the
+        submission counts as a group's if a group has its name. That match is ambiguous if several
+        groups have the name, or if the number and the name also fit a participant outside the
+        group.
+        """
+        name = _get_download_name(student)
+        numbered_rows = self._by_system_id.find(_normalize_key(student.number))
+        participant_rows = [row for row in numbered_rows if self._is_participant(name, row)]
+        columns = [column for column, index in self._group_indices.items() if index.find(name)]
+        if not columns:  # no group has this name
+            if numbered_rows and not participant_rows:
+                return RowMatch(doubt=_DIFFERENT_NAME)
+            return _match_single_row(participant_rows)
+
+        group_column = columns[0]
+        member_rows = self._group_indices[group_column].find(name)
+        group_names = {row.groups[group_column] for row in member_rows}
+        is_one_group = len(columns) == 1 and len(group_names) == 1
+        fits_outsider = any(row not in member_rows for row in participant_rows)
+        if is_one_group and not fits_outsider:
+            return RowMatch(member_rows)
+        return RowMatch(member_rows, doubt=_SEVERAL_ROWS)
+
+    def _is_participant(self, download_name: str, row: StudentRow) -> bool:
+        """Return whether a name from a Moodle download can refer to the person in a row.
+
+        An anonymous name fits every row, and a row without names and groups fits every name.
+        """
+        # Moodle may put the name of the group before that of the participant.
+        prefixes = [""] + [f"{fold_as_file_name(group)}-" for group in row.groups]
+        if any(download_name.removeprefix(prefix) in self._anonymous_names for prefix in prefixes):
+            return True
+        if not row.names and not row.groups:
+            return True
+        return any(_is_same_person(download_name, full_name) for full_name in row.names)
+
+    def _match_in_blackboard(self, student: Student) -> RowMatch:
+        """Match by the user name."""
+        login = _normalize_key(student.login)
+        rows = self._by_system_id.find(login) or self._by_key.find(login)
+        if rows and not student.name:
+            # Without Blackboard's receipt, the login comes from a file name. Its beginning may have
+            # been taken for a part of the title, so any login that ends like this one fits too.
+            rows = rows + self._by_login_tail.find(login)
+        return _match_single_row(rows)
+
+    def _match_in_canvas(self, student: Student) -> RowMatch:
+        """Match by the user id. A group's submission has its own name, but one member's id."""
+        rows = self._by_system_id.find(_normalize_key(student.number))
+        name = "".join(split_name(student.name))
+        if len(rows) == 1 and name and rows[0] not in self._by_name.find(name):
+            return RowMatch(rows, is_perhaps_group=True)
+        return _match_single_row(rows)
+
+    def _match_in_any_table(self, student: Student) -> RowMatch:
+        """Match by email address, login or student number, and failing that by name."""
+        folder_name = student.submission if student.system is System.FOLDERS else ""
+        number = student.number if student.system in _SYSTEMS_WITH_STUDENT_NUMBERS else ""
+        keyed_rows: dict[int, StudentRow] = {}
+        has_name_conflict = False
+        for identifier in (student.email, student.login, number, folder_name):
+            key = _normalize_key(identifier)
+            for row in self._by_key.find(key):
+                # Two systems may number people differently, so a number needs a name that fits.
+                if key.isdigit() and _has_different_name(student, row):
+                    has_name_conflict = True
+                else:
+                    keyed_rows[row.index] = row
+        if keyed_rows:
+            return _match_single_row(list(keyed_rows.values()))
+
+        name = " ".join(split_name(student.name or folder_name))
+        named_rows = self._by_name.find(name)
+        if has_name_conflict and not named_rows:
+            return RowMatch(doubt=_DIFFERENT_NAME)
+        return _match_single_row(named_rows, is_by_name=True)
+
+
+def _match_single_row(rows: Sequence[StudentRow], is_by_name: bool = False) -> RowMatch:
+    """Return the match for a student who should have one row. It is doubtful with several."""
+    doubt = _SEVERAL_ROWS if len(rows) > 1 else ""
+    return RowMatch(rows, doubt, is_by_name)
+
+
+def _normalize_key(text: str) -> str:
+    """Normalize an email address, login or number. Spreadsheets add and drop zeros in numbers."""
+    key = fold_text(text)
+    match = _WHOLE_NUMBER.fullmatch(key)
+    return match["digits"] if match else key
+
+
+def _get_download_name(student: Student) -> str:
+    """Return the name of a student or group as a download has it, folded."""
+    return fold_as_file_name(student.name or student.group)
+
+
+def _list_login_tails(row: StudentRow) -> list[str]:
+    """Return what follows each underscore in a row's login: ``b_c`` and ``c`` for ``a_b_c``."""
+    login = _normalize_key(row.system_id)
+    return [login[underscore.end() :] for underscore in re.finditer("_", login)]
+
+
+def _spell_row_names(row: StudentRow) -> set[str]:
+    spellings: set[str] = set()
+    for name in row.names:
+        spellings |= spell_name(name)
+    return spellings
+
+
+def _collect_anonymous_names(download_names: Sequence[str], layout: SheetLayout) -> set[str]:
+    """Return the folded names that a download may use for a person whose name is hidden."""
+    anonymous_names = {"", "participant", fold_as_file_name(layout.anonymous_name)}
+    # If everybody has the same name, it is "Participant" in another language than the sheet's.
+    if len(download_names) > 2 and len(set(download_names)) == 1:
+        anonymous_names.add(download_names[0])
+    return anonymous_names
+
+
+def _index_group_columns(
+    rows: Sequence[StudentRow], download_names: Sequence[str]
+) -> dict[int, _RowIndex]:
+    """Index the rows by group name, for the columns in which most of the download's names occur.
+
+    The keys of the result are positions in `StudentRow.groups`.
+    """
+    indices = [_index_by_group(rows, column) for column in range(len(rows[0].groups))]
+    hit_counts = []
+    for index in indices:
+        found_names = [name for name in download_names if index.find(name)]
+        hit_counts.append(len(found_names))
+    max_hits = max(hit_counts, default=0)
+    return {column: index for column, index in enumerate(indices) if hit_counts[column] == max_hits}
+
+
+def _index_by_group(rows: Sequence[StudentRow], group_column: int) -> _RowIndex:
+    return _RowIndex(rows, lambda row: spell_group_name(row.groups[group_column]))
+
+
+def _is_same_person(download_name: str, full_name: str) -> bool:
+    """Return whether a name from a download is a person's name, and not just one word of it."""
+    full_word_count = len(split_name(full_name))
+    if full_word_count == 0 or not are_names_compatible(download_name, full_name):
+        return False
+    # A single word may be the name of a group as well as a part of a person's name.
+    return len(split_name(download_name)) >= min(2, full_word_count)
+
+
+def _has_different_name(student: Student, row: StudentRow) -> bool:
+    """Return whether a row has names, and none of them can be the student's."""
+    if not row.names:
+        return False
+    return not any(are_names_compatible(student.name, name) for name in row.names)

@@ -1,0 +1,63 @@
+"""What a submission has changed in the framework is named."""
+
+import json
+
+import pytest
+
+from emulators.classroom.batch.tamper_detection import (
+    find_changes,
+    load_private_copy,
+    take_snapshot,
+)
+from emulators.grading.outcome import Outcome
+from emulators.grading.verdicts import single_case
+from emulators.grading.verdicts.verdict import Verdict
+
+
+@pytest.fixture(scope="module")
+def before():
+    return take_snapshot()
+
+
+@pytest.mark.sampled(every=6)
+@pytest.mark.parametrize(
+    ("owner", "name", "value", "found"),
+    [
+        (single_case, "grade_case", lambda *_: None, "single_case.grade_case"),
+        (single_case.grade_case, "__code__", (lambda *_: None).__code__, "single_case.grade_case"),
+        (single_case.grade_case, "__defaults__", (None,), "single_case.grade_case"),
+        (
+            Verdict,
+            "points",
+            property(lambda _: 100),
+            "emulators.grading.verdicts.verdict.Verdict.points",
+        ),
+        (Outcome.FAILED, "_value_", "passed", "FAILED._value_"),
+        (json, "dumps", lambda value: "{}", "json.dumps"),
+    ],
+    ids=["function", "code", "defaults", "property", "data", "of Python"],
+)
+def test_what_was_exchanged_is_named(before, monkeypatch, owner, name, value, found):
+    monkeypatch.setattr(owner, name, value)
+    named = find_changes(before)
+    assert any(entry.endswith(found) for entry in named)
+    assert len(named) == 1 or owner is Outcome.FAILED
+
+
+def test_nothing_is_named_where_nothing_has_find_changes(before):
+    assert find_changes(before) == []
+
+
+@pytest.mark.slow
+def test_a_copy_has_pythons_functions_of_its_own(monkeypatch):
+    guard = load_private_copy()
+    before = guard.take_snapshot()
+    monkeypatch.setattr("builtins.sorted", lambda names: [])
+    assert guard.find_changes(before) == ["builtins.sorted"]
+
+
+def test_a_copy_has_no_class_that_student_code_could_find_and_change():
+    """Every class can be reached from its base class, by `__subclasses__`."""
+    guard = load_private_copy()
+    classes = (value for value in vars(guard).values() if isinstance(value, type))
+    assert [kind for kind in classes if kind.__module__ == guard.__name__] == []

@@ -1,0 +1,40 @@
+"""Work that was changed on its way to the grader, and then does not load, needs a look."""
+
+import pytest
+
+from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.batch.submitted_files import Entry
+from emulators.classroom.batch.versions import choose_version
+
+PASSED = ("passed", "")
+WRONG = ("failed", "device 1 knows too little")
+BROKEN = ("could not run", "invalid syntax")
+LACKING = ("failed", "NameError: name 'N'")
+
+
+def record(ends):
+    verdicts = [
+        {"name": str(number), "outcome": outcome, "happened": happened}
+        | {"most": 1, "points": int(outcome == "passed")}
+        for number, (outcome, happened) in enumerate(ends)
+    ]
+    return GradingRecord("anna", "", 1, "", verdicts, problem="" if ends else "its process ended")
+
+
+@pytest.mark.parametrize("is_extract", [True, False])
+@pytest.mark.parametrize(
+    ("versions", "is_unloaded"),
+    [
+        ([[BROKEN, ("not asked", "")]], True),
+        ([[]], True),
+        ([[PASSED, LACKING]], True),
+        ([[BROKEN], [BROKEN]], True),
+        ([[PASSED, WRONG], [BROKEN, BROKEN]], True),
+        ([[PASSED], [BROKEN]], False),
+        ([[WRONG, BROKEN]], False),
+    ],
+)
+def test_only_changed_work_that_does_not_load_needs_a_look(versions, is_unloaded, is_extract):
+    entries = [Entry("anna", claim=(n,), is_extract=is_extract) for n in range(len(versions))]
+    result = choose_version(entries, list(map(record, versions)))
+    assert result.undecided == (is_extract and is_unloaded)

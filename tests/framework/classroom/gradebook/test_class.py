@@ -1,0 +1,502 @@
+"""Who gets a row, what counts in it, and what stays when the command is given again.
+
+A submission here says in its last line which cases pass, so that no process has to be started.
+"""
+
+import csv
+import importlib
+import io
+import os
+import re
+import shutil
+import zipfile
+from pathlib import Path
+
+import openpyxl
+import pytest
+
+from emulators.classroom.batch import isolated_process
+from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.downloads.file_names import make_portable
+from emulators.classroom.gradebook import class_results
+from emulators.classroom.gradebook.decisions import format_table_header
+from emulators.grading.cases.suites import load_cases
+from tests.framework.command_line import ROOT, command, refusal
+from tests.framework.handout.courses import add_clutter
+
+BEGUN_NOTHING = "class Gossip(Device): ...\nPASSES = -1"
+
+
+def passing(cases, name="Gossip"):
+    return f"class {name}(Device): ...\nPASSES = {cases}"
+
+
+ALL = passing(99)
+ONE = passing(1)
+
+
+@pytest.fixture(autouse=True)
+def runs(monkeypatch, tmp_path):
+    """The names of the submissions that were run."""
+    names = []
+    judge = isolated_process._grade_once
+
+    def told(job):
+        entry = job.entry
+        if not entry.files:
+            return judge(job)
+        names.append(entry.name)
+        source = next(data for name, data in entry.files if name == f"exercise{job.lecture}.py")
+        passes = int(source.split()[-1])
+        otherwise = "failed" if passes >= 0 else "not yet implemented"
+        verdicts = [
+            dict.fromkeys(("happened", "expected", "hint", "details"), "")
+            | {"name": case.name, "most": case.points, "points": case.points if at < passes else 0}
+            | {"outcome": "passed" if at < passes else otherwise, "seconds": 0}
+            for at, case in enumerate(load_cases(job.lecture))
+        ]
+        return GradingRecord(
+            entry.name, "", job.lecture, "", verdicts, "", entry.remark, file=entry.file
+        )
+
+    monkeypatch.setattr(isolated_process, "_grade_once", told)
+    monkeypatch.chdir(tmp_path)
+    return names
+
+
+@pytest.fixture(autouse=True)
+def small_framework(monkeypatch):
+    """Spare each command from hashing all files of the framework, which no test here changes."""
+    monkeypatch.setattr(class_results, "PACKAGE_DIR", Path(class_results.__file__).parent)
+
+
+def hand_in(files):
+    with zipfile.ZipFile("in.zip", "w") as archive:
+        for name, text in files.items():
+            archive.writestr(name, text)
+
+
+def grade(*options, lecture=1):
+    return command("grade", "--lecture", lecture, "--submissions", "in.zip", *options)
+
+
+def rows(file="grades.csv"):
+    text = io.StringIO(Path(file).read_text("utf-8-sig"))
+    return {row["submission"]: row for row in csv.DictReader(text)}
+
+
+def totals(files):
+    hand_in(files)
+    grade()
+    return {name: row["total"] for name, row in rows().items()}
+
+
+def decide(text):
+    Path("grades.toml").write_text(f"lecture = 1\n{text}", "utf-8")
+
+
+# -- who gets a row
+
+
+def test_a_folder_and_an_archive_of_one_name_are_one_student():
+    assert totals({"anna/exercise1.py": ALL, "anna.docx": "x", "Anna/exercise1.py": ONE}) == {
+        "Anna": "2",
+        "anna (2)": "13",
+    }
+
+
+@pytest.mark.sampled(every=3)
+@pytest.mark.parametrize("around", ["", "week 1/", "a/b/"])
+def test_somebody_who_was_added_to_a_download_has_a_row(around):
+    files = {"Ida_7_assignsubmission_file/a.py": ALL, "by mail.py": ONE, "notes.md": "x"}
+    hand_in({around + name: text for name, text in files.items()})
+    out = grade().out
+    assert list(rows()) == ["Ida_7", "by mail"]
+    assert "Not assigned to any student: notes.md\n" in out
+    assert "2 handed in (Moodle). 2 graded\n" in out
+
+
+def moodle(name):
+    return f"{name}_assignsubmission_file/a.py"
+
+
+@pytest.mark.sampled(every=13)
+@pytest.mark.parametrize(
+    ("files", "submissions"),
+    [
+        (["2026_12_1_anna.py", "2026_12_1_ben.py"], "2026_12_1_anna 2026_12_1_ben"),
+        (["ex_1_2026123_anna.py", "Ex_1_2026124_ben.py"], "Ex_1_2026124_ben ex_1_2026123_anna"),
+        ([f"ida_4021_9{number}_a{number}.py" for number in range(4)], "ida_4021"),
+        (["1_4023_991_a.py", "1_4023_992_b.pdf", "team_1_4022_990_a.py"], "1_4023 team_1_4022"),
+        (["शर्माराम_4026_99315_a.py"], "शर्माराम_4026"),
+        ([moodle(".NET_58"), moodle("Red_59"), ".git/HEAD"], "Red_59 _NET_58"),
+        ([moodle("dl/Ida_7"), moodle("dl/Jo_8"), "sheet.pdf"], "Ida_7 Jo_8"),
+        ([moodle("A/Ida_7"), moodle("A/Jo_8"), moodle("B/Al_9")], "Al_9 Ida_7 Jo_8"),
+        (["Abgaben/__wang_6024/a.py"], "__wang_6024"),
+        (["dl/class/anna/a.py", "dl/class/ben/a.py", "README.md"], "anna ben"),
+        (["anna/exercise1.py", "anna/a_100_1_b.csv", "anna/a_101_2_b.csv", "ben.py"], "anna ben"),
+        (["all/anna/a.py", "all/ben/a.py", "cy.docx"], "anna ben cy"),
+        (["anna/exercise1.py", "anna/report.pdf"], "anna"),
+    ],
+)
+def test_the_names_in_a_download_tell_who_has_handed_in(files, submissions):
+    assert sorted(totals(dict.fromkeys(files, ALL))) == submissions.split()
+
+
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize(("folder", "total"), [("Abgaben/Team 12", "13"), ("Exercise 1", "0")])
+def test_only_a_team_shares_its_files(folder, total):
+    files = {f"{folder}/Holm_Ida_ih_1/a.py": ALL, f"{folder}/Berg_Jo_jb_2/": ""}
+    assert totals(files) == {"Berg_Jo_jb_2": total, "Holm_Ida_ih_1": "13"}
+
+
+def test_somebody_who_was_added_keeps_nobody_from_feedback():
+    hand_in({"Anna.py": ALL, "Ida_7_assignsubmission_file/a.py": ALL})
+    out = grade("--feedback", "feedback.zip").out
+    assert ("Feedback for 1 is in" in out, "no number for them: Anna" in out) == (True, True)
+
+
+def test_the_folder_around_a_plain_class_is_no_student():
+    assert totals({"all/anna/exercise1.py": ALL, "all/ben.py": ONE}) == {"anna": "13", "ben": "2"}
+
+
+@pytest.mark.sampled(every=4)
+@pytest.mark.parametrize(
+    ("earlier", "later"),
+    [
+        ("Dec 1, 2026 1205 AM", "Dec 1, 2026 905 AM"),
+        ("Dec 1, 2026 1205 PM", "Dec 1, 2026 105 PM"),
+        ("Nov 30, 2026 1159 PM", "Dec 2, 2026 100 AM"),
+        ("Dec 1, 2026 905\u202fAM", "Dec 1, 2026 905\u202fPM"),
+        ("9 okt. 2026 2359", "10 dec. 2026 0800"),
+    ],
+)
+def test_attempts_are_ordered_by_their_dates(earlier, later):
+    files = {f"5-8 - Ida - {earlier} - a - b.py": ALL, f"5-8 - Ida - {later} - a - b.py": ONE}
+    assert totals(files) == {"Ida_5": "2"}
+
+
+def test_attempts_without_a_readable_date_are_not_guessed():
+    files = {"5-8 - Ida - 1.12.2026 0900 - a.py": ALL, "5-8 - Ida - 2.11.2026 0900 - a.py": ONE}
+    assert totals(files) == {"Ida_5": ""}
+
+
+def test_a_report_that_was_handed_in_after_the_work_needs_a_look():
+    attempt = "T_ida_attempt_2026-12-0{}-10-00-00_".format
+    assert totals({f"{attempt(1)}exercise1.py": ALL, f"{attempt(2)}a.pdf": "x"}) == {"ida": ""}
+    assert "attempt 1 has exercise1.py" in rows()["ida"]["note"]
+    decide('[students.ida]\nfile = "exercise1.py"\nreason = "the report came later"')
+    assert (grade().status, rows()["ida"]["total"]) == (0, "13")
+
+
+# -- which file counts
+
+
+@pytest.mark.sampled(every=6)
+@pytest.mark.parametrize(
+    ("files", "total", "note"),
+    [
+        ({"exercise1.py": BEGUN_NOTHING, "b.py": ONE}, "2", "b.py counted, not exercise1.py (not"),
+        ({"exercise1.py": ALL, "old.py": ONE}, "13", "exercise1.py counted, not old.py (2 points)"),
+        ({"a.py": ALL, "b.py": passing(98)}, "13", "a.py counted, not b.py (13 points)"),
+        ({"exercise1.py": ONE, "b.py": ALL}, "", "exercise1.py would get 2 points, b.py would get"),
+        ({"a.py": ALL, "b.py": ONE}, "", "needs a look: several files may be the submission"),
+        ({"a.py": passing(-1, "Router")}, "", "a.py has no class that solves a task"),
+    ],
+)
+def test_a_choice_of_files_is_named_and_costs_no_points(files, total, note):
+    hand_in({"ben/exercise1.py": ALL, **{f"anna/{name}": text for name, text in files.items()}})
+    status = grade().status
+    row = rows()["anna"]
+    assert (row["total"], row["points"] == "", status) == (total, not total, 0 if total else 1)
+    assert note in row["note"]
+
+
+# -- decisions
+
+
+@pytest.fixture
+def graded(runs):
+    """Grades a class of two."""
+    hand_in({"Ida_7_assignsubmission_file/a.py": ALL, "Ida_8_assignsubmission_file/a.py": ONE})
+    assert grade().status == 0
+    runs.clear()
+
+
+@pytest.mark.slow
+def test_weights_and_decisions_need_no_run(graded, runs):
+    decide('[weights]\neverybody_knows_everything = 4.5\n[students.7]\nadd = -1\nreason = "late"')
+    assert (grade().status, runs) == (0, [])
+    first, second = rows().values()
+    assert (first["of"], first["total"], first["decision"]) == (
+        "13.5",
+        "14.5",
+        "1 point less: late",
+    )
+    assert second["total"] == "4.5"
+    assert "1 point less: late" in Path("grades.results/Ida_7.html").read_text("utf-8")
+
+
+def test_a_total_settles_what_needs_a_look():
+    hand_in({"anna.rar": "x", "ben.rar": "x"})
+    decide('[students.anna]\ntotal = 9\nreason = "seen"\n[students.ben]\nadd = 1\nreason = "why"')
+    assert "1 graded; 1 needs a look: ben" in grade().out
+    assert [row["total"] for row in rows().values()] == ["9", ""]
+
+
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize(("options", "written"), [((), ("9", "2")), (("--scale",), ("18", "4"))])
+def test_a_deduction_is_felt_in_spite_of_a_bonus(options, written, graded):
+    maximum = 22 if options else 11
+    lines = (f"Participant {number},Ida,,{maximum}\n" for number in (7, 8))
+    Path("sheet.csv").write_text(f"Identifier,Full name,Grade,Maximum Grade\n{''.join(lines)}")
+    decide('[students.7]\nadd = -2\nreason = "late"')
+    assert grade("--fill", "sheet.csv", *options).status == 0
+    filled = Path("sheet-filled.csv").read_text().splitlines()[1:]
+    assert tuple(line.split(",")[2] for line in filled) == written
+
+
+@pytest.mark.slow
+def test_decisions_that_another_gradebook_would_miss_are_named(graded):
+    decide("[weights]\nfifty_devices = 0")
+    assert "--decisions grades.toml" in grade("--gradebook", "week1.csv").err
+
+
+def test_all_questions_are_asked_at_once_and_before_any_run(runs):
+    hand_in({"Ida_7_assignsubmission_file/a.py": ALL, "Ida_8_assignsubmission_file/a.py": ONE})
+    decide("[weights]\nfifty_device = -1\n[students.Ida]\ntotal = nan")
+    asked = ("--submissions", "in.zip", "--again", "Ida_9", "--fill", "none.csv")
+    words = refusal("grade", "--lecture", 1, *asked)
+    parts = (
+        "Ida_9",
+        "(fifty_devices?)",
+        "weight of",
+        "Ida_7 or Ida_8",
+        "reason",
+        "total",
+        "none.csv",
+    )
+    assert ([part for part in parts if part not in words], runs) == ([], [])
+
+
+def test_the_decisions_of_another_lecture_are_refused(graded):
+    Path("grades.toml").write_text("lecture = 2")
+    assert "is for lecture 2, not for 1" in grade().err
+
+
+# -- nothing is stale or lost
+
+
+@pytest.mark.slow
+def test_only_those_who_are_named_are_graded_again(graded, runs):
+    assert (grade("--again", "8").status, runs) == (0, ["Ida_8"])
+
+
+@pytest.mark.slow
+def test_a_changed_template_makes_kept_results_old(runs):
+    course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", "course")
+    hand_in({"anna/exercise42.py": ALL, "ben.docx": "x"})
+    for addition in ("", "", "\nLARGEST = 1\n"):
+        with Path(course, "exercises", "exercise42.py").open("a") as template:
+            template.write(addition)
+        assert grade("--course", course, lecture=42).status == 0
+    assert runs == ["anna", "anna"]
+
+
+@pytest.mark.slow
+def test_the_files_of_a_desktop_leave_kept_results_valid(runs):
+    course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", "course")
+    hand_in({"anna/exercise42.py": ALL, "ben.docx": "x"})
+    assert grade("--course", course, lecture=42).status == 0
+    add_clutter(Path.cwd())
+    assert grade("--course", course, lecture=42).status == 0
+    assert runs == ["anna"]
+
+
+@pytest.mark.slow
+def test_who_missed_a_package_is_graded_again_when_it_is_there(runs, monkeypatch, tmp_path):
+    monkeypatch.setattr("sysconfig.get_path", lambda name: str(tmp_path / "packages"))
+    hand_in({"anna.py": f"import plots\n{ALL}", "ben.py": ALL})
+    grade()
+    (tmp_path / "packages" / "plots").mkdir(parents=True)
+    importlib.invalidate_caches()
+    grade()
+    assert sorted(runs) == ["anna", "anna", "ben"]
+
+
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize("has_lecture", [True, False])
+def test_another_lecture_leaves_last_weeks_files_alone(has_lecture, graded):
+    if not has_lecture:  # as releases wrote it
+        text = Path("grades.csv").read_text("utf-8")
+        Path("grades.csv").write_text(re.sub(r",[^,\n]*\n", "\n", text), "utf-8")
+    before = {file: file.read_bytes() for file in Path().rglob("*.*") if file.is_file()}
+    assert "Grades: grades-lecture2.csv" in grade(lecture=2).out
+    assert (
+        "choose a different name, as in --gradebook"
+        in grade("--gradebook", "grades.csv", lecture=2).err
+    )
+    assert (
+        "lecture 1: choose a different name" in grade("--results", "grades.results", lecture=2).err
+    )
+    assert {file: file.read_bytes() for file in before} == before
+
+
+@pytest.mark.slow
+def test_a_gradebook_that_was_edited_is_kept(graded):
+    assert "kept as" not in grade().out
+    edited = Path("grades.csv").read_bytes().replace(b",", b";")
+    Path("grades.csv").write_bytes(edited)
+    assert "grades.csv was edited: kept as grades-before1.csv" in grade().out
+    assert Path("grades-before1.csv").read_bytes() == edited
+
+
+@pytest.mark.slow
+def test_a_gradebook_with_other_students_is_kept(graded):
+    assert totals({"late/exercise1.py": ALL}) == {"late": "13"}
+    assert list(rows("grades-before1.csv")) == ["Ida_7", "Ida_8"]
+
+
+def test_another_file_in_the_place_of_the_gradebook_is_kept():
+    Path("grades.csv").write_text("Student,Midterm\nIda,88\n")
+    assert totals({"anna.py": ALL}) == {"anna": "13"}
+    assert Path("grades-before1.csv").read_text() == "Student,Midterm\nIda,88\n"
+
+
+@pytest.mark.slow
+def test_a_worksheet_with_only_the_columns_that_moodle_needs_is_filled(graded):
+    head = "Identifier,Grade,Last modified (grade)"
+    Path("sheet.csv").write_text(f"{head}\nParticipant 7,,-\nParticipant 8,,-\n")
+    status, out, _ = grade("--fill", "sheet.csv")
+    assert (status, "Capped at the lecture's maximum of 11" in out) == (0, True)
+    assert "Participant 7,11,-\nParticipant 8,2,-" in Path("sheet-filled.csv").read_text()
+
+
+SHEET = "Identifier,Grade,Maximum Grade\nParticipant 7,,11\n"
+OUTPUT = ("--fill", "sheet.csv", "--feedback", "back.zip")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "file",
+    [
+        "sheet-filled.csv",
+        "grades.html",
+        "back.zip",
+        "grades.results/Ida_7.html",
+        "grades.results/Ida_7.json",
+    ],
+)
+def test_whatever_was_edited_is_kept_once(file, graded):
+    Path("sheet.csv").write_text(SHEET)
+    assert "kept as" not in grade(*OUTPUT).out
+    edited = Path(file).read_bytes() + b" "
+    Path(file).write_bytes(edited)
+    copy = Path(file).with_stem(f"{Path(file).stem}-before1")
+    assert f"was edited: kept as {copy}" in grade(*OUTPUT, "--again", "7").out
+    assert ("kept as" in grade(*OUTPUT, "--again", "7").out, copy.read_bytes()) == (False, edited)
+
+
+def test_a_page_of_the_users_is_kept():
+    Path("grades.html").write_text("mine")
+    hand_in({"anna.py": ALL})
+    assert "grades.html already existed: kept as grades-before1.html" in grade().out
+    assert Path("grades-before1.html").read_text() == "mine"
+
+
+def test_of_the_files_of_an_earlier_release_only_those_edited_since_are_kept(graded):
+    Path("grades.results/.written").rename("grades.results/.gradebooks")
+    for name, time in (("Ida_7", 0), ("Ida_8", 2**31 - 1)):
+        Path(f"grades.results/{name}.html").write_text(name)
+        os.utime(f"grades.results/{name}.html", (time, time))
+    grade()
+    assert [path.name for path in Path().rglob("*-before*")] == ["Ida_8-before1.html"]
+
+
+def test_a_gradebook_with_tabs_has_tabs():
+    hand_in({"anna.py": ALL})
+    grade("--gradebook", "grades.tsv")
+    assert Path("grades.tsv").read_text("utf-8-sig").startswith("submission\tpoints")
+
+
+def test_names_that_windows_forbids_are_shown_as_they_are_and_their_files_are_not():
+    names = ["NUL", "a:b", "a?b", "con", "con_", "jr."]
+    assert totals({f"{name}/exercise1.py": ALL for name in names}) == dict.fromkeys(names, "13")
+    files = [path.name for path in Path("grades.results").glob("*.html")]
+    assert (len(files), list(map(make_portable, files))) == (len(names), files)
+    decide('[students.con]\nadd = -1\nreason = "late"')
+    assert (grade("--again", "con").status, rows()["con"]["total"]) == (0, "12")
+
+
+def test_a_decision_may_have_the_name_that_an_earlier_release_showed_on_windows():
+    decide('[students."Bo _B_ Ek"]\ntotal = 3\nreason = "seen"')
+    assert totals({'Bo "B" Ek.rar': "x"}) == {'Bo "B" Ek': "3"}
+
+
+def test_the_proposed_decision_can_be_pasted_for_any_name():
+    hand_in({'Bo "B" O\'Ek\u200b\x7f [ø].rar': "x", "Cy.rar": "x"})
+    for status in (1, 0):
+        lines = grade().out.partition("the same command again:\n")[2]
+        with Path("grades.toml").open("a", encoding="utf-8") as file:
+            file.write(lines.replace('reason = ""', 'reason = "seen"'))
+        assert grade().status == status
+
+
+def test_a_header_has_only_what_the_terminal_can_show():
+    assert format_table_header("ø\\", "ascii") == r'[students."\U000000F8\\"]'
+
+
+@pytest.mark.parametrize(
+    "target",
+    [
+        *(("--gradebook", name) for name in (".", "a.html", "a.ods", "a.xls")),
+        *(("--fill", "sheet.csv", "--to", name) for name in ("a.xlsm", "a.pdf", "a.tsv")),
+        ("--feedback", "a.tar"),
+    ],
+)
+def test_a_target_that_cannot_be_is_refused_before_any_run(target, runs):
+    Path("sheet.csv").write_text(SHEET)
+    hand_in({moodle("Ida_7"): ALL})
+    assert (grade(*target).status, runs) == (2, [])
+
+
+def test_a_user_name_that_may_have_lost_its_beginning_fills_no_row():
+    hand_in({f"T_s_{name}_attempt_2026-12-01-10-00-00_a.py": ALL for name in ("anna", "ben")})
+    sheet = "Username,T [Total Pts: 11 Score] |4711\nanna,\ns_anna,\ns_ben,\n"
+    Path("sheet.csv").write_text(sheet)
+    status, out, _ = grade("--fill", "sheet.csv")
+    assert (status, Path("sheet-filled.csv").read_text()) == (1, sheet)
+    assert "several rows match: anna" in out
+
+
+def test_the_sheet_is_never_written_over(graded):
+    Path("sheet.csv").write_text("Name,Grade\nIda,\n")
+    assert "--fill and --to are both" in grade("--fill", "sheet.csv", "--to", "sheet.csv").err
+
+
+def test_a_workbook_has_numbers_and_texts():
+    hand_in({"=1+1_007_assignsubmission_file/a.py": ALL})
+    grade("--gradebook", "grades.xlsx")
+    head, row = openpyxl.load_workbook("grades.xlsx").active.iter_rows()
+    cells = {
+        title.value: (cell.value, cell.data_type) for title, cell in zip(head, row, strict=True)
+    }
+    assert [cells[name] for name in ("name", "number", "total")] == [
+        ("=1+1", "s"),
+        ("007", "s"),
+        (13, "n"),
+    ]
+
+
+def test_only_a_few_submissions_are_in_memory_at_a_time(runs):
+    ahead = []
+
+    def jobs():
+        for number in range(20):
+            ahead.append(number - len(runs))
+            yield isolated_process.GradingJob(
+                1, isolated_process.Entry("a", (("exercise1.py", b"1"),))
+            )
+
+    assert len(list(isolated_process.grade_in_parallel(jobs(), 2))) == 20
+    assert max(ahead) <= 3

@@ -1,0 +1,69 @@
+"""The overview of a class lists the grades that an instructor should check."""
+
+import csv
+import re
+
+import pytest
+
+from tests.framework.classroom.batch.attacking import RIGHT
+from tests.framework.command_line import command
+from tests.framework.grading.reports.test_pages import read
+
+pytestmark = pytest.mark.slow
+
+FIRST_TASK = RIGHT[: RIGHT.index("class ImprovedGossip")]
+IDLE_RING = "class Circle(Device):\n    def run(self):\n        self.medium.receive()\n"
+PROGRAMS = {
+    "fine": FIRST_TASK,
+    "silent": FIRST_TASK.replace("self.tell(other)", "return"),
+    "syntax": f"def broken(:\n{FIRST_TASK}",
+    "imports": f"import no_such_module\n{FIRST_TASK}",
+    "renamed": FIRST_TASK + IDLE_RING,
+    "debugs": f"import pdb; pdb.set_trace()\n{FIRST_TASK}",
+}
+
+
+@pytest.fixture(scope="module")
+def graded(tmp_path_factory):
+    """The terminal's output, the text of the class page, and the gradebook's rows by name."""
+    folder = tmp_path_factory.mktemp("class")
+    for name, source in PROGRAMS.items():
+        (folder / "in" / name).mkdir(parents=True)
+        (folder / "in" / name / "exercise1.py").write_text(source, "utf-8")
+    gradebook = folder / "grades.csv"
+    options = ("--submissions", folder / "in", "--gradebook", gradebook, "--seeds", 1)
+    status, out, _ = command("grade", "--lecture", 1, *options)
+    assert status == 0
+    rows = csv.DictReader(gradebook.read_text("utf-8-sig").splitlines())
+    page = read((folder / "grades.html").read_text("utf-8"))
+    return out, page, {row["submission"]: row for row in rows}
+
+
+def test_the_terminal_lists_them(graded):
+    out, _, _ = graded
+    assert "No points (3): imports, silent and syntax\n" in out
+    assert "The file does not load (2): imports and syntax\n" in out
+    assert "Classes that were not graded (1): renamed\n" in out
+
+
+def test_the_class_page_lists_them_with_their_reasons(graded):
+    _, page, _ = graded
+    assert re.search("No points: 3 imports .* silent no device sends a message syntax", page)
+    assert re.search(
+        "does not load: 2 imports .*no_such_module.* syntax exercise1.py, line 1", page
+    )
+    assert re.search("not graded: 1 renamed not graded: Circle; missing: .*RingGossip", page)
+
+
+def test_the_gradebook_notes_what_its_columns_do_not_show(graded):
+    _, _, rows = graded
+    assert rows["fine"]["note"] == ""
+    assert rows["syntax"]["note"] == "exercise1.py, line 1: invalid syntax"
+    assert rows["renamed"]["note"] == "not graded: Circle"
+
+
+def test_a_forgotten_debugger_is_noted_and_costs_nothing(graded):
+    _, page, rows = graded
+    note = "the call to a debugger in exercise1.py, line 1 was skipped"
+    assert (rows["debugs"]["total"], rows["debugs"]["note"]) == (rows["fine"]["total"], note)
+    assert f"debugs {note}" in page
