@@ -43,6 +43,9 @@ class _Reading(NamedTuple):
 # It is kept in an object, because grading takes a changed global for the work of a student's file.
 _last = SimpleNamespace(reading=_Reading(perf_counter(), process_time(), paused_seconds=0.0))
 
+time_out = SimpleNamespace(has_occurred=False)
+"""Is set when real time alone ends some work. A class then does not take the result as final."""
+
 
 def running_time() -> float:
     """Return the seconds since some fixed time, without those for which the process was paused."""

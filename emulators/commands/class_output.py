@@ -13,7 +13,9 @@ from pathlib import Path
 from emulators.base.phrases import listed
 from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.gradebook.decisions import format_table_header
+from emulators.classroom.gradebook.history import GradeHistory
 from emulators.classroom.gradebook.table import write_gradebook
+from emulators.classroom.gradebook.written_files import SUPERSEDED
 from emulators.classroom.sheets import FilledSheet, write_feedback
 from emulators.commands.class_input import ClassInput
 from emulators.commands.grade_request import ClassRequest
@@ -28,6 +30,7 @@ def write_output(
     given: ClassInput,
     grades: Sequence[Grade],
     page_of: Callable[[str], Path],
+    history: GradeHistory | None = None,
 ) -> bool:
     """Write the gradebook and the other requested files, and say what is left to do.
 
@@ -35,6 +38,8 @@ def write_output(
     The result is whether every student has a grade, both in the gradebook and in the sheet.
     """
     _write_gradebook(given, grades, options.lecture)
+    if history is not None:
+        history.commit(grades)
     is_complete = all(grade.total is not None for grade in grades)
     if given.sheet is not None and given.filled_sheet_path is not None:
         filled_sheet = given.sheet.fill(grades, options.scale)
@@ -57,7 +62,7 @@ def write_output(
 
 
 def report_backups(class_input: ClassInput) -> None:
-    """Say which files were backed up before being replaced, because a person had written them."""
+    """Say which files were backed up before being replaced, and why."""
     backups = class_input.written_files.copies
     results_folder = class_input.paths.results
     result_files = [file for file in backups if results_folder in file.parents]
@@ -67,7 +72,8 @@ def report_backups(class_input: ClassInput) -> None:
             class_input.show(f"{file} {reason}: kept as {backup}")
     if unlisted_files:
         class_input.show(f"Copies were also kept of {len(unlisted_files)} more in {results_folder}")
-    if class_input.paths.gradebook in backups or class_input.filled_sheet_path in backups:
+    edited_files = {file for file, backup in backups.items() if backup.reason != SUPERSEDED}
+    if edited_files & {class_input.paths.gradebook, class_input.filled_sheet_path}:
         class_input.show(
             "Grades entered by hand are not carried over: enter them in "
             f"{class_input.decisions_file}"
@@ -93,13 +99,14 @@ def summarize_grades(grades: Sequence[Grade], system: System) -> str:
 
 
 def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: int) -> None:
-    """Write the gradebook, and report on it. The old one is backed up if it has other students."""
+    """Write the gradebook, and report on it. The old one is kept if a grade of it is gone."""
     gradebook = class_input.paths.gradebook
     written_files = class_input.written_files
     dropped_count = class_input.paths.count_missing_students(
         {grade.student.submission for grade in grades}
     )
-    with written_files.replacing(gradebook, always_copy=dropped_count > 0):
+    has_changes = any(Concern.CHANGED in grade.concerns for grade in grades)
+    with written_files.replacing(gradebook, always_copy=has_changes or dropped_count > 0):
         write_gradebook(gradebook, grades, class_input.cases, lecture)
 
     backup_note = ""
@@ -131,11 +138,23 @@ def _report_grades(class_input: ClassInput, grades: Sequence[Grade], backup_note
 
 
 def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
-    """Yield a line for each `Concern` that occurs, with the submissions that it applies to."""
+    """Yield the lines for each `Concern` that occurs, with the submissions that it applies to."""
     for concern in Concern:
-        names = [grade.student.submission for grade in grades if concern in grade.concerns]
-        if names:
-            yield f"{concern.value} ({len(names)}): {listed(names)}"
+        reasons = {
+            grade.student.submission: grade.concerns[concern]
+            for grade in grades
+            if concern in grade.concerns
+        }
+        if not reasons:
+            continue
+        heading = f"{concern.value} ({len(reasons)}):"
+        if concern in (Concern.CHANGED, Concern.RESUBMITTED):
+            yield heading
+            yield from (f"  {name}: {reason}" for name, reason in reasons.items())
+        else:
+            yield f"{heading} {listed(reasons)}"
+        if concern is Concern.REVIEW:
+            yield from (f"  {reason}" for reason in dict.fromkeys(reasons.values()))
 
 
 def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> None:

@@ -120,7 +120,7 @@ class GradeListener(Listener):
 
 
 class NotGraded(RuntimeError):
-    """Raised if a sandboxed submission gets no grade because the machine or the grader failed."""
+    """Raised if a sandboxed submission gets no grade, after a time-out or a failure of ours."""
 
 
 def grade(request: GradeRequest, listener: GradeListener | None = None) -> GradeResult:
@@ -241,7 +241,7 @@ def _grade_in_sandbox(request: GradeRequest, program: Path, listener: GradeListe
             watch=show_progress,
         )
         record = grade_in_isolation(job)
-    if record.trouble:
+    if record.trouble or (record.timed_out and not record.done):
         raise NotGraded(compose_note(record))
 
     report = replace(record.to_report(cases), require_all=request.require_all)

@@ -23,9 +23,14 @@ from emulators.classroom.batch.submitted_files import Entry
 from emulators.classroom.batch.worker_answer import has_suite_load_error
 from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.gradebook.class_results import ClassGrader
+from emulators.classroom.gradebook.history import GradeHistory
 from emulators.classroom.gradebook.rows import compute_grade
 from emulators.commands.class_input import ClassInput
-from emulators.commands.class_output import report_backups, summarize_grades, write_output
+from emulators.commands.class_output import (
+    report_backups,
+    summarize_grades,
+    write_output,
+)
 from emulators.commands.grade_request import ClassRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import EXIT_FAILURE, EXIT_SUCCESS, CommandResult, Row, Table
@@ -105,13 +110,16 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
             class_input = ClassInput(request, stack, show_and_save)
         stack.callback(report_backups, class_input)  # even if grading ends with an error
         store = _open_result_store(request, class_input)
+        session = _GradingSession(request, class_input, store, listener)
         try:
-            grades = _GradingSession(request, class_input, store, listener).grade_all()
+            grades = session.grade_all()
         except KeyboardInterrupt:
             folder = class_input.paths.results
             raise Interrupted(f"the same command resumes from the results in {folder}") from None
         with Progress("Writing the grades"):
-            is_complete = write_output(request, class_input, grades, store.get_page_path)
+            is_complete = write_output(
+                request, class_input, grades, store.get_page_path, session.history
+            )
     return ClassResult(class_input, grades, is_complete, report_lines)
 
 
@@ -147,10 +155,12 @@ class _GradingSession:
         self._listener = listener
         self._hand_ins = class_input.download.hand_ins
         self._written_files = class_input.written_files
+        self.history = GradeHistory(class_input.paths, store, class_input.cases)
 
     def grade_all(self) -> list[Grade]:
         """Grade the submissions without a stored result, write all pages, and return all grades."""
         pending_hand_ins, result_paths = self._find_pending_work()
+        self.history.save()
         with self._written_files.replacing(*result_paths):
             failed_records = self._grade_pending(pending_hand_ins)
 
@@ -173,6 +183,7 @@ class _GradingSession:
         result_paths = []
         for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
             job = self._store.create_job(hand_in)
+            self.history.add_submission(hand_in, job)
             if not self._request.cluster:
                 _install_imported_packages(job.entry)
             if hand_in.student.submission in self._input.submissions_to_regrade:
@@ -262,6 +273,7 @@ class _GradingSession:
         report = self._store.build_report(record, self._input.cases)
         decision = self._input.decisions.students.get(hand_in.student.submission)
         grade = compute_grade(hand_in.student, record, report, decision)
+        grade = self.history.compare(grade, decision)
         if record.trouble:
             self._discard_result(job)  # an earlier page would look like a current grade
             link = ""

@@ -95,6 +95,10 @@ class Course(Mapping[int, Lecture]):
         """Whether students may search for a faulty line with ``grade --locate``."""
         return self._settings is None or self._settings.locate
 
+    def get_points(self, number: int) -> Mapping[str, float]:
+        """Return the points that the course's settings give to a lecture's tasks and cases."""
+        return self._settings.points.get(number, {}) if self._settings else {}
+
     # -- files
 
     @property

@@ -1,13 +1,15 @@
-"""Reads course.toml, which has the title of a course, its lectures, and the help that it offers."""
+"""Reads course.toml, which has the title of a course, its lectures, their points and its help."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from emulators.base.input_limits import read_toml
 from emulators.base.usage_error import UsageError
+
+MAX_POINTS = 10_000
 
 
 class CourseSettings(NamedTuple):
@@ -17,6 +19,8 @@ class CourseSettings(NamedTuple):
     lectures: list[int] | None = None
     locate: bool = True
     """Whether ``grade --locate`` and its buttons are offered."""
+    points: Mapping[int, Mapping[str, float]] = {}
+    """For each lecture, the points of those tasks and cases that differ from its suite."""
 
 
 def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
@@ -28,19 +32,36 @@ def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
     unknown_keys = values.keys() - CourseSettings._fields
     if unknown_keys:
         key = next(iter(unknown_keys))
-        raise UsageError(f"{file}: there is no key {key}; the keys are title, lectures and locate")
+        raise UsageError(
+            f"{file}: there is no key {key}; the keys are title, lectures, locate and points"
+        )
     title = values.get("title", "")
     if not isinstance(title, str):
         raise UsageError(f'{file}: title must be a string, as in title = "Distributed systems"')
     locate = values.get("locate", True)
     if not isinstance(locate, bool):
         raise UsageError(f"{file}: locate must be true or false, as in locate = false")
+    points = _read_points(values.get("points", {}), file, found)
     if "lectures" not in values:
-        return CourseSettings(title, locate=locate)
+        return CourseSettings(title, locate=locate, points=points)
     lectures = values["lectures"]
     if not isinstance(lectures, list) or any(type(number) is not int for number in lectures):
         raise UsageError(f"{file}: lectures must be a list of numbers, as in lectures = [0, 42]")
     for number in lectures:
         if number not in found:
             raise UsageError(f"{file}: lecture {number} has no file exercises/exercise{number}.py")
-    return CourseSettings(title, lectures, locate)
+    return CourseSettings(title, lectures, locate, points)
+
+
+def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int, dict[str, float]]:
+    if not isinstance(tables, dict) or not all(type(table) is dict for table in tables.values()):
+        raise UsageError(f"{file}: points need a table for each lecture, such as [points.1]")
+    for number, table in tables.items():
+        if number not in map(str, lectures):
+            raise UsageError(f"{file}: [points.{number}] must name a lecture, as [points.1] does")
+        for key, points in table.items():
+            if type(points) not in (int, float) or not 0 <= points <= MAX_POINTS:
+                raise UsageError(
+                    f'{file}, [points.{number}]: "{key}" must be a number from 0 to {MAX_POINTS:,}'
+                )
+    return {int(number): table for number, table in tables.items()}

@@ -9,6 +9,7 @@ from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE
 from emulators.bootstrap.file_locations import RUNNER_SCRIPT
 from emulators.course import manual, roles
 from emulators.course.catalog import Course
+from emulators.grading.cases.suites import load_cases
 
 LECTURE_INDEX = "docs/lectures/README.md"
 DEFAULT_TITLE = "Distributed systems"
@@ -49,7 +50,7 @@ def build_front_pages(
     return {
         "README.md": readme,
         LECTURE_INDEX: _format_lecture_index(course, numbers, files),
-        COURSE_SETTINGS_FILE: _format_course_settings(course, numbers),
+        COURSE_SETTINGS_FILE: _format_course_settings(course, numbers, with_hidden),
         "pytest.ini": _PYTEST_INI,
         ".gitignore": _GITIGNORE,
     }
@@ -107,7 +108,7 @@ def _list_example_commands(course: Course, numbers: Sequence[int]) -> Iterator[t
     yield "python3 exercise_runner_overlay.py", "open the tasks in a window"
 
 
-def _format_course_settings(course: Course, numbers: Sequence[int]) -> str:
+def _format_course_settings(course: Course, numbers: Sequence[int], with_hidden: bool) -> str:
     """Return the TOML file that limits the course to the lectures that are handed out."""
     lines = []
     if course.title:
@@ -116,6 +117,12 @@ def _format_course_settings(course: Course, numbers: Sequence[int]) -> str:
     lines.append(f"lectures = {list(numbers)}")
     if not course.allows_locate:
         lines.append("locate = false")
+    for number in filter(course.get_points, numbers):
+        # Each case is listed, because the hidden ones have a share in the points of their task.
+        lines += ["", f"[points.{number}]"]
+        for case in load_cases(number):
+            if not case.given and (with_hidden or not case.hidden):
+                lines.append(f"{json.dumps(case.name, ensure_ascii=False)} = {case.points}")
     return "\n".join(lines) + "\n"
 
 

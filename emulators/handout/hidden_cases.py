@@ -16,6 +16,7 @@ from emulators.base.usage_error import UsageError
 from emulators.course.course_errors import format_course_error
 from emulators.grading.cases.case import get_cases, is_shared_step
 from emulators.grading.cases.hidden_summary import HIDDEN_CASES, HiddenCases
+from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import collect_cases, load_suite
 from emulators.inspection.name_usage import (
     DefinitionNode,
@@ -56,7 +57,7 @@ def remove_hidden_cases(file: Path) -> bytes:
     public_parts = _SuiteParts(statements).select_public_parts(graded_names, hidden_names, file)
     text = _format_public_source(source, statements, public_parts)
 
-    cases = collect_cases(suite)
+    cases = collect_cases(suite, parse_lecture_number(file))
     summary = HiddenCases.from_cases(cases)
     if summary.cases:  # There are none to report if all hidden cases are skipped.
         notice = _NOTICE.format(name=HIDDEN_CASES, values=summary._asdict(), message=str(summary))

@@ -172,7 +172,7 @@ def _format_text_path(lecture_number: int) -> str:
 def _load_cases(lecture_number: int) -> tuple[list[Case], HiddenCases]:
     """Return the cases that students get, and a summary of those that are hidden from them."""
     suite_path = current_course().suite_path(lecture_number)
-    cases = collect_cases(load_suite(suite_path)) if suite_path.is_file() else []
+    cases = collect_cases(load_suite(suite_path), lecture_number) if suite_path.is_file() else []
     hidden_cases = HiddenCases.from_cases(cases)
     if not hidden_cases.cases:
         # The course may itself be a handout, from which the hidden cases have been removed.

@@ -227,6 +227,7 @@ def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> st
     if not record.problem:
         record.trouble = worker_exit.describe_grader_failure(folder, job.limits)
         record.problem = record.trouble or worker_exit.describe_cause(folder, job.limits)
+        record.timed_out |= worker_exit.has_timed_out(folder)
     if worker_exit.has_run_out_of_memory(job.limits) and last_case not in job.too_large:
         return last_case
     return None

@@ -32,7 +32,7 @@ _CHECK_OPTION = re.compile(r""" (--check) ['"]?([^\s'"]+)""")
 class GradingRecord:
     """The result of grading one submission. The names of the fields are the keys of a stored file.
 
-    A record that has `trouble`, or that is `undecided`, is not a grade.
+    A record that has `trouble`, or that `needs_a_look`, is not a grade.
     """
 
     name: str
@@ -71,6 +71,19 @@ class GradingRecord:
     """The student's own device classes that no case has tested."""
     missing_classes: list[str] = field(default_factory=list)
     """If there are such classes, the ones that the cases ask for and that the file lacks."""
+    timed_out: bool = False
+    """Whether a limit on real time has cost a case. On a quieter machine, it might not have."""
+
+    @property
+    def has_lost_case(self) -> bool:
+        """Whether a case has failed, could not run, or was never reached."""
+        losses = (str(Outcome.FAILED), str(Outcome.COULD_NOT_RUN))
+        return bool(self.problem) or any(verdict["outcome"] in losses for verdict in self.verdicts)
+
+    @property
+    def needs_a_look(self) -> bool:
+        """Whether a person has to decide, for example since the program may do better at home."""
+        return self.undecided or self.timed_out or (bool(self.offences) and self.has_lost_case)
 
     def save(self, path: Path, key: str) -> None:
         """Write the result to a file. `load_record` accepts it only with the same `key`."""

@@ -45,9 +45,6 @@ _MAX_ERROR_LENGTH = 300
 _STARTUP_TIMEOUT = 300
 """Seconds that a worker may take to load the framework. They are not charged to the submission."""
 _POLL_INTERVAL = 0.05
-# A process that only waits uses at most this share of a core, or these few CPU seconds in all.
-_IDLE_CPU_SHARE = 0.01
-_IDLE_CPU_SECONDS = 0.1
 
 _running_workers: set[subprocess.Popen[bytes]] = set()
 
@@ -87,7 +84,6 @@ def supervise(
         output,
         status,
         cpu_seconds=cpu_seconds - monitor.suite_cpu_seconds,
-        was_starved=monitor.was_starved,
         exceeded_limit=monitor.exceeded_limit,
         peak_memory=monitor.peak_memory,
     )
@@ -173,14 +169,13 @@ class _LimitMonitor:
 
     Only Linux can enforce the CPU time and the memory by itself. The time that the suite has used
     is not charged to the worker, nor is a pause of this process. The worker's own pauses are, so it
-    gains nothing by stopping itself. `exceeded_limit` and `was_starved` are as in `WorkerExit`.
+    gains nothing by stopping itself. `exceeded_limit` is as in `WorkerExit`.
     """
 
     def __init__(
         self, process: subprocess.Popen[bytes], limits: ProcessLimits, suite_time: FileIO | None
     ) -> None:
         self.exceeded_limit = ""
-        self.was_starved = False
         self.peak_memory = 0
         self.suite_cpu_seconds = 0.0
         self._suite_real_seconds = 0.0
@@ -201,7 +196,6 @@ class _LimitMonitor:
         """Poll what the worker uses, until it exceeds a limit or the `with` block ends."""
         start_time = running_time()
         tree = ProcessTree(self._process.pid)
-        cpu_at_half_time = 0.0
         while not self._stop.wait(_POLL_INTERVAL):
             usage = tree.usage()
             self.peak_memory = max(self.peak_memory, usage.memory)
@@ -210,12 +204,7 @@ class _LimitMonitor:
                 self.suite_cpu_seconds, self._suite_real_seconds = suite_times
             cpu_seconds = usage.cpu_seconds - self.suite_cpu_seconds
             real_seconds = running_time() - start_time - self._suite_real_seconds
-            if real_seconds < self._limits.wall / 2:
-                cpu_at_half_time = cpu_seconds
-
             self.exceeded_limit = self._find_exceeded_limit(usage.memory, cpu_seconds, real_seconds)
-            if self.exceeded_limit == "wall":
-                self.was_starved = _is_starved(self._limits.wall, cpu_seconds, cpu_at_half_time)
             if self.exceeded_limit:
                 _kill(self._process)
                 return
@@ -233,16 +222,6 @@ class _LimitMonitor:
         return ""
 
 
-def _is_starved(real_seconds: float, cpu_seconds: float, cpu_at_half_time: float) -> bool:
-    """Return whether a process had a core for less than half of its time, but is still computing.
-
-    A process that merely waits for something uses next to no CPU time in the second half.
-    """
-    max_idle_cpu_seconds = max(_IDLE_CPU_SECONDS, _IDLE_CPU_SHARE * real_seconds)
-    is_computing = cpu_seconds - cpu_at_half_time > max_idle_cpu_seconds
-    return is_computing and cpu_seconds < real_seconds / 2
-
-
 @dataclass(frozen=True)
 class WorkerExit:
     """How a worker process has ended."""
@@ -251,12 +230,15 @@ class WorkerExit:
     status: int
     cpu_seconds: float
     """The CPU time that it has used, without that of the suite."""
-    was_starved: bool
-    """Whether it ran out of real time because other programs had the processor."""
     exceeded_limit: str = ""
     """Why the supervisor has killed it, if it has: "cpu", "wall", "memory" or "suite"."""
     peak_memory: int = 0
     """The most bytes that it was seen to occupy during its last case."""
+
+    def has_timed_out(self, folder: Path) -> bool:
+        """Return whether a limit on real time has ended the worker in `folder`."""
+        # Except on Linux, the alarm for a call that does not return is such a limit too.
+        return self.exceeded_limit == "wall" or _read_error_tail(folder)[0].startswith("Timeout")
 
     def has_run_out_of_memory(self, limits: ProcessLimits) -> bool:
         """Return whether the worker has ended early because of the memory that it had taken.
@@ -276,7 +258,7 @@ class WorkerExit:
     def describe_grader_failure(self, folder: Path, limits: ProcessLimits) -> str:
         """Say why the worker in `folder` ended early, if the machine or the suite is to blame.
 
-        Return an empty string if the submission is to blame.
+        Return an empty string if neither is known to be.
         """
         error_lines = _read_error_tail(folder)
         last_line = error_lines[-1]
@@ -286,11 +268,6 @@ class WorkerExit:
             return f"your suite takes more than {MAX_SUITE_SECONDS} s for one submission"
         if location := _find_stuck_suite(error_lines):
             return f"your suite does not return and cannot be interrupted: {location}"
-        if self.was_starved:
-            return (
-                f"it did not finish within {limits.wall} s, because the machine was busy with "
-                "other programs"
-            )
         if self.exceeded_limit or self.has_run_out_of_memory(limits):
             return ""
         was_killed = self.status in _KILLED_STATUSES or last_line.startswith(_UNSHARE_KILLED_PREFIX)
@@ -300,7 +277,7 @@ class WorkerExit:
         return ""
 
     def describe_cause(self, folder: Path, limits: ProcessLimits) -> str:
-        """Say why the worker in `folder` ended early, given that the submission is to blame."""
+        """Say why the worker in `folder` ended early, if not for a failure of the grader."""
         if self.exceeded_limit == "wall":
             return f"it did not finish within {limits.wall} s"
         if self.exceeded_limit == "memory":

@@ -32,10 +32,10 @@ def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) 
     `versions` are the candidates, with the strongest claim first, and `records` are their results.
     The first candidate that the student has worked on counts, and its record gets a remark on the
     choice. If the choice is unclear, the result is an undecided record. If the machine or the
-    grader has failed on any candidate, that candidate's record is returned as it is.
+    grader has failed on a candidate, or if one has timed out, its record is returned as it is.
     """
     for record in records:
-        if record.trouble:
+        if record.trouble or record.timed_out:
             return record
 
     all_versions = [_GradedVersion(*pair) for pair in zip(versions, records, strict=True)]

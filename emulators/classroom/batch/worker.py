@@ -26,6 +26,7 @@ from typing import Any, BinaryIO, NoReturn, TypeVar
 
 import msgspec
 
+from emulators.base import clock
 from emulators.base.clock import wait_up_to
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
@@ -108,6 +109,7 @@ def _grade_and_exit(
     restore_stdlib = detector.make_restorer()
     gc.freeze()  # Nothing of the framework is garbage, so collections can skip it.
     graded_names: list[str] = []
+    time_out = clock.time_out  # Student code could replace the global.
 
     def grade_confined(case: Case, submission: Submission) -> Verdict:
         send("uses", _list_used_files(file_tracker))
@@ -142,6 +144,8 @@ def _grade_and_exit(
         graded_names.append(verdict.case.name)
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
             hindrances += confinement.hindrances
+            if time_out.has_occurred is True:  # Asking any other value could run student code.
+                send("timed_out", None)
         confinement.hindrances.clear()
     else:
         # The loop has found no tampering, so it is safe to run student code once more.

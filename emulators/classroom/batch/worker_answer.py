@@ -87,6 +87,9 @@ def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noq
         case "tampered":
             record.problem = f"it modifies the code that grades it: {', '.join(value)}"
             record.verdicts.clear()
+            record.undecided = True  # Honest programs replace functions too, such as `print`.
+        case "timed_out":
+            record.timed_out = True
         case "hindered":
             # A person has to decide, because the program may be right outside the sandbox.
             if not record.problem:

@@ -7,13 +7,14 @@ environments, hidden files, and the folders that came with the course.
 from __future__ import annotations
 
 import contextlib
+import hashlib
 from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
 
 from emulators.bootstrap.file_locations import RUNNER_SCRIPT
-from emulators.classroom.batch.submitted_files import Unreadable
+from emulators.classroom.batch.submitted_files import MAX_BYTES, Unreadable
 from emulators.classroom.downloads.archives import (
     DownloadFile,
     DownloadFolder,
@@ -50,6 +51,7 @@ class SubmissionContents:
         """The files by their paths, the shallowest first."""
         self.obstacles: list[str] = []
         """A sentence about each thing that could not be read."""
+        self.unopened_files: list[DownloadFile] = []
         self.is_verbatim = True
         """Whether the files are exactly those handed in, with nothing unpacked or skipped."""
         self._exit_stack = opened
@@ -73,6 +75,8 @@ class SubmissionContents:
             except Unreadable as error:
                 label = path if path.name else item.name
                 self.obstacles.append(f"{label} {error}")
+                if isinstance(item, DownloadFile):
+                    self.unopened_files.append(item)
                 continue
             student_items = _select_student_items(children)
             if self._archive_count or len(student_items) < len(children):
@@ -136,6 +140,25 @@ class SubmissionContents:
         if path not in self._content_cache:
             self._content_cache[path] = self.files[path].read()
         return self._content_cache[path]
+
+
+def hash_contents(items: Sequence[DownloadItem]) -> str:
+    """Return a hash of what a student has handed in, however the files are named and packed.
+
+    Of large or unreadable files, only the size counts.
+    """
+    with contextlib.ExitStack() as opened:
+        contents = SubmissionContents(items, opened)
+        files = [*contents.files.values(), *contents.unopened_files]
+        fingerprints = []
+        total_size = 0
+        for file in sorted(files, key=lambda file: file.size):
+            fingerprints.append(str(file.size))
+            total_size += file.size
+            if total_size <= MAX_BYTES:
+                with contextlib.suppress(Unreadable):
+                    fingerprints.append(hashlib.sha256(file.read()).hexdigest())
+    return hashlib.sha256(" ".join(sorted(fingerprints)).encode()).hexdigest()
 
 
 def _is_nonempty_archive(item: DownloadItem) -> bool:

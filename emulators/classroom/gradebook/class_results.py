@@ -106,7 +106,9 @@ class ClassGrader:
         inputs = (
             entry.digest,
             versions,
-            self._grader_digest,
+            self.lecture,
+            self.framework_digest,
+            self.course_digest,
             self.seeds,
             asdict(self.limits),
             self.rests_on,
@@ -116,24 +118,28 @@ class ClassGrader:
         return hashlib.sha256(repr(inputs).encode()).hexdigest()[:_DIGEST_LENGTH]
 
     @cached_property
-    def _grader_digest(self) -> str:
-        """A hash of the framework and of the course's code and data.
+    def framework_digest(self) -> str:
+        """A hash of the framework's code."""
+        return _hash_files(find_paths(Path(PACKAGE_DIR), "**/*.py"))
 
-        Any other file that grading a submission has used is listed in its result.
-        """
-        digest = hashlib.sha256(str(self.lecture).encode())
-        for file in sorted(_collect_grader_files(self.lecture)):
-            if file.is_file() and "__pycache__" not in file.parts:
-                digest.update(file.name.encode(errors="replace"))
-                digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
-        return digest.hexdigest()[:_DIGEST_LENGTH]
+    @cached_property
+    def course_digest(self) -> str:
+        """A hash of the course's code and data. A result lists any other file that it has used."""
+        course = current_course()
+        files = {course.suite_path(self.lecture), course.template_path(self.lecture)}
+        for root in course.roots:
+            files.update(find_paths(Path(root, LECTURES_FOLDER), "**/*.*"))
+            files.update(find_paths(Path(root, "exercises"), "*.py"))
+        files.update(list_helper_files())
+        files.update(course.data_files(self.lecture).values())
+        return _hash_files(files)
 
     def load_result(self, job: GradingJob) -> GradingRecord | None:
         """Return the stored result of a submission, or None if there is no valid one."""
         record = load_record(self.get_result_path(job), self.compute_key(job))
         if record is None or record.name in self._fresh_results:
             return record
-        if changed_paths(record.uses.items(), self._fingerprint_file):
+        if record.timed_out or changed_paths(record.uses.items(), self._fingerprint_file):
             return None
         return record
 
@@ -237,18 +243,13 @@ class ClassGrader:
                 write_text(self.get_page_path(record.name), page)
 
 
-def _collect_grader_files(lecture: int) -> set[Path]:
-    """Return the paths in the framework and the course that a lecture's grades can depend on."""
-    course = current_course()
-    files = set(find_paths(Path(PACKAGE_DIR), "**/*.py"))
-    for root in course.roots:
-        files.update(find_paths(Path(root, LECTURES_FOLDER), "**/*.*"))
-        files.update(find_paths(Path(root, "exercises"), "*.py"))
-    files.update(list_helper_files())
-    files.add(course.suite_path(lecture))
-    files.add(course.template_path(lecture))
-    files.update(course.data_files(lecture).values())
-    return files
+def _hash_files(files: Iterable[Path]) -> str:
+    digest = hashlib.sha256()
+    for file in sorted(files):
+        if file.is_file() and "__pycache__" not in file.parts:
+            digest.update(file.name.encode(errors="replace"))
+            digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
+    return digest.hexdigest()[:_DIGEST_LENGTH]
 
 
 def _is_installed(module: str) -> bool:

@@ -26,6 +26,13 @@ def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
         concerns[Concern.UNGRADED_CLASSES] = (
             f"not graded: {ungraded_classes}; missing: {missing_classes}"
         )
+    reviews = [
+        verdict.case.review
+        for verdict in report.verdicts
+        if verdict.case.review and verdict.points and verdict.outcome is not Outcome.NOT_ASKED
+    ]
+    if reviews:
+        concerns[Concern.REVIEW] = " ".join(dict.fromkeys(reviews))
     return concerns
 
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from emulators.base.errors import UsageError
 from emulators.base.file_copies import append_to_stem
 from emulators.bootstrap.file_locations import format_command_line
-from emulators.classroom.gradebook.table import LEADING_COLUMNS, read_gradebook
+from emulators.classroom.gradebook.table import LEADING_COLUMNS, normalize_cell, read_gradebook
 from emulators.grading.cases.case import Case
 
 
@@ -27,10 +27,9 @@ class GradebookPaths:
 
     def count_missing_students(self, submissions: Collection[str]) -> int:
         """Return how many students in the existing gradebook are not among `submissions`."""
-        # The gradebook has an apostrophe before a name that looks like a formula.
-        names = {name.strip().lstrip("'") for name in submissions}
+        names = set(map(normalize_cell, submissions))
         rows = read_gradebook(self.gradebook)
-        return sum(1 for row in rows if row["submission"].lstrip("'") not in names)
+        return sum(1 for row in rows if normalize_cell(row["submission"]) not in names)
 
 
 def choose_paths(

@@ -41,6 +41,8 @@ def compute_grade(
             counts=report.counts,
             by_case={verdict.case.name: verdict.points for verdict in report.verdicts},
         )
+    if status is Status.NEEDS_A_LOOK and record.verdicts:
+        grade = replace(grade, note=f"{grade.note}; as it is, it gets {format_total(report)}")
     if status is Status.GRADED:
         project = StudentProject(record.lecture, record.file)
         case_notes = [project.rewrite_text(note) for note in report.notes]
@@ -71,7 +73,7 @@ def _apply_decision(grade: Grade, decision: Decision) -> Grade:
 def _determine_status(record: GradingRecord) -> Status:
     if record.trouble:
         return Status.NOT_GRADED
-    if record.undecided:
+    if record.needs_a_look:
         return Status.NEEDS_A_LOOK
     if record.file or record.verdicts:
         return Status.GRADED
@@ -86,22 +88,28 @@ def compose_note(record: GradingRecord) -> str:
     status = _determine_status(record)
     if status is Status.NOT_GRADED:
         return f"{status}: {record.trouble}"
-    if status is Status.NEEDS_A_LOOK:
-        project = StudentProject(record.lecture, record.file)
-        return f"{status}: {project.rewrite_text(record.problem)}"
 
     problem = record.problem or _find_common_error(record)
+    offences = [
+        f"not allowed: {offence}"
+        for offence in record.offences[:_MAX_NOTED_OFFENCES]
+        if offence not in problem
+    ]
+    if status is Status.NEEDS_A_LOOK:
+        reasons = [problem, *offences]
+        if record.timed_out:
+            reasons.append(
+                "a time-out may be due to a busy machine, so it is tried again next time"
+            )
+        project = StudentProject(record.lecture, record.file)
+        return f"{status}: {project.rewrite_text(_join_notes(reasons))}"
+
     shortcuts = [str(verdict.get("shortcut", "")) for verdict in record.verdicts]
     distinct_shortcuts = dict.fromkeys(shortcuts)
     notes = [problem, *distinct_shortcuts, record.remark, record.note]
     if record.template == ORIGINAL:
         notes.append(_describe_original_template(record))
-    notes.extend(
-        f"not allowed: {offence}"
-        for offence in record.offences[:_MAX_NOTED_OFFENCES]
-        if offence not in problem
-    )
-    return _join_notes(notes)
+    return _join_notes([*notes, *offences])
 
 
 def _join_notes(notes: list[str]) -> str:

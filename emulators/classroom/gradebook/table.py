@@ -20,7 +20,7 @@ from emulators.classroom.gradebook.rows import compute_grade
 from emulators.classroom.sheets import read_workbook, write_workbook
 from emulators.classroom.sheets.suffixes import check_suffix
 from emulators.grading.cases.case import Case
-from emulators.grading.grades import Grade, Student
+from emulators.grading.grades import Concern, Grade, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.report import Report
 
@@ -33,7 +33,8 @@ _COUNTED_OUTCOMES = [
 LEADING_COLUMNS = ("submission", "points", "of", "bonus", *map(str, _COUNTED_OUTCOMES), "note")
 """The headers before those of the cases."""
 _STUDENT_FIELDS = ("name", "number", "login", "email", "group", "attempt", "late", "time")
-_TRAILING_COLUMNS = ("total", "status", "decision", *_STUDENT_FIELDS, "lecture")
+_TRAILING_COLUMNS = ("total", "status", "decision", *_STUDENT_FIELDS, "lecture", "to check")
+_LISTED_CONCERNS = (Concern.RESUBMITTED, Concern.REVIEW)
 _SUFFIXES = (".csv", ".tsv", ".txt", ".xlsx")
 
 
@@ -95,6 +96,8 @@ def _build_rows(
         row.extend([grade.total, str(grade.status), grade.decision])
         row.extend(getattr(grade.student, field) for field in _STUDENT_FIELDS)
         row.append(lecture)
+        concerns = [grade.concerns.get(concern) for concern in _LISTED_CONCERNS]
+        row.append("; ".join(filter(None, concerns)))
         yield row
 
 
@@ -131,3 +134,8 @@ def read_gradebook(path: Path) -> list[dict[str, str]]:
     is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     encoding = "utf-16" if is_utf16 else "utf-8-sig"
     return parse_named_rows(content.decode(encoding, "replace"), "submission")
+
+
+def normalize_cell(text: str) -> str:
+    """Return a text in a form that is the same after it has been written and read back."""
+    return text.lstrip("'").strip()  # A text that looks like a formula gets an apostrophe.

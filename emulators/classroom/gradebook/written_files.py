@@ -16,6 +16,8 @@ from typing import NamedTuple
 from emulators.base.clutter import find_paths
 from emulators.base.file_copies import keep_copy
 
+SUPERSEDED = "had other grades"
+"""Why a file is kept although nobody has edited it."""
 _HASH_LIST_NAME = ".written"
 _LEGACY_HASH_LIST_NAME = ".gradebooks"
 """Earlier releases listed only gradebooks, in this file. They wrote it after all other files."""
@@ -79,6 +81,8 @@ class WrittenFiles:
         for file, copy in copies.items():
             if new_hashes.get(file) == old_hashes[file]:
                 copy.unlink(missing_ok=True)
+            elif old_hashes[file] in self._known_hashes:
+                self.copies[file] = FileCopy(copy, SUPERSEDED)
             elif _hash_file_name(file) in self._known_hashes:
                 self.copies[file] = FileCopy(copy, "was edited")
             else:

@@ -15,6 +15,7 @@ from emulators.cli.options.chosen_lectures import (
 from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.cli.options.parser import CommandParser, build_simple_parser
 from emulators.course.declared_names import check_declared_names
+from emulators.grading.cases.suite_files import warn_of_outdated_copy
 from emulators.handout.folder import plan_changes, write_handout
 from emulators.handout.front_pages import is_for_a_grader
 from emulators.handout.missing_files import find_missing_files
@@ -34,6 +35,7 @@ def main(arguments: list[str]) -> int:
     with Progress("Collecting the files for students"):
         files, warnings = collect_student_files(numbers, options.with_hidden_cases)
     for number in numbers:
+        warn_of_outdated_copy(number)
         warnings.extend(check_declared_names(number, is_instructor=True))
     try:
         changes = plan_changes(folder, files)

@@ -22,6 +22,7 @@ from emulators.cli.options.chosen_lectures import (
 )
 from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.cli.options.parser import CommandParser, build_simple_parser
+from emulators.grading.cases.suite_files import warn_of_outdated_copy
 from emulators.handout.missing_files import find_missing_files
 from emulators.handout.site_content import collect_site_content
 from emulators.handout.site_edition import (
@@ -53,6 +54,8 @@ def main(arguments: list[str]) -> int:
         megabytes = byte_count / 1e6
         contents = f"{format_lectures(numbers)}, {megabytes:.1f} MB for any web server"
         print_unless_quiet(options, f"The course is in {folder.resolve()}: {contents}")
+        for number in numbers:
+            warn_of_outdated_copy(number)
         for warning in find_solved_templates(numbers):
             warn(warning)
         with hide_status_line():

@@ -46,6 +46,7 @@ class Case:
     without: tuple[CaseFunction, ...] = ()
     shared_steps: tuple[CaseFunction, ...] = ()
     """The suite's `every_case` functions that apply to this case, the outermost first."""
+    review: str = ""
 
     def __str__(self) -> str:
         return self.sentence
@@ -70,6 +71,7 @@ def case(
     hidden: bool = False,
     after: Iterable[CaseFunction] = (),
     without: Iterable[CaseFunction] = (),
+    review: str = "",
 ) -> Callable[[CaseFunction], CaseFunction]:
     """Decorate a test function to make it a test case of the suite.
 
@@ -108,6 +110,8 @@ def case(
     - `hidden`: the case counts when you grade, but is left out of handouts and websites. Only other
       hidden cases can list it in `needs` or `after`.
     - `without`: those `every_case` functions of the suite that do not apply to this case.
+    - `review`: what the instructor should read in a program that earns these points, because no run
+      can decide it. It appears in the gradebook, and costs nothing.
 
     To skip a case, add `@pytest.mark.skip`, or `skipif` or `xfail` with a true condition. The case
     is then worth no points and is not run, and cases that need it run without it.
@@ -149,6 +153,7 @@ def case(
                 hidden=hidden,
                 after=_list_case_names(optional_predecessors, algorithm),
                 without=omitted_steps,
+                review=review,
             )
             for algorithm in algorithms
         ]

@@ -8,10 +8,12 @@ from pathlib import Path
 from emulators.base.clutter import find_paths
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import display_path
+from emulators.base.usage_error import warn
 from emulators.bootstrap.course_folders import SUITES_FOLDER
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
 from emulators.course.course_errors import SOLUTION_FOLDERS, SOLUTION_IMPORT_MESSAGE
+from emulators.course.manifest import content_digest, normalize_text
 from emulators.inspection.imported_files import transitive_imports_of
 
 SUITES = Path(PROVIDED_COURSE_DIR, "tests", "lectures")
@@ -76,4 +78,30 @@ def check_suite_imports(lecture: int) -> None:
             raise UsageError(
                 f"your suite, {display_path(str(suite))}, imports {module.name}: "
                 f"{SOLUTION_IMPORT_MESSAGE}"
+            )
+
+
+def warn_of_outdated_copy(lecture: int) -> None:
+    """Warn if the course's copy of a built-in suite, or of its helpers, may miss an upgrade.
+
+    Nothing tells an edit of the copy from a later fix of the original, not even the dates of the
+    files. So the instructor confirms a copy with a comment that holds a hash of the original.
+    """
+    course = current_course()
+    if len(course.roots_of(lecture)) == 1:
+        return
+    helpers = find_paths(SUITES, f"lecture{lecture:02}/*.py")
+    for original in (*find_paths(SUITES, f"test_lecture{lecture}.py"), *helpers):
+        copy = Path(course.folder, SUITES_FOLDER, original.relative_to(SUITES))
+        if not copy.is_file():
+            continue
+        original_text = normalize_text(original.read_bytes())
+        copied_text = normalize_text(copy.read_bytes())
+        comment = f"# Compared with the built-in file {content_digest(original_text)[:8]}."
+        if original_text not in copied_text and comment.encode() not in copied_text:
+            warn(
+                f"{display_path(str(copy))} hides a file of the built-in suite that differs, and "
+                f"may be newer: {original}. If you only want other points, delete your copy and "
+                f"use [points.{lecture}] in course.toml. Otherwise compare the two, and add this "
+                f"line to yours: {comment}"
             )

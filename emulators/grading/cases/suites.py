@@ -22,9 +22,10 @@ from emulators.course.declared_names import check_declared_names
 from emulators.course.importing import prepare_suite_imports
 from emulators.grading.cases.case import Case, CaseFunction, get_cases, is_shared_step
 from emulators.grading.cases.case import case as case_decorator
+from emulators.grading.cases.course_points import apply_course_points
 from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.cases.pytest_marks import describe_skip_mark
-from emulators.grading.cases.suite_files import describe_known_suites
+from emulators.grading.cases.suite_files import describe_known_suites, warn_of_outdated_copy
 from emulators.grading.cases.uncollected_cases import find_uncollected_cases
 from emulators.properties.assert_rewriting import compile_with_assertions
 
@@ -48,8 +49,9 @@ def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False)
         course.lecture(lecture)  # Load the declaration, since the suite may import from its folder.
 
     suite = load_suite(path)
-    cases = collect_cases(suite)
+    cases = collect_cases(suite, None if folder else lecture)
     if warns:
+        warn_of_outdated_copy(lecture)
         _warn_of_skipped_cases(suite)
         for warning in check_declared_names(lecture):
             warn(warning)
@@ -89,10 +91,11 @@ def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
     return suite
 
 
-def collect_cases(suite: ModuleType) -> list[Case]:
+def collect_cases(suite: ModuleType, lecture: int | None = None) -> list[Case]:
     """Return the cases of a suite in the order of its file, except for those that a mark skips.
 
-    If a case builds on a skipped case, it inherits the skipped case's predecessors instead.
+    If a case builds on a skipped case, it inherits the skipped case's predecessors instead. With a
+    `lecture`, the cases have the points that the course sets for it.
     """
     steps = dict.fromkeys(filter(is_shared_step, vars(suite).values()))
     cases = []
@@ -106,7 +109,9 @@ def collect_cases(suite: ModuleType) -> list[Case]:
             else:
                 shared_steps = tuple(step for step in steps if step not in case.without)
                 cases.append(replace(case, shared_steps=shared_steps))
-    return cases
+    if lecture is None:
+        return cases
+    return apply_course_points(lecture, cases, skipped_cases.values())
 
 
 def _bypass_skipped_cases(case: Case, skipped_cases: Mapping[str, Case]) -> Case:

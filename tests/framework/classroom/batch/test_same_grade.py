@@ -99,13 +99,13 @@ def test_a_submission_is_refused_more_memory_than_its_container_has(monkeypatch)
 def test_a_process_that_the_system_kills_is_to_blame_only_if_it_was_large(
     megabytes, is_to_blame, tmp_path
 ):
-    ended = WorkerExit(b"begun", -9, 1.0, was_starved=False, peak_memory=megabytes * 2**20)
+    ended = WorkerExit(b"begun", -9, 1.0, peak_memory=megabytes * 2**20)
     assert ended.has_run_out_of_memory(ProcessLimits()) == is_to_blame
     assert bool(ended.describe_grader_failure(tmp_path, ProcessLimits())) != is_to_blame
 
 
 def test_a_large_process_that_crashes_has_run_out_of_memory():
-    ended = WorkerExit(b"begun", -11, 1.0, was_starved=False, peak_memory=700 * 2**20)
+    ended = WorkerExit(b"begun", -11, 1.0, peak_memory=700 * 2**20)
     assert ended.has_run_out_of_memory(ProcessLimits())
 
 
@@ -186,3 +186,20 @@ def test_ctypes_is_open_to_a_library_of_windows_only_while_it_is_imported(instal
     record = judged(entry(at_load=f"import library, ctypes\ntry: {use}\nexcept OSError: pass"))
     assert outcomes(record) == {"passed"}, words(record)
     assert ["ctypes." in offence for offence in record.offences] == [True]
+
+
+def test_a_case_that_is_lost_to_a_blocked_call_needs_a_look():
+    assert judged(entry(in_run="__import__('sqlite3').connect(':memory:')")).needs_a_look
+
+
+def test_a_blocked_call_that_costs_nothing_needs_no_look():
+    lines = "import os\ntry:\n    os.system('date')\nexcept BaseException:\n    pass"
+    record = judged(entry(at_load=lines))
+    assert (bool(record.offences), record.needs_a_look) == (True, False)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="there, select needs a socket")
+def test_a_stall_that_uses_no_processor_is_a_time_out():
+    lines = "import itertools, select\nfor _ in itertools.count(): select.select([], [], [], 0.05)"
+    record = judged(entry(in_run=lines), patience=0.05)
+    assert (record.done, record.timed_out) == (True, True)

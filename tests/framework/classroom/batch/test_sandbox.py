@@ -12,7 +12,7 @@ import pytest
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.classroom.batch.submitted_files import Entry
-from emulators.classroom.batch.supervision import WorkerExit, _is_starved
+from emulators.classroom.batch.supervision import WorkerExit
 from emulators.classroom.batch.worker import STUCK_PREFIX
 from emulators.grading.cases.suite_files import SUITES
 from emulators.grading.cases.suites import load_cases
@@ -303,13 +303,8 @@ def test_a_case_that_is_aborted_has_no_verdict_from_the_submission():
 
 
 def test_a_submission_is_not_blamed_for_a_busy_machine():
-    assert _is_starved(300, cpu_seconds=60, cpu_at_half_time=30)
-    assert not _is_starved(300, cpu_seconds=200, cpu_at_half_time=100)
-    assert not _is_starved(300, cpu_seconds=60, cpu_at_half_time=59.5)  # it waits
-    ended = WorkerExit(b"begun", -9, cpu_seconds=0.0, was_starved=True, exceeded_limit="wall")
-    assert "because the machine was busy with other programs" in ended.describe_grader_failure(
-        Path(), ProcessLimits()
-    )
+    record = judged(entry(in_run=f"{LOCK}lock.acquire()\nlock.acquire()"), wall_seconds=1)
+    assert (record.timed_out, record.needs_a_look) == (True, True)
 
 
 @pytest.mark.slow
@@ -345,7 +340,7 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
     errors, is_the_suites, tmp_path
 ):
     (tmp_path / "errors.txt").write_text(errors)
-    ended = WorkerExit(b"begun", 1, cpu_seconds=5.0, was_starved=False)
+    ended = WorkerExit(b"begun", 1, cpu_seconds=5.0)
     assert (
         ended.describe_grader_failure(tmp_path, ProcessLimits()).startswith("your suite")
         is is_the_suites

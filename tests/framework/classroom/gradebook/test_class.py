@@ -11,6 +11,7 @@ import re
 import shutil
 import zipfile
 from pathlib import Path
+from unittest import mock
 
 import openpyxl
 import pytest
@@ -21,6 +22,7 @@ from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.gradebook import class_results
 from emulators.classroom.gradebook.decisions import format_table_header
 from emulators.grading.cases.suites import load_cases
+from emulators.grading.reports.class_page import ClassOverview
 from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.handout.courses import add_clutter
 
@@ -500,3 +502,100 @@ def test_only_a_few_submissions_are_in_memory_at_a_time(runs):
 
     assert len(list(isolated_process.grade_in_parallel(jobs(), 2))) == 20
     assert max(ahead) <= 3
+
+
+# -- what has changed since the last time
+
+
+def regrade(files, *options):
+    hand_in(files)
+    return grade(*options).out
+
+
+@pytest.mark.parametrize("gradebook", ["grades.csv", "grades.xlsx"])
+def test_a_new_file_is_listed_and_the_old_gradebook_is_kept(gradebook):
+    regrade({"=dan.py": ONE, "ivo.py": ALL}, "--gradebook", gradebook)
+    before = Path(gradebook).read_bytes()
+    out = regrade({"=dan.py": ALL, "ivo.py": ALL}, "--gradebook", gradebook)
+    assert "last grading (1):\n  =dan: from 2 to 13, after a new file (" in out
+    assert Path(gradebook).with_stem("grades-before1").read_bytes() == before
+    assert "by hand" not in out
+
+
+def test_a_change_is_announced_once_and_stays_in_the_log():
+    regrade({"dan.py": ONE})
+    regrade({"dan.py": ALL})
+    assert "from 2 to 13" in Path("grades.html").read_text("utf-8")
+    assert "Changed" not in grade().out
+    assert Path("grades.results/changes.txt").read_text("utf-8").count("from 2 to 13") == 1
+
+
+@pytest.mark.parametrize(
+    ("decision", "change"),
+    [
+        ('[students.dan]\nadd = -1\nreason = "late"', "from 13 to 12, after a new decision\n"),
+        ("[weights]\nfifty_devices = 0", "from 13 of 11 to 12 of 10, after new points for the"),
+    ],
+)
+def test_a_change_by_the_instructor_is_named(decision, change):
+    regrade({"dan.py": ALL})
+    decide(decision)
+    assert change in grade().out
+
+
+@pytest.mark.parametrize(
+    ("digest", "reason"),
+    [("framework_digest", "a new version of"), ("course_digest", "a change to the suites")],
+)
+def test_an_upgrade_is_named_even_if_its_first_grading_was_interrupted(monkeypatch, digest, reason):
+    regrade({"dan.py": ALL})
+    monkeypatch.setattr(class_results.ClassGrader, digest, "new")
+    nothing_passes = GradingRecord("dan", "", 1, "", file="dan.py")
+    monkeypatch.setattr(isolated_process, "_grade_once", lambda job: nothing_passes)
+    with mock.patch.object(ClassOverview, "render", side_effect=KeyboardInterrupt):
+        assert grade().status == 130
+    assert f"dan: from 13 to 0, after {reason}" in grade().out
+
+
+def test_no_reason_is_made_up_if_the_results_were_deleted():
+    regrade({"dan.py": ONE})
+    shutil.rmtree("grades.results")
+    assert "from 2 to 13, after changes that are not on record" in regrade({"dan.py": ALL})
+
+
+def test_a_decision_about_older_files_is_flagged_until_it_is_confirmed():
+    regrade({"gus/link.txt": "https://example.org/gus", "ivo.py": ALL})
+    decide('[students.gus]\ntotal = 0\nreason = "a link"')
+    assert "esubmitted" not in grade().out
+    flag = "has resubmitted since your decision, and now earns 13"
+    assert flag in regrade({"gus/exercise1.py": ALL, "ivo.py": ALL})
+    grade()
+    assert (rows()["gus"]["total"], flag in rows()["gus"]["to check"]) == ("0", True)
+    decide('[students.gus]\ntotal = 0\nreason = "too late"')
+    assert "esubmitted" not in grade().out
+
+
+def test_a_new_document_is_a_resubmission_too():
+    decide('[students.gus]\ntotal = 3\nreason = "by hand"')
+    regrade({"gus/a.pdf": "one", "ivo.py": ALL})
+    assert "gus: has resubmitted" in regrade({"gus/a.pdf": "two", "ivo.py": ALL})
+
+
+def test_a_total_that_arrives_together_with_a_new_file_is_flagged():
+    regrade({"gus.py": ONE})
+    decide('[students.gus]\ntotal = 3\nreason = "by hand"')
+    assert "gus: may have resubmitted" in regrade({"gus.py": ALL})
+
+
+def test_a_time_out_needs_a_look_and_is_tried_again():
+    record = GradingRecord("gus", "", 1, "", problem="it did not finish", timed_out=True)
+    with mock.patch.object(isolated_process, "_grade_once", return_value=record):
+        assert "1 needs a look: gus" in regrade({"gus.py": ALL})
+    assert "gus: from no grade to 13, after grading the same file again" in grade().out
+
+
+def test_a_weight_overrides_the_points_of_the_course():
+    Path("course.toml").write_text("[points.1]\nfifty_devices = 8", "utf-8")
+    regrade({"dan.py": ALL}, "--course", ".")
+    decide("[weights]\nfifty_devices = 3")
+    assert "from 20 of 18 to 15 of 13" in grade("--course", ".").out

@@ -1,0 +1,231 @@
+"""Remembers what each grade was based on, so that grading again can say who has changed and why.
+
+The stored results cannot tell this: each is replaced as soon as its successor is known, and grading
+may be interrupted after that. The history advances only when a gradebook has been written. It keeps
+students who are missing from a download, since they may be in the next one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import datetime
+
+import msgspec
+
+from emulators.base.phrases import listed, replace_unprintable
+from emulators.base.usage_error import UsageError, warn, write_text
+from emulators.bootstrap.version import __version__
+from emulators.classroom.batch.isolated_process import GradingJob
+from emulators.classroom.downloads.contents import hash_contents
+from emulators.classroom.downloads.hand_in import HandIn
+from emulators.classroom.gradebook.class_results import ClassGrader
+from emulators.classroom.gradebook.decisions import Decision
+from emulators.classroom.gradebook.paths import GradebookPaths
+from emulators.classroom.gradebook.table import normalize_cell, read_gradebook
+from emulators.grading.cases.case import Case
+from emulators.grading.grades import Concern, Grade
+
+FORMAT_VERSION = 1
+_NO_GRADE = "no grade"
+_EARLIER_RELEASE = "earlier"
+"""Stands for the framework of a release that kept no history."""
+
+
+class _Basis(msgspec.Struct):
+    """A grade, with hashes or descriptions of all that it depends on. None means unknown."""
+
+    total: str
+    decision: str
+    chosen_file: str | None = None
+    files: str | None = None
+    decided_files: str | None = None
+    """The files that the student had handed in when the decision was made."""
+    framework: str | None = None
+    course: str | None = None
+    points: str | None = None
+    options: str | None = None
+
+
+class _HistoryFile(msgspec.Struct):
+    version: int
+    students: dict[str, _Basis]
+
+
+class GradeHistory:
+    """Compares the grades of a class with its previous ones.
+
+    Call `add_submission` for each student and then `save`, before any result is replaced. Then
+    `compare` each new grade, and `commit` once the gradebook is written.
+    """
+
+    def __init__(self, paths: GradebookPaths, store: ClassGrader, cases: Sequence[Case]) -> None:
+        self._file = paths.results / ".history"
+        self._log = paths.results / "changes.txt"
+        self._store = store
+        points = sorted((case.name, float(case.points)) for case in cases)
+        self._points = hashlib.sha256(repr(points).encode()).hexdigest()
+        self._rows = {
+            normalize_cell(row["submission"]): row for row in read_gradebook(paths.gradebook)
+        }
+        self._files: dict[str, str] = {}
+        self._previous: dict[str, _Basis] = {}
+        self._current: dict[str, _Basis] = {}
+        try:
+            self._previous = msgspec.json.decode(
+                self._file.read_bytes(), type=_HistoryFile
+            ).students
+        except (FileNotFoundError, NotADirectoryError):
+            pass
+        except (OSError, ValueError, msgspec.DecodeError):
+            warn(f"{self._file} cannot be read, so the reasons for changed grades are incomplete")
+
+    def add_submission(self, hand_in: HandIn, job: GradingJob) -> None:
+        """Take note of a student's files. Without a history, use their old row and result."""
+        name = hand_in.student.submission
+        self._files[name] = hash_contents(hand_in.attempts[-1])
+        row = self._rows.get(normalize_cell(name))
+        if name in self._previous or row is None:
+            return
+        basis = _Basis(_read_total(row), normalize_cell(row.get("decision", "")))
+        with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
+            result = json.loads(self._store.get_result_path(job).read_bytes())
+            if "timed_out" not in result:  # This key is as old as the history.
+                basis.framework = _EARLIER_RELEASE
+            # Another digest proves nothing, since releases differ in the files that they select.
+            if result["digest"] == job.entry.digest:
+                basis.files = basis.decided_files = self._files[name]
+        self._previous[name] = basis
+
+    def compare(self, grade: Grade, decision: Decision | None) -> Grade:
+        """Return a grade with a concern if it has changed, or if its decision is out of date."""
+        name = grade.student.submission
+        store = self._store
+        new = self._current[name] = _Basis(
+            total=_format_total(grade.total),
+            decision=normalize_cell(grade.decision),
+            chosen_file=decision.file if decision else "",
+            files=self._files[name],
+            decided_files=self._files[name],
+            framework=store.framework_digest,
+            course=store.course_digest,
+            points=self._points,
+            options=repr((store.seeds, store.limits, store.rests_on)),
+        )
+        old = self._previous.get(name)
+        if old is None:
+            return grade
+
+        concerns = dict(grade.concerns)
+        if change := self._describe_change(grade, old, new):
+            concerns[Concern.CHANGED] = change
+
+        if decision and not _has_new_decision(old, new):
+            new.decided_files = old.decided_files
+        elif decision and decision.total is not None and old.files != new.files:
+            new.decided_files = None  # Both are new, and either may have come first.
+        if new.decided_files != new.files:
+            verb = "has" if new.decided_files else "may have"
+            earned = _format_total(None if grade.points is None else sum(grade.by_case.values()))
+            concerns[Concern.RESUBMITTED] = (
+                f"{verb} resubmitted since your decision, and now earns {earned} from the cases; "
+                "the decision still counts: remove it, or edit its reason to confirm it"
+            )
+        return replace(grade, concerns=concerns)
+
+    def _describe_change(self, grade: Grade, old: _Basis, new: _Basis) -> str | None:
+        row = self._rows.get(normalize_cell(grade.student.submission), {})
+        before = _read_total(row) if row else old.total
+        after = new.total
+        reasons = _list_reasons(old, new)
+        if before == after:
+            before = old.total  # That somebody has typed the same total does not undo a change.
+        elif before != old.total:
+            reasons.append("an entry in the gradebook that the last grading did not write")
+
+        old_maximum = _read_number(row.get("of", ""))
+        has_numbers = _NO_GRADE not in (before, after) and old_maximum is not None
+        if has_numbers and _format_total(old_maximum) != _format_total(grade.most):
+            before += f" of {old_maximum:g}"
+            after += f" of {grade.most:g}"
+        if before == after:
+            return None
+
+        text = f"from {before} to {after}, after {listed(reasons) or 'grading the same file again'}"
+        case_changes = []
+        for case_name, points in grade.by_case.items():
+            old_points = _read_number(row.get(case_name.lower(), ""))
+            if old_points is not None and f"{old_points:g}" != f"{points:g}":
+                case_changes.append(f"{case_name} {points - old_points:+g}")
+        return f"{text} ({listed(case_changes)})" if case_changes else text
+
+    def save(self) -> None:
+        """Store what is known about the previous grades. Raises `UsageError` if that fails."""
+        if self._previous:
+            history = msgspec.to_builtins(_HistoryFile(FORMAT_VERSION, self._previous))
+            write_text(self._file, json.dumps(history, indent=1) + "\n")
+
+    def commit(self, grades: Sequence[Grade]) -> None:
+        """Make the compared grades the previous ones, and add their changes to the log."""
+        now = datetime.now().astimezone().isoformat(" ", "minutes")
+        lines = [
+            f"{now} {grade.student.submission}: {grade.concerns[Concern.CHANGED]}"
+            for grade in grades
+            if Concern.CHANGED in grade.concerns
+        ]
+        if lines:
+            try:
+                with self._log.open("a", encoding="utf-8") as log:
+                    log.writelines(f"{replace_unprintable(line)}\n" for line in lines)
+            except OSError as error:
+                raise UsageError(f"cannot write {self._log}: {error.strerror}") from None
+        self._previous.update(self._current)
+        self.save()
+
+
+def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
+    """Name all that differs between two gradings. Any of it may have changed the grade."""
+    reasons = []
+    if old.framework not in (None, new.framework):
+        reasons.append(f"a new version of Exercise Runner ({__version__})")
+    if old.course not in (None, new.course):
+        reasons.append("a change to the suites or lectures")
+    if old.points not in (None, new.points):
+        reasons.append("new points for the cases")
+    if old.options not in (None, new.options):
+        reasons.append("other options")
+    if _has_new_decision(old, new):
+        reasons.append("a new decision" if new.decision else "the removal of your decision")
+    if old.framework is None:
+        reasons.append("changes that are not on record")
+    elif old.files != new.files:
+        reasons.append("a new file" if old.files else "perhaps a new file")
+    return reasons
+
+
+def _has_new_decision(old: _Basis, new: _Basis) -> bool:
+    return old.decision != new.decision or old.chosen_file not in (None, new.chosen_file)
+
+
+def _read_total(row: dict[str, str]) -> str:
+    """Return the total in a row of a gradebook, which a person may have replaced with any text."""
+    if "total" in row:
+        total = _read_number(row["total"])
+        return row["total"] if row["total"] and total is None else _format_total(total)
+    points = _read_number(row.get("points", ""))  # The first releases had no such column.
+    bonus = _read_number(row.get("bonus", "")) or 0
+    return _format_total(None if points is None else points + bonus)
+
+
+def _read_number(cell: str) -> float | None:
+    try:
+        return float(cell.replace(",", "."))
+    except ValueError:
+        return None
+
+
+def _format_total(total: float | None) -> str:
+    return _NO_GRADE if total is None else f"{total:g}"

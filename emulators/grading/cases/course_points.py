@@ -1,0 +1,60 @@
+"""Gives the cases of a suite the points that course.toml sets, for tasks or for single cases."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+
+from emulators.base.usage_error import UsageError, closest_match
+from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE
+from emulators.course.catalog import current_course
+from emulators.grading.cases.case import Case
+
+
+def apply_course_points(
+    lecture: int, cases: Sequence[Case], skipped_cases: Collection[Case]
+) -> list[Case]:
+    """Return the cases with the course's points. Raises `UsageError` for an unknown key.
+
+    Tasks are applied first, then their steps, and then single cases. A key may also name one of the
+    `skipped_cases`, because a case can be skipped on some computers only.
+    """
+    settings = current_course().get_points(lecture)
+    known_keys = dict.fromkeys(key for case in (*cases, *skipped_cases) for key in _list_keys(case))
+    for key in settings:
+        if key not in known_keys:
+            suggestion = closest_match(key, known_keys)
+            advice = f'did you mean "{suggestion}"?' if suggestion else ", ".join(known_keys)
+            raise UsageError(
+                f'{COURSE_SETTINGS_FILE}, [points.{lecture}]: "{key}" is no task or case that can '
+                f"earn points ({advice})"
+            )
+
+    points = {case.name: case.points for case in cases}
+    for key in sorted(settings, key=lambda key: (key in points, len(key))):
+        named_cases = [case for case in cases if key in _list_keys(case)]
+        regular_cases = [case for case in named_cases if not case.bonus]
+        if named_cases:
+            points.update(_distribute(settings[key], regular_cases or named_cases))
+    return [replace(case, points=points[case.name]) for case in cases]
+
+
+def _list_keys(case: Case) -> list[str]:
+    if case.given:
+        return []
+    if not case.task or not case.points:
+        return [case.name]
+    whole_task, _, _ = case.task.partition(".")
+    return [f"task {whole_task}", f"task {case.task}", case.name]
+
+
+def _distribute(total: float, cases: list[Case]) -> dict[str, float]:
+    """Divide points among cases in proportion, in hundredths. The largest gets the remainder."""
+    *smaller_cases, largest_case = sorted(cases, key=lambda case: case.points)
+    old_total = sum(case.points for case in cases)
+    shares = {
+        case.name: math.floor(100 * total * case.points / old_total) / 100 for case in smaller_cases
+    }
+    shares[largest_case.name] = round(total - sum(shares.values()), 6)
+    return shares
