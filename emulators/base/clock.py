@@ -13,6 +13,7 @@ own clock, so send another process the seconds that are left, not a deadline.
 from __future__ import annotations
 
 import threading
+from array import array
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from math import inf
@@ -43,8 +44,11 @@ class _Reading(NamedTuple):
 # It is kept in an object, because grading takes a changed global for the work of a student's file.
 _last = SimpleNamespace(reading=_Reading(perf_counter(), process_time(), paused_seconds=0.0))
 
-time_out = SimpleNamespace(has_occurred=False)
-"""Is set when real time alone ends some work. A class then does not take the result as final."""
+time_outs = array("d")
+"""The limits in seconds at which real time alone has ended some work, which a class has to know.
+
+The sandbox empties it outside of a case, so it must not be able to hold a student's objects.
+"""
 
 
 def running_time() -> float:

@@ -14,7 +14,7 @@ from emulators.base.phrases import listed
 from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.gradebook.decisions import format_table_header
 from emulators.classroom.gradebook.history import GradeHistory
-from emulators.classroom.gradebook.table import write_gradebook
+from emulators.classroom.gradebook.table import read_gradebook, write_gradebook
 from emulators.classroom.gradebook.written_files import SUPERSEDED
 from emulators.classroom.sheets import FilledSheet, write_feedback
 from emulators.commands.class_input import ClassInput
@@ -99,15 +99,18 @@ def summarize_grades(grades: Sequence[Grade], system: System) -> str:
 
 
 def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: int) -> None:
-    """Write the gradebook, and report on it. The old one is kept if a grade of it is gone."""
+    """Write the gradebook, and report on it. The old one is kept if any cell differs."""
     gradebook = class_input.paths.gradebook
     written_files = class_input.written_files
     dropped_count = class_input.paths.count_missing_students(
         {grade.student.submission for grade in grades}
     )
-    has_changes = any(Concern.CHANGED in grade.concerns for grade in grades)
-    with written_files.replacing(gradebook, always_copy=has_changes or dropped_count > 0):
+    old_rows = read_gradebook(gradebook)
+    with written_files.replacing(gradebook, always_copy=True):
         write_gradebook(gradebook, grades, class_input.cases, lecture)
+    copy = written_files.copies.get(gradebook)
+    if copy and copy.reason == SUPERSEDED and read_gradebook(gradebook) == old_rows:
+        written_files.copies.pop(gradebook).path.unlink()  # A workbook also holds its date.
 
     backup_note = ""
     if dropped_count and gradebook in written_files.copies:

@@ -120,7 +120,7 @@ class GradeListener(Listener):
 
 
 class NotGraded(RuntimeError):
-    """Raised if a sandboxed submission gets no grade, after a time-out or a failure of ours."""
+    """Raised if a sandboxed submission gets no grade because the machine or the grader failed."""
 
 
 def grade(request: GradeRequest, listener: GradeListener | None = None) -> GradeResult:
@@ -212,6 +212,7 @@ def _run_cases(
 def _grade_in_sandbox(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
     """Grade an untrusted program in an isolated process. Raises `NotGraded` if that fails."""
     from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
+    from emulators.classroom.batch.record import join_remarks
     from emulators.classroom.downloads.paths import read_submission
     from emulators.classroom.gradebook.rows import compose_note
     from emulators.commands.grade_class import prepare_isolation
@@ -241,10 +242,15 @@ def _grade_in_sandbox(request: GradeRequest, program: Path, listener: GradeListe
             watch=show_progress,
         )
         record = grade_in_isolation(job)
-    if record.trouble or (record.timed_out and not record.done):
+    if record.trouble:
         raise NotGraded(compose_note(record))
 
     report = replace(record.to_report(cases), require_all=request.require_all)
+    if record.needs_a_look and (record.timed_out or record.offences):
+        # The details could give away a hidden case.
+        cause = "ran out of real time" if record.timed_out else "made a call that is blocked here"
+        notice = f"these points need a look, since the program {cause}: ask your instructor"
+        report = replace(report, note=join_remarks(report.note, notice))
     for verdict in report.verdicts:
         listener.on_verdict(verdict)
     extra_note = compose_note(replace(record, note=""))  # the report already includes `record.note`
@@ -264,7 +270,10 @@ def _use_trusted_course(lecture: int, program: Path) -> contextlib.AbstractConte
     if is_trusted or not is_part_of_submission or lecture not in BUILTIN_COURSE:
         return contextlib.nullcontext()
     if defines_lectures(course.folder):
-        warn("graded by the framework's own suite; to use the suite in this folder, add --course .")
+        warn(
+            "graded by the framework's own suite; to use the suite and the points in this "
+            "folder, add --course ."
+        )
     return using_course(PROVIDED_COURSE_DIR)
 
 

@@ -31,7 +31,7 @@ from functools import partial
 from types import FrameType
 from typing import Protocol
 
-from emulators.base.clock import running_time, time_out, wait_up_to
+from emulators.base.clock import running_time, time_outs, wait_up_to
 from emulators.base.errors import Unresponsive
 from emulators.base.source_locations import (
     SourceLocation,
@@ -355,7 +355,7 @@ class Watchdog:
         has_computed_too_long = real_seconds >= STALL_TIMEOUT and cpu_seconds >= _MIN_CPU_SECONDS
         has_timed_out = has_computed_too_long or real_seconds >= _MAX_STALL_TIMEOUT
         if has_timed_out and not has_computed_too_long:
-            time_out.has_occurred = True
+            time_outs.append(_MAX_STALL_TIMEOUT)
 
         memory_growth = _memory_growth  # read once, because the run's thread may reset it
         if memory_growth is None:  # outside `strict_watchdog`

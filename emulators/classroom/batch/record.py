@@ -75,15 +75,16 @@ class GradingRecord:
     """Whether a limit on real time has cost a case. On a quieter machine, it might not have."""
 
     @property
-    def has_lost_case(self) -> bool:
-        """Whether a case has failed, could not run, or was never reached."""
-        losses = (str(Outcome.FAILED), str(Outcome.COULD_NOT_RUN))
-        return bool(self.problem) or any(verdict["outcome"] in losses for verdict in self.verdicts)
-
-    @property
     def needs_a_look(self) -> bool:
         """Whether a person has to decide, for example since the program may do better at home."""
-        return self.undecided or self.timed_out or (bool(self.offences) and self.has_lost_case)
+        if self.undecided or self.timed_out:
+            return True
+        if not self.offences:
+            return False
+        # A program may catch the refusal and fail much later, so any loss may be due to it.
+        losses = (str(Outcome.FAILED), str(Outcome.COULD_NOT_RUN))
+        outcomes = [verdict["outcome"] for verdict in self.verdicts if verdict["most"]]
+        return bool(self.problem) or any(outcome in losses for outcome in outcomes)
 
     def save(self, path: Path, key: str) -> None:
         """Write the result to a file. `load_record` accepts it only with the same `key`."""

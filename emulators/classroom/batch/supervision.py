@@ -237,7 +237,7 @@ class WorkerExit:
 
     def has_timed_out(self, folder: Path) -> bool:
         """Return whether a limit on real time has ended the worker in `folder`."""
-        # Except on Linux, the alarm for a call that does not return is such a limit too.
+        # `faulthandler` prints "Timeout" where the alarm of a stuck call counts real time.
         return self.exceeded_limit == "wall" or _read_error_tail(folder)[0].startswith("Timeout")
 
     def has_run_out_of_memory(self, limits: ProcessLimits) -> bool:

@@ -32,17 +32,18 @@ def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) 
     `versions` are the candidates, with the strongest claim first, and `records` are their results.
     The first candidate that the student has worked on counts, and its record gets a remark on the
     choice. If the choice is unclear, the result is an undecided record. If the machine or the
-    grader has failed on a candidate, or if one has timed out, its record is returned as it is.
+    grader has failed on any candidate, that candidate's record is returned as it is.
     """
     for record in records:
-        if record.trouble or record.timed_out:
+        if record.trouble:
             return record
 
     all_versions = [_GradedVersion(*pair) for pair in zip(versions, records, strict=True)]
     started_versions = [version for version in all_versions if _is_started(version.record)]
     best = started_versions[0] if started_versions else all_versions[0]
     if doubt := _find_doubt(best, started_versions):
-        return _create_undecided_record(best.record, doubt)
+        timed_out = any(record.timed_out for record in records)
+        return replace(_create_undecided_record(best.record, doubt), timed_out=timed_out)
 
     rejections = [
         _describe_rejected_version(version)
@@ -66,6 +67,9 @@ def _find_doubt(best: _GradedVersion, started_versions: list[_GradedVersion]) ->
     for entry, record in started_versions:
         # A rival that does not load is of no interest if it could not have done better anyway.
         is_outdone = record is not best.record and _has_full_points(best.record)
+        if record.needs_a_look and record is not best.record and not is_outdone:
+            problem = f"{entry.file} may be the submission, but was stopped or blocked"
+            return join_remarks(problem, record.problem, *record.offences[:1])
         if entry.is_extract and not is_outdone and (cause := _find_load_failure(record)):
             problem = f"the program in {entry.file} does not load: {cause}"
             return join_remarks(problem, entry.remark)

@@ -109,7 +109,7 @@ def _grade_and_exit(
     restore_stdlib = detector.make_restorer()
     gc.freeze()  # Nothing of the framework is garbage, so collections can skip it.
     graded_names: list[str] = []
-    time_out = clock.time_out  # Student code could replace the global.
+    time_outs = clock.time_outs  # Student code could replace the global.
 
     def grade_confined(case: Case, submission: Submission) -> Verdict:
         send("uses", _list_used_files(file_tracker))
@@ -144,8 +144,9 @@ def _grade_and_exit(
         graded_names.append(verdict.case.name)
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
             hindrances += confinement.hindrances
-            if time_out.has_occurred is True:  # Asking any other value could run student code.
+            if time_outs:
                 send("timed_out", None)
+        del time_outs[:]
         confinement.hindrances.clear()
     else:
         # The loop has found no tampering, so it is safe to run student code once more.

@@ -23,6 +23,7 @@ from emulators.classroom.downloads.archives import (
     open_archive,
 )
 from emulators.classroom.downloads.programs import EXERCISE_NUMBER
+from emulators.course.manifest import content_digest
 
 MAX_LISTED_FILES = 20_000
 MAX_ARCHIVES = 20
@@ -153,11 +154,12 @@ def hash_contents(items: Sequence[DownloadItem]) -> str:
         fingerprints = []
         total_size = 0
         for file in sorted(files, key=lambda file: file.size):
-            fingerprints.append(str(file.size))
+            fingerprint = str(file.size)
             total_size += file.size
             if total_size <= MAX_BYTES:
                 with contextlib.suppress(Unreadable):
-                    fingerprints.append(hashlib.sha256(file.read()).hexdigest())
+                    fingerprint = content_digest(file.read())
+            fingerprints.append(fingerprint)
     return hashlib.sha256(" ".join(sorted(fingerprints)).encode()).hexdigest()
 
 

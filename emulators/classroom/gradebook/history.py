@@ -10,15 +10,16 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
+import sys
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
+from typing import Literal
 
 import msgspec
 
 from emulators.base.phrases import listed, replace_unprintable
 from emulators.base.usage_error import UsageError, warn, write_text
-from emulators.bootstrap.version import __version__
 from emulators.classroom.batch.isolated_process import GradingJob
 from emulators.classroom.downloads.contents import hash_contents
 from emulators.classroom.downloads.hand_in import HandIn
@@ -29,7 +30,6 @@ from emulators.classroom.gradebook.table import normalize_cell, read_gradebook
 from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade
 
-FORMAT_VERSION = 1
 _NO_GRADE = "no grade"
 _EARLIER_RELEASE = "earlier"
 """Stands for the framework of a release that kept no history."""
@@ -51,7 +51,7 @@ class _Basis(msgspec.Struct):
 
 
 class _HistoryFile(msgspec.Struct):
-    version: int
+    version: Literal[1]
     students: dict[str, _Basis]
 
 
@@ -113,7 +113,7 @@ class GradeHistory:
             framework=store.framework_digest,
             course=store.course_digest,
             points=self._points,
-            options=repr((store.seeds, store.limits, store.rests_on)),
+            options=repr((store.seeds, store.limits, store.rests_on, sys.version_info[:2])),
         )
         old = self._previous.get(name)
         if old is None:
@@ -125,13 +125,17 @@ class GradeHistory:
 
         if decision and not _has_new_decision(old, new):
             new.decided_files = old.decided_files
-        elif decision and decision.total is not None and old.files != new.files:
-            new.decided_files = None  # Both are new, and either may have come first.
+        elif (
+            decision and (decision.total is not None or decision.add > 0) and old.files != new.files
+        ):
+            # Either may have come first. A deduction is taken to be for the late file.
+            new.decided_files = None
         if new.decided_files != new.files:
             verb = "has" if new.decided_files else "may have"
-            earned = _format_total(None if grade.points is None else sum(grade.by_case.values()))
+            earned = sum(grade.by_case.values())
+            result = "cannot be graded" if grade.points is None else f"now earns {earned:g}"
             concerns[Concern.RESUBMITTED] = (
-                f"{verb} resubmitted since your decision, and now earns {earned} from the cases; "
+                f"{verb} resubmitted since your decision, and {result}; "
                 "the decision still counts: remove it, or edit its reason to confirm it"
             )
         return replace(grade, concerns=concerns)
@@ -144,7 +148,7 @@ class GradeHistory:
         if before == after:
             before = old.total  # That somebody has typed the same total does not undo a change.
         elif before != old.total:
-            reasons.append("an entry in the gradebook that the last grading did not write")
+            reasons.append("replacing an edited or outdated entry")
 
         old_maximum = _read_number(row.get("of", ""))
         has_numbers = _NO_GRADE not in (before, after) and old_maximum is not None
@@ -165,7 +169,7 @@ class GradeHistory:
     def save(self) -> None:
         """Store what is known about the previous grades. Raises `UsageError` if that fails."""
         if self._previous:
-            history = msgspec.to_builtins(_HistoryFile(FORMAT_VERSION, self._previous))
+            history = msgspec.to_builtins(_HistoryFile(version=1, students=self._previous))
             write_text(self._file, json.dumps(history, indent=1) + "\n")
 
     def commit(self, grades: Sequence[Grade]) -> None:
@@ -190,13 +194,13 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
     """Name all that differs between two gradings. Any of it may have changed the grade."""
     reasons = []
     if old.framework not in (None, new.framework):
-        reasons.append(f"a new version of Exercise Runner ({__version__})")
+        reasons.append("a new version of Exercise Runner")
     if old.course not in (None, new.course):
         reasons.append("a change to the suites or lectures")
     if old.points not in (None, new.points):
         reasons.append("new points for the cases")
     if old.options not in (None, new.options):
-        reasons.append("other options")
+        reasons.append("other options or another Python")
     if _has_new_decision(old, new):
         reasons.append("a new decision" if new.decision else "the removal of your decision")
     if old.framework is None:

@@ -98,9 +98,7 @@ def compose_note(record: GradingRecord) -> str:
     if status is Status.NEEDS_A_LOOK:
         reasons = [problem, *offences]
         if record.timed_out:
-            reasons.append(
-                "a time-out may be due to a busy machine, so it is tried again next time"
-            )
+            reasons.append("a limit on real time was reached, so grading again may help")
         project = StudentProject(record.lecture, record.file)
         return f"{status}: {project.rewrite_text(_join_notes(reasons))}"
 

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from emulators.base.clutter import find_paths
 from emulators.base.file_copies import keep_copy
 
-SUPERSEDED = "had other grades"
+SUPERSEDED = "was different"
 """Why a file is kept although nobody has edited it."""
 _HASH_LIST_NAME = ".written"
 _LEGACY_HASH_LIST_NAME = ".gradebooks"

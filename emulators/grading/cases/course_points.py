@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
@@ -32,6 +31,7 @@ def apply_course_points(
             )
 
     points = {case.name: case.points for case in cases}
+    # The key of a task is shorter than those of its steps.
     for key in sorted(settings, key=lambda key: (key in points, len(key))):
         named_cases = [case for case in cases if key in _list_keys(case)]
         regular_cases = [case for case in named_cases if not case.bonus]
@@ -50,11 +50,10 @@ def _list_keys(case: Case) -> list[str]:
 
 
 def _distribute(total: float, cases: list[Case]) -> dict[str, float]:
-    """Divide points among cases in proportion, in hundredths. The largest gets the remainder."""
-    *smaller_cases, largest_case = sorted(cases, key=lambda case: case.points)
-    old_total = sum(case.points for case in cases)
-    shares = {
-        case.name: math.floor(100 * total * case.points / old_total) / 100 for case in smaller_cases
-    }
-    shares[largest_case.name] = round(total - sum(shares.values()), 6)
-    return shares
+    """Divide points among cases in proportion, in hundredths that add up to the total."""
+    shares = {}
+    for index, case in enumerate(cases[:-1]):
+        remaining_weight = sum(later.points for later in cases[index:])
+        shares[case.name] = min(total, round(total * case.points / remaining_weight, 2))
+        total = round(total - shares[case.name], 6)
+    return {**shares, cases[-1].name: total}

@@ -55,7 +55,8 @@ _JUNIT_TAGS = {
     Outcome.NOT_YET_IMPLEMENTED: "skipped",
     Outcome.NOT_ASKED: "skipped",
 }
-_MAX_POINTS_DENOMINATOR = 100
+_MAX_POINTS_DENOMINATOR = 400
+"""This is enough for three quarters of any number of hundredths."""
 
 
 def _format_test_name(verdict: Verdict) -> str:

@@ -12,7 +12,7 @@ from emulators.explanation.report_helpers import add_fallback_line, get_device_n
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence, FailureKind, Outcome, sanitize_text
 
-_SHARE_OF_GUARANTEES = 0.75
+SHARE_OF_GUARANTEES = 0.75
 """The share of its points that a case keeps if only a rule is broken."""
 _POINT_DECIMALS = 6
 """Partial points are rounded to this many decimals, to hide the errors of floating point."""
@@ -74,7 +74,7 @@ class Verdict:
     def points(self) -> float:
         """The points that the submission earns for this case."""
         if self.only_rule:
-            return round(_SHARE_OF_GUARANTEES * self.case.points, _POINT_DECIMALS)
+            return round(SHARE_OF_GUARANTEES * self.case.points, _POINT_DECIMALS)
         return self.case.points if self.has_full_points else 0
 
     @property

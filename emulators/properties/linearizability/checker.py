@@ -11,8 +11,9 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import TypeVar
 
+from emulators.base import clock
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.clock import running_time, time_out
+from emulators.base.clock import running_time
 from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
 from emulators.properties.linearizability.history import Operation, renumber
 from emulators.properties.linearizability.search import (
@@ -98,7 +99,7 @@ def linearize(
                 return Linearization(conflict=restore_positions(conflict))
             orders[key] = restore_positions(search.order())
         if searches and running_time() > deadline:
-            time_out.has_occurred = True
+            clock.time_outs.append(patience)
             count = len(histories[keys[-1]])
             raise CannotTell(
                 f"{patience:.2g} s was not enough to try the orders of {count} operations",

@@ -25,6 +25,7 @@ from emulators.checklists.results import CaseResult, Verdict
 from emulators.course.catalog import current_course, using_course
 from emulators.course.declaration import Lecture
 from emulators.course.importing import forget_modules_in
+from emulators.grading.verdicts.verdict import SHARE_OF_GUARANTEES
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.job_process import JobFolder
 from emulators.window.widgets.user_settings import open_settings
@@ -184,13 +185,19 @@ class StudentWork:
             return build_outline(self.lecture, self.version)
 
     def _sync_stored_results(self, outline: Outline) -> None:
-        """Update the maximum points from an outline, and drop the results of removed cases."""
+        """Update the points from an outline, and drop the results of removed cases."""
         cases = outline.cases
         if not cases:  # they may only have failed to load, so keep the results
             return
         stored = self._stored
         stored.max_points = sum(case.points for case in cases.values() if not case.bonus)
         stored.cases = {name: result for name, result in stored.cases.items() if name in cases}
+        for name, stored_case in stored.cases.items():
+            result = stored_case.result
+            if result.state == "failed" and result.points:
+                result.points = SHARE_OF_GUARANTEES * cases[name].points
+            elif result.points:
+                result.points = cases[name].points
 
     @property
     def task(self) -> SiteTask:

@@ -40,6 +40,9 @@ export function identifyProgram(program: string): string {
   return `${program.length}-${hashText(program)}`;
 }
 
+/** The share of its points that a case keeps if only a rule is broken, as in verdict.py. */
+const SHARE_OF_GUARANTEES = 0.75;
+
 /** Round points to two decimals, which hides the errors of floating-point sums. */
 export function roundPoints(points: number): number {
   return Number(points.toFixed(2));
@@ -172,7 +175,8 @@ function computeScore(
   const earnedPoints = cases.map(({ name, points }) => {
     const result = results[name];
     if (result?.state === "passed") return points;
-    return result?.points ?? 0;
+    // The course may have changed the points of the case since the result was stored.
+    return result?.points ? SHARE_OF_GUARANTEES * points : 0;
   });
   return { earned: sumPoints(earnedPoints), max: sumPoints(cases.map(({ points }) => points)) };
 }

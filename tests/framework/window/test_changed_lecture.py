@@ -118,3 +118,10 @@ def test_a_check_uses_the_lecture_as_it_is_now(desk, course):
     wait(marker.exists)  # the spare process has the old module now
     append(course / "lectures/lecture42_telling/limits.py", "DEVICES = 3\n")
     assert score_after_check(desk) == "4/8 +1"
+
+
+def test_a_stored_score_follows_the_points_of_the_course(desk, course):
+    points = "".join(f"{name} = 0.5\n" for name in desk.work.outline.cases)
+    append(course / "course.toml", f"\n[points.42]\n{points}")
+    desk.work.refresh()
+    assert str(desk.work.score) == "was 1.5/1.5"

@@ -1,5 +1,7 @@
 """Work that was changed on its way to the grader, and then does not load, needs a look."""
 
+from dataclasses import replace
+
 import pytest
 
 from emulators.classroom.batch.record import GradingRecord
@@ -38,3 +40,10 @@ def test_only_changed_work_that_does_not_load_needs_a_look(versions, is_unloaded
     entries = [Entry("anna", claim=(n,), is_extract=is_extract) for n in range(len(versions))]
     result = choose_version(entries, list(map(record, versions)))
     assert result.undecided == (is_extract and is_unloaded)
+
+
+@pytest.mark.parametrize(("ends", "is_open"), [([PASSED], False), ([PASSED, WRONG], True)])
+def test_a_rival_that_times_out_matters_only_if_it_could_do_better(ends, is_open):
+    entries = [Entry("anna", file="new.py", claim=(0,)), Entry("anna", file="old.py", claim=(1,))]
+    result = choose_version(entries, [record(ends), replace(record([]), timed_out=True)])
+    assert (result.timed_out, "old.py" in result.problem) == (is_open, is_open)

@@ -520,6 +520,7 @@ def test_a_new_file_is_listed_and_the_old_gradebook_is_kept(gradebook):
     assert "last grading (1):\n  =dan: from 2 to 13, after a new file (" in out
     assert Path(gradebook).with_stem("grades-before1").read_bytes() == before
     assert "by hand" not in out
+    assert "kept as" not in grade("--gradebook", gradebook).out
 
 
 def test_a_change_is_announced_once_and_stays_in_the_log():
