@@ -5,6 +5,10 @@ with all names removed. A trait that a file has kept is evidence for that templa
 it has lost counts a third as much against it. So no single name decides, and neither do comments or
 added code. A file that resembles neither template is treated as based on the current one.
 
+Both courses' templates have much in common, and a file that has only those parts resembles the
+shorter one. So if a file imports the framework in a way that the original course could not, it must
+also have code that only that course provided.
+
 The original course's templates may not be distributed, so their traits are stored as hashes.
 tests/contract/make_original_traits.py writes them.
 """
@@ -22,6 +26,7 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.course.provided_templates import provided_template_path, template_editions
 from emulators.inspection.fingerprints import is_noop_or_print
+from emulators.inspection.imported_files import imported_module_names
 from emulators.inspection.source import cached_syntax_tree
 
 Traits = Mapping[str, set[str]]
@@ -33,6 +38,8 @@ _MIN_STATEMENT_NODES = 6
 _RETAINED_TRAIT_WEIGHT = 3
 _CLEAR_LINE_OVERLAP = 0.75
 """A file with more than this fraction of the current template's lines is clearly based on it."""
+_MIN_EXCLUSIVE_SHARE = 1 / 3
+"""A file may have up to this fraction of the original template's exclusive traits by chance."""
 _LEAF_NODES = (ast.JoinedStr, ast.Name, ast.Constant)
 
 
@@ -58,6 +65,8 @@ def detect_template(lecture: int, file: Path) -> str:
         for template in (closest, *earlier):
             if _classify_source(source, template, original_editions) == CURRENT_TEMPLATE:
                 return CURRENT_TEMPLATE
+        if _has_current_imports(source) and not _has_code_of_original_only(lecture, source):
+            return CURRENT_TEMPLATE
     except (OSError, SyntaxError, ValueError, RecursionError):
         return CURRENT_TEMPLATE
     return ORIGINAL
@@ -77,6 +86,29 @@ def _classify_source(source: bytes, template: bytes, editions: bytes) -> str:
     current_score, original_score = similarity_scores(source, template, editions)
     # A file that resembles neither template has no positive score, and counts as current.
     return ORIGINAL if original_score > max(current_score, 0) else CURRENT_TEMPLATE
+
+
+def _has_current_imports(source: bytes) -> bool:
+    modules = imported_module_names(source)
+    uses_api = any(module.startswith("emulators.api") for module in modules)
+    return uses_api and "emulators.Device" not in modules
+
+
+def _has_code_of_original_only(lecture: int, source: bytes) -> bool:
+    """Return whether a file's classes have enough traits that no template of this course has."""
+    templates = [_traits_of_source(text) for text in template_editions(current_course(), lecture)]
+    file_traits = _traits_of_source(source)
+    for edition in _original_editions(lecture):
+        exclusive_count = 0
+        retained_count = 0
+        for name in edition.keys() & file_traits.keys():
+            common_traits = [template[name] for template in templates if name in template]
+            exclusive_traits = edition[name].difference(*common_traits)
+            exclusive_count += len(exclusive_traits)
+            retained_count += len(exclusive_traits & file_traits[name])
+        if retained_count > _MIN_EXCLUSIVE_SHARE * exclusive_count:
+            return True
+    return False
 
 
 def count_added_statements(lecture: int, tree: ast.Module) -> int:

@@ -29,6 +29,31 @@ def test_a_file_on_the_original_template_is_known(lecture):
     assert detect_template(lecture, ORIGINALS / f"exercise{lecture}.py") == "original"
 
 
+def with_current_imports(file, folder):
+    text = file.read_text("utf-8").replace("emulators.Device", "emulators.api.students")
+    (folder / file.name).write_text(text, "utf-8")
+    return folder / file.name
+
+
+@pytest.mark.parametrize("lecture", [1, 7, 8, 10, 11, 12])
+def test_a_file_with_our_imports_and_only_what_both_templates_share_is_ours(lecture, tmp_path):
+    file = ORIGINALS.with_name("strangers") / f"exercise{lecture}.py"
+    assert detect_template(lecture, with_current_imports(file, tmp_path)) == "ours"
+
+
+# The original template of lecture 7 has no code that ours never had.
+@pytest.mark.parametrize("lecture", sorted({*WITH_ORIGINAL} - {5, 7}))
+def test_a_file_on_the_original_template_may_switch_to_our_imports(lecture, tmp_path):
+    file = with_current_imports(ORIGINALS / f"exercise{lecture}.py", tmp_path)
+    assert detect_template(lecture, file) == "original"
+
+
+def test_an_added_import_moves_no_file_to_our_template(tmp_path):
+    file = tmp_path / "exercise7.py"
+    file.write_bytes((ORIGINALS / file.name).read_bytes() + b"import emulators.api.students\n")
+    assert detect_template(7, file) == "original"
+
+
 def test_a_file_with_the_structure_of_a_released_template_but_not_its_lines_is_ours():
     assert detect_template(9, ORIGINALS.with_name("strangers") / "exercise9.py") == "ours"
 
