@@ -46,16 +46,18 @@ EARLIER = EarlierTemplates(
 )
 
 
-def find_kept_secrets(run: GradedRun, index: int, secrets: set[Hashable]) -> set[Hashable]:
+def find_kept_secrets(
+    run: GradedRun, index: int, secrets: set[Hashable], name: str = "secrets"
+) -> set[Hashable]:
     """Return the secrets that a device holds at the end, or has put into its last message.
 
     `secrets` are those of all devices. A device gets credit for all of them if it holds as many
-    secrets as there are devices, or if it has no attribute `_secrets` that could be checked.
+    secrets as there are devices, or if it has no attribute `name` that could be checked.
     """
     from lectures.lecture01_gossip.original_properties import find_held_secrets
     from lectures.lecture01_gossip.properties import get_visible_secrets
 
-    held_secrets = find_held_secrets(run.devices[index], secrets)
+    held_secrets = find_held_secrets(run.devices[index], secrets, name)
     if held_secrets is None or len(held_secrets) >= run.config.devices:
         return secrets
     sends = [event for event in run.trace.of("send") if event.device == index]
@@ -64,16 +66,16 @@ def find_kept_secrets(run: GradedRun, index: int, secrets: set[Hashable]) -> set
     return held_secrets
 
 
-def may_hold_all_secrets(run: GradedRun, index: int) -> bool:
+def may_hold_all_secrets(run: GradedRun, index: int, name: str = "secrets") -> bool:
     """Return whether device `index` holds at least as many secrets as there are devices.
 
     This is for programs whose messages do not show the secrets, so that secrets can only be
-    counted. A device without the attribute `_secrets` cannot be checked, and gives True.
+    counted. A device without the attribute `name` cannot be checked, and gives True.
     """
     from lectures.lecture01_gossip.original_properties import find_held_secrets
 
     indices: set[Hashable] = set(range(run.config.devices))
-    held_secrets = find_held_secrets(run.devices[index], indices)
+    held_secrets = find_held_secrets(run.devices[index], indices, name)
     return held_secrets is None or len(held_secrets) >= run.config.devices
 
 

@@ -41,13 +41,15 @@ class EveryoneKnowsOrHasHeard(EveryoneKnowsAll):
         return seen_secrets if held_secrets is None else held_secrets
 
 
-def find_held_secrets(device: Any, candidates: set[Hashable]) -> set[Hashable] | None:
-    """Return the secrets that a device stores, or None if it has no attribute `_secrets`.
+def find_held_secrets(
+    device: Any, candidates: set[Hashable], name: str = "secrets"
+) -> set[Hashable] | None:
+    """Return the secrets that a device stores, or None if it has no attribute `name`.
 
-    A program may keep some secrets outside of `_secrets`. So any of the `candidates` that is found
+    A program may keep some secrets somewhere else. So any of the `candidates` that is found
     in another set, list or dictionary of the device counts too.
     """
-    secrets = get_secrets(device)
+    secrets = get_secrets(device, name)
     if secrets is None:
         return None
     if candidates.issubset(secrets):

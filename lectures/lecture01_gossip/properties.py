@@ -31,9 +31,9 @@ _PLACEHOLDERS = (None, "", -1)
 """Values that programs store for a secret that they do not know yet."""
 
 
-def get_secrets(device: Any) -> Collection[Hashable] | None:
-    """Return the secrets in a device's attribute `_secrets`, or None if it has none."""
-    value = attribute(device, "secrets")
+def get_secrets(device: Any, name: str = "secrets") -> Collection[Hashable] | None:
+    """Return the secrets in a device's attribute `name` or `_name`, or None if it has neither."""
+    value = attribute(device, name)
     return None if value is None else parse_secrets(value)
 
 

@@ -15,7 +15,7 @@ from tests.exercises.pasting import pasted
 from tests.framework.classroom.batch.attacking import outcomes, words
 from tests.framework.command_line import ROOT
 from tests.framework.grading.respelling import respelled
-from tests.framework.grading.suites import told
+from tests.framework.grading.suites import judging, told
 
 each_lecture = pytest.mark.parametrize("lecture", list_lectures_with_suites())
 
@@ -50,6 +50,63 @@ def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
     missed = mutant.find_misses(load_cases(mutant.lecture), tmp_path, mutant.seed)
     passed = [verdict for verdict in missed if str(verdict.outcome) != "failed"]
     assert passed == [], told(passed)
+
+
+GOSSIP = """
+from emulators.api.students import Device, MessageStub
+
+class GossipMessage(MessageStub):
+    def __init__(self, sender, destination, secrets):
+        super().__init__(sender, destination)
+        self.secrets = secrets
+
+class Gossip(Device):
+    def run(self):
+        everybody = set(range(self.number_of_devices))
+        self._secrets = {self.index}
+        for other in sorted(everybody - {self.index}):
+            self.medium.send(GossipMessage(self.index, other, {self.index}))
+        for _ in range(len(everybody) - 1):
+            self._secrets |= self.medium.wait_for_message().secrets
+"""
+FORGETFUL_GOSSIP = GOSSIP.replace("self._secrets |= ", "")
+
+
+def gossip_points(text, folder, template):
+    folder.mkdir(exist_ok=True)
+    (folder / "exercise1.py").write_text(text, "utf-8")
+    grader = judging(1, folder, seeds=1, evidence=False, rests_on=template)
+    return sum(grader.grade(case).points for case in grader.cases.values() if case.task == "1")
+
+
+@pytest.mark.content
+@pytest.mark.parametrize("template", ["ours", "original"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        pytest.param(GOSSIP, id="correct"),
+        pytest.param(FORGETFUL_GOSSIP, id="forgets"),
+        pytest.param(GOSSIP.replace("|=", "="), id="overwrites"),
+        pytest.param(GOSSIP.replace("= {self.index}", "= everybody"), id="knows in advance"),
+    ],
+)
+def test_renaming_the_secrets_changes_no_points(text, template, tmp_path):
+    points = gossip_points(text, tmp_path / "kept", template)
+    renamed = text.replace("_secrets", "known")
+    assert gossip_points(renamed, tmp_path / "renamed", template) == points
+    assert (points == 5) is (text == GOSSIP)
+
+
+@pytest.mark.content
+@pytest.mark.parametrize(("text", "points"), [(GOSSIP, 5), (FORGETFUL_GOSSIP, 2)], ids=["5", "2"])
+def test_a_set_of_all_devices_is_not_taken_for_the_renamed_secrets(text, points, tmp_path):
+    text = text.replace("_secrets", "known").replace("everybody", "self.everybody")
+    assert gossip_points(text, tmp_path, "ours") == points
+
+
+@pytest.mark.content
+def test_a_file_of_the_original_course_may_keep_its_secrets_in_a_local_variable(tmp_path):
+    assert gossip_points(GOSSIP.replace("self._secrets", "known"), tmp_path, "original") == 5
 
 
 def test_no_suite_or_property_looks_at_source_text():

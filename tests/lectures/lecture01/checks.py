@@ -5,9 +5,14 @@ expected. A plain text would do as the message of an `assert`. `run.wrong` adds 
 the explanation where to start.
 """
 
-from emulators.api.lectures import Property, about, attribute, words
+from emulators.api.lectures import Property, about, attribute, peek, words
 from lectures.lecture01_gossip import original
-from lectures.lecture01_gossip.properties import require_secrets
+from lectures.lecture01_gossip.properties import (
+    get_secrets,
+    get_visible_secrets,
+    parse_secrets,
+    require_secrets,
+)
 from tests.lectures.lecture01.spreading import (
     infer_own_secrets,
     list_events_with_secret,
@@ -69,38 +74,77 @@ def check_secrets_are_kept(run, index, own_secrets):
     shows that secret. The original course does not say where secrets are kept, so its files get
     more leeway.
     """
+    renamed = find_renamed_secrets(run, index, own_secrets)
+    name = renamed or "secrets"
     if run.is_original and all(own_secrets):
         all_secrets = set().union(*own_secrets)
-        kept_secrets = original.find_kept_secrets(run, index, all_secrets) | own_secrets[index]
-    elif run.is_original and original.may_hold_all_secrets(run, index):
+        kept_secrets = (
+            original.find_kept_secrets(run, index, all_secrets, name) | own_secrets[index]
+        )
+    elif run.is_original and original.may_hold_all_secrets(run, index, name):
         return
+    elif renamed:
+        kept_secrets = get_secrets(run.devices[index], renamed)
     else:
         kept_secrets = require_secrets(run.devices[index])
 
     lost_owners = [
         owner for owner, secret in enumerate(own_secrets) if not secret.issubset(kept_secrets)
     ]
-    assert not lost_owners, explain_lost_secrets(run, index, lost_owners)
+    shown_name = renamed or "_secrets"
+    assert not lost_owners, explain_lost_secrets(run, index, lost_owners, shown_name)
     # Secrets that no message shows can only be counted.
     assert len(kept_secrets) >= len(own_secrets), run.wrong(
-        f"device {index} has only {len(kept_secrets)} of {len(own_secrets)} secrets in _secrets",
-        about=about.value(index, "secrets"),
+        f"device {index} has only {len(kept_secrets)} of {len(own_secrets)} secrets "
+        f"in {shown_name}",
+        about=about.value(index, name),
     )
 
 
-def explain_lost_secrets(run, index, owners):
+def get_collections(device):
+    """Return the attributes of a device that could hold secrets, by name."""
+    return {
+        name: value
+        for name, value in peek.variables_of(device).items()
+        if isinstance(value, (set, frozenset, list, tuple, dict))
+    }
+
+
+def find_renamed_secrets(run, index, own_secrets):
+    """Return the name of the attribute that device `index` uses instead of `_secrets`, or None.
+
+    That is the collection with its own secret, or else one that a message has overwritten.
+    """
+    device = run.devices[index]
+    if attribute(device, "secrets") is not None:
+        return None
+    contents = {name: parse_secrets(value) for name, value in get_collections(device).items()}
+    own_secret = own_secrets[index] or {index}
+    names = [name for name, secrets in contents.items() if own_secret <= secrets]
+    if not names:
+        receipts = [event for event in run.trace.of("receive") if event.device == index]
+        received = [get_visible_secrets(event) for event in receipts]
+        names = [name for name, secrets in contents.items() if secrets and secrets in received]
+
+    full_names = [name for name in names if len(contents[name]) >= len(own_secrets)]
+    if full_names and full_names != names:
+        return None  # The full collection may be the secrets, or merely a list of all devices.
+    return max(names, key=lambda name: len(contents[name]), default=None)
+
+
+def explain_lost_secrets(run, index, owners, name="_secrets"):
     """Return the violation for device `index`, which ends without the secrets of the `owners`."""
     secret = infer_own_secrets(run)[owners[0]]
     lost_secrets = f"the secret of {words.devices(owners)}"
-    missing_value = about.value(index, "secrets", owners[0])
+    missing_value = about.value(index, name.lstrip("_"), owners[0])
     all_arrivals = list_events_with_secret(run, "receive", secret)
     arrivals = [event for event in all_arrivals if event.device == index]
     if not arrivals:
-        reason = f"device {index} does not have {lost_secrets} in _secrets"
+        reason = f"device {index} does not have {lost_secrets} in {name}"
         return run.wrong(reason, about=missing_value)
     return run.wrong(
-        f"device {index} received {lost_secrets} but did not keep it in _secrets",
-        hint="add the secrets of every message that you receive to those in self._secrets",
+        f"device {index} received {lost_secrets} but did not keep it in {name}",
+        hint=f"add the secrets of every message that you receive to those in self.{name}",
         about=[missing_value, about.ignored(arrivals[-1])],
     )
 
@@ -132,17 +176,27 @@ class NothingKnownInAdvance(Property):
         """
         index = event.device
         informants = self.informants_by_device.setdefault(index, {index})
+        name = "_secrets"
         secrets = attribute(self.device[index], "secrets")
+        if secrets is None:
+            # Any collection may hold the secrets, so only the smallest one can prove anything.
+            collections = get_collections(self.device[index])
+            name = min(
+                collections, key=lambda name: len(parse_secrets(collections[name])), default=None
+            )
+            if name is None or index not in collections[name]:
+                return
+            secrets = collections[name]
         if not isinstance(secrets, (set, frozenset)):  # A list or a table may have placeholders.
             return
         secret_count = len(secrets.intersection(range(self.number_of_devices)))
         assert secret_count <= len(informants), self.violated(
-            f"device {index} has {secret_count} secrets in _secrets "
+            f"device {index} has {secret_count} secrets in {name} "
             f"when it can know only {len(informants)}",
             event,
             hint="a device starts with only its own secret (rule 1), and learns the others "
             "from messages",
-            about=about.value(index, "secrets"),
+            about=about.value(index, name.lstrip("_")),
         )
 
 
