@@ -317,5 +317,5 @@ def build_parser() -> CommandParser:
             "the reference solution is used by default"
         ),
     )
-    add_program_options(parser)
+    add_program_options(parser, "use this file instead of the lecture's exercise file")
     return parser

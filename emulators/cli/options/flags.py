@@ -49,12 +49,17 @@ def add_option_with_aliases(group: OptionGroup, *names: str, help: str, **more: 
         group.add_argument(alias, help=argparse.SUPPRESS, **alias_settings)
 
 
-def add_program_options(group: OptionGroup) -> None:
-    """Add ``--exercises`` and ``--file``, which exclude each other and both set `exercises`."""
+def add_program_options(group: OptionGroup, file_help: str | None = None) -> None:
+    """Add ``--exercises`` and ``--file``, which exclude each other and both set `exercises`.
+
+    `file_help` replaces the help text that ``--file`` has in the `run` command.
+    """
     exclusive_group = group.add_mutually_exclusive_group()
     run_options = options_of(RunOptions)
     for name in ("exercises", "file"):
         option = run_options[name]._replace(name="exercises")
+        if name == "file" and file_help:
+            option = option._replace(help=file_help)
         add_declared_option(exclusive_group, option)
 
 

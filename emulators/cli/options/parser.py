@@ -77,13 +77,15 @@ class CommandParser(argparse.ArgumentParser):
 
     def add_declared_options(self, options: Iterable[Option], default_group: OptionGroup) -> None:
         """Add the flags of declared options. Those that name no group go into `default_group`."""
+        options = list(options)
+        file_help = next((option.help for option in options if option.name == "file"), None)
         for option in options:
             if not option.is_on_command_line:
                 continue
             self._declared_options[option.name] = option
             group = self.ensure_group(option.group) if option.group else default_group
             if option.name == "exercises":
-                add_program_options(group)  # this adds --file as well
+                add_program_options(group, file_help)  # this adds --file as well
             elif option.name != "file":
                 add_declared_option(group, option)
 

@@ -320,3 +320,10 @@ def test_log_files_on_a_full_disk_blame_no_device(tmp_path, kind):
     assert (status, "Results" in out) == (1, True)
     assert "The run failed" in err
     assert "Device" not in err
+
+
+@pytest.mark.parametrize("name", ["run", "grade", "watch"])
+def test_the_help_says_that_a_file_needs_no_lecture_only_where_that_is_true(name):
+    arguments = ("--help", "all") if name == "run" else (name, "--help")
+    text = " ".join(command(*arguments).out.split())
+    assert ("no --lecture is needed" in text) is (name == "run")
