@@ -20,7 +20,7 @@ from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE, LECTURES_FO
 from emulators.bootstrap.progress import with_progress
 from emulators.course.catalog import current_course
 from emulators.course.manifest import MANIFEST_NAME
-from emulators.course.provided_templates import TEMPLATE_MANIFEST
+from emulators.course.provided_templates import TEMPLATE_MANIFEST, folder_for_copies
 from emulators.grading.cases.suite_files import list_helper_files
 from emulators.grading.cases.suites import collect_cases, load_suite
 from emulators.grading.grader import Grader, prepare_data
@@ -104,7 +104,10 @@ def _observe_used_paths(trial: _LectureTrial) -> list[str]:
     # A mistake in the course is reported when the handout is built.
     with capture_output(), contextlib.suppress(UsageError):
         _run_trial(trial)
-    return [path for path, _ in current_worker().used_files()]
+    # The grader makes these copies of templates by itself, on a student's computer too.
+    copies = folder_for_copies().resolve()
+    paths = [path for path, _ in current_worker().used_files()]
+    return [path for path in paths if not Path(path).resolve().is_relative_to(copies)]
 
 
 def _run_trial(trial: _LectureTrial) -> None:

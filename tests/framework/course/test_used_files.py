@@ -91,6 +91,14 @@ def test_a_handout_names_what_a_visible_case_reads_and_students_lack(tmp_path):
     assert "data/open.txt, which is not handed out" in warning
 
 
+@pytest.mark.slow
+def test_a_handout_with_an_edited_template_misses_no_file(tmp_path):
+    template = (ROOT / "exercises/exercise19.py").read_text("utf-8")
+    append(tmp_path / "course/course.toml", "lectures = [19]\n")
+    append(tmp_path / "course/exercises/exercise19.py", f"# Due on Friday.\n{template}")
+    assert hand_out(tmp_path / "out", "--course", tmp_path / "course", "--lectures", 19) == ""
+
+
 @pytest.fixture
 def program(tmp_path, monkeypatch):
     files = {"a.py": PROGRAM, "parts/__init__.py": "", "parts/unit.py": "UNIT = 10"}
