@@ -87,6 +87,7 @@ def gossip_points(text, folder, template):
         pytest.param(GOSSIP, id="correct"),
         pytest.param(FORGETFUL_GOSSIP, id="forgets"),
         pytest.param(GOSSIP.replace("|=", "="), id="overwrites"),
+        pytest.param(GOSSIP.replace("|=", "=").replace(".secrets", ".news"), id="own field"),
         pytest.param(GOSSIP.replace("= {self.index}", "= everybody"), id="knows in advance"),
     ],
 )

@@ -9,7 +9,6 @@ from emulators.api.lectures import Property, about, attribute, peek, words
 from lectures.lecture01_gossip import original
 from lectures.lecture01_gossip.properties import (
     get_secrets,
-    get_visible_secrets,
     parse_secrets,
     require_secrets,
 )
@@ -101,11 +100,11 @@ def check_secrets_are_kept(run, index, own_secrets):
     )
 
 
-def get_collections(device):
-    """Return the attributes of a device that could hold secrets, by name."""
+def get_collections(owner):
+    """Return the attributes of a device or a message that could hold secrets, by name."""
     return {
         name: value
-        for name, value in peek.variables_of(device).items()
+        for name, value in peek.variables_of(owner).items()
         if isinstance(value, (set, frozenset, list, tuple, dict))
     }
 
@@ -122,8 +121,10 @@ def find_renamed_secrets(run, index, own_secrets):
     own_secret = own_secrets[index] or {index}
     names = [name for name, secrets in contents.items() if own_secret <= secrets]
     if not names:
-        receipts = [event for event in run.trace.of("receive") if event.device == index]
-        received = [get_visible_secrets(event) for event in receipts]
+        received = []
+        for event in run.trace.of("receive"):
+            if event.device == index:
+                received += map(parse_secrets, get_collections(event.message).values())
         names = [name for name, secrets in contents.items() if secrets and secrets in received]
 
     full_names = [name for name in names if len(contents[name]) >= len(own_secrets)]
