@@ -250,9 +250,10 @@ def test_half_of_the_nodes_with_a_tie_breaker_breaks_only_a_rule(tmp_path):
     with_tie_breaker = "2 * len(answers()) + (self.nodes[0] in answers()) > len(self.nodes)"
     edit = ("len(answers()) >= count", with_tie_breaker)
     folder = Mutant(15, "tie_breaker", "", "solution", (edit,), (), "").write(tmp_path)
-    (case,) = (case for case in load_cases(15) if case.name == "no_read_misses_a_finished_write")
+    name = "nothing_is_answered_without_a_majority"
+    (case,) = (case for case in load_cases(15) if case.name == name)
     verdict = grade_case(case, Submission(15, folder, evidence=False))
-    assert (verdict.only_rule, verdict.points) == (True, 2.25)
+    assert (verdict.only_rule, verdict.points) == (True, 0.75)
 
 
 def test_a_leader_may_need_the_values_of_a_majority_to_take_over(tmp_path):

@@ -28,6 +28,8 @@ from tests.lectures.lecture13.scripts import (
 
 BANK = "Bank"
 TOKEN_METHODS = ("begin_snapshot", "receive_token")
+ONE_SNAPSHOT = {"SNAPSHOTS": 1}
+"""Keeping several snapshots apart counts only in task 2.3."""
 
 
 # -- task 2.1: the tokens
@@ -59,7 +61,8 @@ def test_who_begins_sends_tokens(submission):
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot and closes all its channels."""
     checks = ["complete_records", TERMINATION, who_begins_records]
-    build_hostile_runs(submission, runs=10).satisfy(*checks, rules=["closing_rule"], each=True)
+    hostile_runs = build_hostile_runs(submission, runs=10, settings=ONE_SNAPSHOT)
+    hostile_runs.satisfy(*checks, rules=["closing_rule"], each=True)
     if submission.has_broken_a_rule:  # A channel that closes at the wrong time loses or adds money.
         busy_runs = build_busy_runs(submission, devices=(5,), seeds=3, snapshots=4)
         busy_runs.satisfy("conservation", "channel_states", each=True)
@@ -76,7 +79,8 @@ def test_every_record_is_completed(submission):
 def test_every_cut_is_consistent(submission):
     """Money that is received before a cut was also sent before it."""
     checks = ["consistent_cut", TERMINATION, who_begins_records]
-    build_hostile_runs(submission, runs=12).satisfy(*checks, rules=["token_rules"], each=True)
+    hostile_runs = build_hostile_runs(submission, runs=12, settings=ONE_SNAPSHOT)
+    hostile_runs.satisfy(*checks, rules=["token_rules"], each=True)
     if submission.has_broken_a_rule:
         busy_runs = build_busy_runs(submission, devices=(5,), seeds=3, snapshots=4)
         busy_runs.satisfy("consistent_cut", TERMINATION)
@@ -94,7 +98,7 @@ def test_every_cut_is_consistent(submission):
 )
 def test_channels_are_exactly_what_is_on_its_way(submission):
     """The state of a channel is the money that was in transit."""
-    hostile_runs = build_hostile_runs(submission, runs=10, settings={"SNAPSHOTS": 1})
+    hostile_runs = build_hostile_runs(submission, runs=10, settings=ONE_SNAPSHOT)
     hostile_runs.satisfy(*EXACT_MONEY, rules=["money_rules"])
     busy_runs = build_busy_runs(submission, devices=(4, 5), seeds=2, snapshots=1)
     checks = [*EXACT_MONEY, who_begins_records, balances_follow_the_transfers]

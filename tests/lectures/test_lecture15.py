@@ -16,6 +16,7 @@ from tests.lectures.lecture15.checks import (
     QUORUMS,
     answers_at_least,
     every_request_goes_to_a_node,
+    nothing_stale_is_read,
     one_node_gets_all,
     written_values_are_read,
 )
@@ -25,7 +26,6 @@ from tests.lectures.lecture15.runs import (
     BOTH_TYPES,
     LOSSY,
     LOSSY_WITH_DUPLICATES,
-    OFTEN_LATE,
     OVERTAKING,
     SYNC,
     VERY_LATE,
@@ -35,6 +35,7 @@ from tests.lectures.lecture15.runs import (
     check_story,
     generate_crash_games,
     require_answers,
+    require_atomicity_despite_delays,
     require_crash_tolerance,
     require_replication,
 )
@@ -42,6 +43,7 @@ from tests.lectures.lecture15.stories import (
     a_node_is_behind,
     a_write_is_lost,
     a_write_reaches_few,
+    an_older_write_arrives_last,
     an_overtaken_write_arrives,
     an_overtaken_write_is_read,
     operations_are_overtaken,
@@ -87,7 +89,7 @@ def test_without_faults_clients_are_answered(submission):
 
 @case(
     GAME,
-    points=2,
+    points=1.25,
     task="2",
     after=[test_without_faults_clients_are_answered],
     hint="a value is written at one node and read at another: how does it get there?",
@@ -95,6 +97,21 @@ def test_without_faults_clients_are_answered(submission):
 def test_what_is_written_can_be_read_everywhere(submission):
     """Without faults, a read finds what was written before, no matter which node is asked."""
     check_story(submission, a_node_is_behind, *CONSISTENT_COPIES, devices=(7, 8))
+    check_story(submission, an_older_write_arrives_last, *CONSISTENT_COPIES, mix=())
+    require_replication(submission)
+    games = build_short_games(submission, level=1, devices=(8,), mix=())
+    games.satisfy(answers_at_least(0.5), nothing_stale_is_read)
+
+
+@case(
+    GAME,
+    points=0.75,
+    task="2",
+    needs=[test_what_is_written_can_be_read_everywhere],  # A single copy would pass.
+    hint="two writes reach two nodes in different orders: which value does each node keep?",
+)
+def test_concurrent_writes_leave_one_value(submission):
+    """After concurrent writes, all nodes have the same value."""
     check_story(submission, writes_meet, *CONSISTENT_COPIES, devices=(7, 8), seeds=2)
     for larger_first in (False, True):
         story = partial(an_overtaken_write_arrives, larger_first=larger_first)
@@ -103,8 +120,6 @@ def test_what_is_written_can_be_read_everywhere(submission):
     calm_games.satisfy(*CONSISTENT_COPIES)
     runs = build_short_games(submission, network=OVERTAKING, devices=(8, 11), operations=10, mix=())
     runs.satisfy(*CONSISTENT_COPIES)
-    require_replication(submission)
-    require_answers(submission)
 
 
 # -- task 3: a majority
@@ -112,7 +127,7 @@ def test_what_is_written_can_be_read_everywhere(submission):
 
 @case(
     GAME,
-    points=3,
+    points=2,
     task="3",
     after=[test_what_is_written_can_be_read_everywhere],
     hint="which nodes have the latest value, and does every read ask one of them?",
@@ -120,18 +135,29 @@ def test_what_is_written_can_be_read_everywhere(submission):
 def test_no_read_misses_a_finished_write(submission):
     """A read finds the last completed write, even when messages are late and reordered."""
     check_story(submission, operations_are_overtaken, *QUORUMS, devices=(7, 8))
+    build_short_games(submission, level=2, devices=range(7, 12), operations=3).satisfy(*QUORUMS)
+    check_story(submission, values_travel_in_messages, *FRESH_READS)
+    require_crash_tolerance(submission)
+    require_answers(submission)
+
+
+@case(
+    GAME,
+    task="3",
+    needs=[test_no_read_misses_a_finished_write],  # A node that waits for all would pass.
+    after=[test_concurrent_writes_leave_one_value],
+    hint="how many of four nodes are a majority, and what if fewer have answered in time?",
+)
+def test_nothing_is_answered_without_a_majority(submission):
+    """Every answer rests on a majority, even when writes collide or nodes are cut off for long."""
     check_story(submission, writes_meet, *QUORUMS, devices=(7, 9))
     check_story(submission, a_write_reaches_few, *QUORUMS, devices=(8,))
-    build_short_games(submission, level=2, devices=range(7, 12), operations=3).satisfy(*QUORUMS)
     games = build_short_games(submission, network=VERY_LATE, devices=(7, 8), types=SYNC, seeds=2)
     games.satisfy(*QUORUMS)
     # Exactly half of the nodes can be enough with a tie-breaker, so a majority is only a rule.
     check_story(
         submission, the_nodes_split_in_halves, *FRESH_READS, rules=["majorities"], devices=(8,)
     )
-    check_story(submission, values_travel_in_messages, *FRESH_READS)
-    require_crash_tolerance(submission)
-    require_answers(submission)
 
 
 # -- task 4: the remaining bug
@@ -139,24 +165,34 @@ def test_no_read_misses_a_finished_write(submission):
 
 @case(
     GAME,
-    points=3,
+    points=2,
     task="4",
-    after=[test_no_read_misses_a_finished_write],
+    after=[test_nothing_is_answered_without_a_majority],
     hint="a read finds a write that is in progress: what must hold before the read is answered?",
 )
 def test_the_register_is_linearizable(submission):
     """The register is linearizable, even when writes are slow."""
-    check_story(submission, a_write_reaches_few, *ATOMICITY, devices=(7, 9), seeds=2)
+    has_run = check_story(submission, a_write_reaches_few, *ATOMICITY, devices=(7, 9), seeds=2)
+    if not has_run:
+        require_atomicity_despite_delays(submission)
+    require_replication(submission)
+
+
+@case(
+    GAME,
+    task="4",
+    needs=[test_the_register_is_linearizable],  # A single copy would pass.
+    hint="while an operation waits, others change its node's copy: which value does it go on with?",
+)
+def test_overtaken_operations_are_linearizable(submission):
+    """The register is linearizable, even when operations overtake each other."""
     check_story(submission, operations_are_overtaken, *ATOMICITY, devices=(7, 9))
     for larger_first in (False, True):
         slow_read = partial(writes_arrive_during_a_read, larger_first=larger_first)
         check_story(submission, slow_read, *ATOMICITY, devices=(9,), mix=())
         slow_write = partial(an_overtaken_write_is_read, larger_first=larger_first)
         check_story(submission, slow_write, *ATOMICITY, mix=())
-    runs = build_short_games(submission, network=OFTEN_LATE, devices=(8, 9), operations=12, seeds=2)
-    runs.satisfy(*ATOMICITY)
-    build_hostile_runs(submission, runs=8, faults=("delay",)).satisfy(*ATOMICITY)
-    require_replication(submission)
+    require_atomicity_despite_delays(submission)
 
 
 # -- task 3, continued: a node crashes
@@ -198,7 +234,7 @@ def test_lost_messages_are_sent_again(submission):
     GAME,
     points=2,
     task="5",
-    after=[test_the_register_is_linearizable],
+    after=[test_overtaken_operations_are_linearizable],
     hint="what do you do when too few nodes have answered?",
 )
 def test_all_levels_are_linearizable(submission):

@@ -47,6 +47,7 @@ from tests.lectures.lecture17.runs import (
     check_replication,
     check_replication_story,
     check_story,
+    require_duplicate_detection,
     require_single_execution,
 )
 from tests.lectures.lecture17.settings import BUSY_CLIENTS, MANY_CALLS, SLOW_CLIENTS
@@ -72,30 +73,36 @@ def test_the_client_asks_until_it_is_answered(submission):
     check_story(submission, the_server_is_cut_off, guarantees, settings=BUSY_CLIENTS, types=types)
 
 
-@case("Retrying", points=2, task="1", after=[test_the_client_asks_until_it_is_answered])
+@case("Retrying", points=1.5, task="1", after=[test_the_client_asks_until_it_is_answered])
 def test_an_old_reply_changes_nothing(submission):
     """A late or duplicated reply is not mistaken for another one and triggers no request."""
     check_story(submission, old_replies_keep_coming, CLIENT_GUARANTEES)
     check_story(submission, the_first_replies_are_lost, CLIENT_GUARANTEES)
     settings = {**MANY_CALLS, "PAUSE": 0.1}
     check_story(submission, all_old_replies_come_again, CLIENT_GUARANTEES, settings=settings)
+
+
+@case("Retrying", points=0.5, task="1", after=[test_an_old_reply_changes_nothing])
+def test_calls_survive_an_adversary(submission):
+    """Despite losses, delays and duplicates, every call returns its own result."""
     submission.stress(runs=16, devices=(2, 3)).satisfy(rules=CALL_RULES)
 
 
 # -- task 2: exactly once
 
 
-@case("ExactlyOnce", points=2, task="2", after=[test_an_old_reply_changes_nothing])
+@case("ExactlyOnce", points=2.5, task="2", after=[test_calls_survive_an_adversary])
 def test_a_copy_is_answered_but_not_executed(submission):
-    """A duplicate request, however late, is not executed and gets the original result."""
+    """A retried request is not executed and gets the original result."""
     runs = submission.runs(devices=(2, 4), seeds=1, settings=BUSY_CLIENTS, limits=SHORT)
     runs.satisfy("all", all_calls_are_made, rules=(*CALL_RULES, few_messages))
-    require_single_execution(submission)
+    require_duplicate_detection(submission)
 
 
-@case("ExactlyOnce", points=2, task="2", after=[test_a_copy_is_answered_but_not_executed])
+@case("ExactlyOnce", points=1.5, task="2", after=[test_a_copy_is_answered_but_not_executed])
 def test_the_store_is_linearizable(submission):
     """Despite losses, delays and duplicates, the store is linearizable and every call returns."""
+    require_single_execution(submission)
     submission.stress(runs=24, devices=(2, 3, 4)).satisfy(rules=CALL_RULES)
     check_story(submission, equal_calls_and_their_duplicates, STORE_GUARANTEES)
 
@@ -103,16 +110,14 @@ def test_the_store_is_linearizable(submission):
 # -- task 3: forget
 
 
-@case("Forgetful", points=2, task="3", after=[test_an_old_reply_changes_nothing])
+@case("Forgetful", points=2, task="3", after=[test_calls_survive_an_adversary])
 def test_the_memory_is_bounded(submission):
     """The server's state does not grow with the number of requests."""
-    guarantees = (*SERVER_GUARANTEES, "all_answered")
-    build_short_run(submission, devices=2, network=ECHOING_NETWORK).satisfy(*guarantees)
-    build_long_run(submission, devices=2).satisfy(*guarantees, "bounded_memory", each=True)
-    echoing_run = build_long_run(submission, devices=3, network=ECHOING_NETWORK)
-    echoing_run.satisfy(*guarantees, "bounded_memory", each=True)
-    # A server that forgets everything after a fixed time would have passed so far.
-    check_story(submission, equal_calls_and_their_duplicates, SERVER_GUARANTEES)
+    require_duplicate_detection(submission)
+    guarantees = ("all_answered", "bounded_memory")
+    build_long_run(submission, devices=2).satisfy(*SERVER_GUARANTEES, *guarantees, each=True)
+    # Executing a late duplicate costs only the last case of this task.
+    build_long_run(submission, devices=3, network=ECHOING_NETWORK).satisfy(*guarantees, each=True)
 
 
 @case("Forgetful", task="3", after=[test_the_memory_is_bounded])
@@ -123,14 +128,16 @@ def test_answers_that_have_arrived_are_forgotten(submission):
     runs.satisfy(*guarantees, rules=(*CALL_RULES, few_messages), each=True)
     run_without_done = build_short_run(submission, devices=4, adversary=LosesDone)
     run_without_done.satisfy(*SERVER_GUARANTEES, "answers_forgotten", rules=CALL_RULES)
-    echoing_run = build_short_run(submission, devices=4, network=ECHOING_NETWORK)
-    echoing_run.satisfy(*SERVER_GUARANTEES, "answers_forgotten", rules=CALL_RULES)
+    require_duplicate_detection(submission)
 
 
-@case("Forgetful", points=2, task="3", after=[test_an_old_reply_changes_nothing])
+@case("Forgetful", points=2, task="3", after=[test_calls_survive_an_adversary])
 def test_what_is_forgotten_is_not_executed_again(submission):
     """A duplicate is not executed even after its answer is forgotten, and every call returns."""
     require_single_execution(submission)
+    check_story(submission, equal_calls_and_their_duplicates, SERVER_GUARANTEES)
+    echoing_run = build_short_run(submission, devices=4, network=ECHOING_NETWORK)
+    echoing_run.satisfy(*SERVER_GUARANTEES, "answers_forgotten", rules=CALL_RULES)
     runs = submission.stress(runs=24, devices=(2, 3, 4), constants={"OPERATIONS": (3, 8)})
     guarantees = (*STORE_GUARANTEES, "all_answered", "termination", "answers_forgotten")
     runs.satisfy(*guarantees, rules=CALL_RULES, each=True)

@@ -62,6 +62,7 @@ from tests.lectures.lecture18.retry_stories import (
 from tests.lectures.lecture18.runs import (
     ASYNC,
     BOTH_TYPES,
+    FIFO,
     SYNC,
     check_outcomes_and_rules,
     check_pending_read,
@@ -116,25 +117,30 @@ def test_elections_survive_an_adversary(submission):
 def test_commands_are_applied(submission):
     """All servers apply the leader's commands in the same order, within the message budget."""
     check_story(
-        submission, commands_in_a_calm_network, servers=(3,), types=BOTH_TYPES, with_rules=False
+        submission,
+        commands_in_a_calm_network,
+        servers=(3,),
+        types=BOTH_TYPES,
+        network=FIFO,
+        with_rules=False,
     )
     fewer_servers = {"devices": (3,), "seeds": 3, "types": ASYNC}
-    runs = submission.runs(devices=(4,), seeds=1, smaller=[fewer_servers])
+    runs = submission.runs(devices=(4,), seeds=1, network=FIFO, smaller=[fewer_servers])
     runs.satisfy(*list_outcomes(submission))
 
 
 @case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_only_a_majority_agrees(submission):
     """A leader in a minority commits nothing, while the majority makes progress."""
-    check_story(submission, unusual_commands, servers=(4,))
-    check_story(submission, the_leader_is_in_a_minority, servers=(3, 5))
+    check_story(submission, unusual_commands, servers=(4,), network=FIFO)
+    check_story(submission, the_leader_is_in_a_minority, servers=(3, 5), network=FIFO)
 
 
 @case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_a_follower_catches_up(submission):
     """A follower that has missed entries is not elected, and it catches up on all of them."""
-    check_story(submission, followers_miss_entries, servers=(3,), types=BOTH_TYPES)
-    check_story(submission, only_the_old_leader_can_win, servers=(3,))
+    check_story(submission, followers_miss_entries, servers=(3,), types=BOTH_TYPES, network=FIFO)
+    check_story(submission, only_the_old_leader_can_win, servers=(3,), network=FIFO)
 
 
 @case("Replication", points=2, task="2", after=[test_commands_are_applied])

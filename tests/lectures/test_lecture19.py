@@ -110,6 +110,8 @@ def test_a_late_message(submission):
     inject_at_each_message(
         submission, [stall_link(3)], guarantees=SAFETY, network=BANK_1_TIMES_OUT_FIRST
     )
+    copy_and_crash = combine(duplicate_message(after=SHORT), crash_sender(FOREVER))
+    inject_at_each_message(submission, [copy_and_crash])
     require_safety(submission, story=a_vote_comes_after_the_decision)
     network_faults = ("loss", "duplicate", "delay", "partition")
     require_promises_under_stress(submission, runs=16, faults=network_faults)
@@ -121,8 +123,6 @@ def test_a_device_that_stays_down(submission):
     for bank in (1, 2):
         require_promises(submission, network={"crash": [{"device": bank, "at": "0s"}]})
     inject_at_each_message(submission, [crash_sender(FOREVER)], devices=(4,))
-    copy_and_crash = combine(duplicate_message(after=SHORT), crash_sender(FOREVER))
-    inject_at_each_message(submission, [copy_and_crash])
     losses_and_crashes = [
         combine(lose_message, crash_banks([1], FOREVER)),
         combine(lose_message, crash_banks([1], FOREVER, after=0)),

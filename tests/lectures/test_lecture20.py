@@ -14,6 +14,7 @@ from tests.lectures.lecture20.anti_entropy_stories import (
 from tests.lectures.lecture20.data_type_stories import (
     ScriptStep,
     add,
+    an_old_write_comes_again,
     decrement,
     increment,
     remove,
@@ -79,23 +80,25 @@ def test_the_counter_in_any_order(submission):
 
 @case(
     "RegisterOnce",
+    points=1.25,
     task="2",
     hint="is a new timestamp larger than every timestamp that its replica has seen?",
 )
 def test_the_last_writer_wins(submission):
-    """A write replaces every write its replica has seen, and one concurrent write wins."""
+    """A write replaces every write its replica has seen, and the old value does not return."""
     distinct_writes = script_writes(writers=[0, 0, 0, 1, 0, 1, 1, 0], texts=list("tsrwbzca"))
     require_script(submission, distinct_writes)
+    require_replica_story(submission, an_old_write_comes_again, devices=2)
+
+
+@case("RegisterOnce", points=0.75, task="2", after=[test_the_last_writer_wins])
+def test_the_register_in_any_order(submission):
+    """The same write wins everywhere, even if states are delayed, lost or duplicated."""
     repeated_writes = script_writes(writers=[0, 1, 0, 1, 0], texts=["a", "", "a", "a", "b"])
     require_script(submission, repeated_writes)
     build_runs(submission, devices=(2, 3), mix=SIMULTANEOUS_UPDATES).satisfy(*VALUE_CHECKS)
     runs = build_runs(submission, devices=(4,), seeds=2, story=the_replicas_write_in_random_turns)
     runs.satisfy(*VALUE_CHECKS)
-
-
-@case("RegisterOnce", task="2", after=[test_the_last_writer_wins])
-def test_the_register_in_any_order(submission):
-    """No overwritten value comes back, even if states are delayed, lost or duplicated."""
     require_order_independence(submission, seeds=3)
 
 
@@ -123,6 +126,20 @@ def test_the_set_adds_and_removes(submission):
 def test_an_add_wins(submission):
     """An add wins over a remove that has not seen it."""
     for first, second in ((0, 1), (1, 0)):  # Each replica plays each role once.
+        # The replica that removes makes more updates, so it would win by any logical clock.
+        restores = [remove(first, "tea"), add(first, "tea")]
+        removes = [remove(second, "tea"), add(second, "tea"), remove(second, "tea")]
+        script = [
+            ScriptStep([add(first, "tea")], value=["tea"]),
+            ScriptStep([*restores, *removes], value=["tea"]),
+        ]
+        require_script(submission, script)
+
+
+@case("SetOnce", task="3", after=[test_an_add_wins])
+def test_the_set_in_any_order(submission):
+    """The set is correct for any concurrent updates, and if states are late, lost or repeated."""
+    for first, second in ((0, 1), (1, 0)):
         script = [
             ScriptStep([add(second, "tea")], value=["tea"]),
             ScriptStep([add(first, "tea"), remove(second, "tea")], value=["tea"]),
@@ -133,11 +150,6 @@ def test_an_add_wins(submission):
             ),
         ]
         require_script(submission, script)
-
-
-@case("SetOnce", task="3", after=[test_an_add_wins])
-def test_the_set_in_any_order(submission):
-    """The set is correct even if states are delayed, lost or duplicated."""
     require_order_independence(submission, seeds=6)
 
 

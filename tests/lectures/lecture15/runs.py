@@ -9,7 +9,7 @@ from functools import partial
 
 from emulators.api.lectures import Limits, Network
 from emulators.api.suites import CouldNotRun
-from tests.lectures.lecture15.checks import FRESH_READS, answers_at_least
+from tests.lectures.lecture15.checks import ATOMICITY, FRESH_READS, answers_at_least
 from tests.lectures.lecture15.clients import IDLE_CLIENTS
 from tests.lectures.lecture15.game import CLIENT_COUNT, FIRST_NODE, GATEWAY, TAKEOVER_ROUNDS
 from tests.lectures.lecture15.small_runs import (
@@ -156,12 +156,12 @@ def build_hostile_runs(submission, **options):
 def check_story(
     submission, story, *checks, rules=(), devices=(7,), seeds=1, settings=(), **options
 ):
-    """Require that the runs of a story satisfy the checks.
+    """Require that the runs of a story satisfy the checks, and return whether it could run.
 
     Nothing is checked if the provided clients have changed too much for a story to direct them.
     """
     if not submission.has_constant("LONGEST_BREAK"):
-        return
+        return False
     with suppress(CouldNotRun):
         runs = build_runs(
             submission,
@@ -174,6 +174,8 @@ def check_story(
             **options,
         )
         runs.satisfy(*checks, rules=rules)
+        return True
+    return False
 
 
 def require_answers(submission):
@@ -182,6 +184,13 @@ def require_answers(submission):
     Otherwise, a program that never answers would pass every safety check.
     """
     build_short_games(submission, level=1, devices=(8,), mix=()).satisfy(answers_at_least(0.5))
+
+
+def require_atomicity_despite_delays(submission):
+    """Check games in which chance or the adversary delays messages."""
+    runs = build_short_games(submission, network=OFTEN_LATE, devices=(8, 9), operations=12, seeds=2)
+    runs.satisfy(*ATOMICITY)
+    build_hostile_runs(submission, runs=8, faults=("delay",)).satisfy(*ATOMICITY)
 
 
 def require_replication(submission):

@@ -85,6 +85,20 @@ def the_nodes_split_in_halves(story):
 # -- concurrent writes
 
 
+def an_older_write_arrives_last(story):
+    """Two writes reach a node in the wrong order. Then every node is read.
+
+    The second writer knows of the first write, so this takes stamps, but no tie-breaker.
+    """
+    clients = ClientDriver(story)
+    first_writer, second_writer, bystander = story.random.sample(clients.nodes, 3)
+    held_value = hold_values_between(story, first_writer, bystander)
+    clients.perform("write", first_writer, within=2)
+    clients.perform("write", second_writer, within=2)
+    held_value.end()
+    clients.read_everywhere()
+
+
 def writes_meet(story):
     """All clients write at once, at one node or at several. Then every node is read."""
     clients = ClientDriver(story)

@@ -98,6 +98,26 @@ def all_old_replies_come_again(story):
 # -- tasks 2 and 3
 
 
+def only_the_latest_request_comes_again(story):
+    """Two equal appends each lose a reply. Much later, the last request arrives once more.
+
+    A server needs numbers and saved results for this, but meets none of the edge cases: no result
+    is empty, and no duplicate follows a newer request or a `Done`.
+    """
+    wait_for_all_clients(story, answer_count=1)
+    for _ in range(2):
+        lost_replies = lose_replies_to_client(story)
+        call = start_call(story, CLIENT, "append", "x", "p")
+        wait_for_match(story, lost_replies, RETRY_TIME, "a reply is lost")
+        start_call(story, OTHER_CLIENT, "append", "x", "q").wait()
+        story.heal()
+        call.wait()
+        story.wait(0.2)  # A retry may still be in transit.
+    story.wait(OUTAGE)
+    story.repeat(story.sent(is_request)[-1:], "the last request")
+    story.wait(1)
+
+
 def one_client_gets_no_reply(story):
     """One client keeps retrying its first call for a long time, while the other carries on."""
     lose_replies_to_client(story)

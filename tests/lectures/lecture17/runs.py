@@ -6,6 +6,7 @@ from tests.lectures.lecture17.brief_stories import BRIEF_STORIES
 from tests.lectures.lecture17.call_stories import (
     old_messages_are_repeated,
     one_client_gets_no_reply,
+    only_the_latest_request_comes_again,
     the_first_replies_are_lost,
 )
 from tests.lectures.lecture17.checks import by_hand
@@ -49,6 +50,11 @@ def check_story(submission, story, guarantees, *, devices=2, settings=CALLS_ON_C
     """Run a story with one server and `devices - 1` clients, and check guarantees and rules."""
     runs = submission.runs(story=story, devices=(devices,), types=types, seeds=1, settings=settings)
     runs.satisfy(*guarantees, rules=CALL_RULES)
+
+
+def require_duplicate_detection(submission):
+    """Fail a server that ignores numbers, saves no results, or forgets after a fixed time."""
+    check_story(submission, only_the_latest_request_comes_again, STORE_GUARANTEES, devices=3)
 
 
 def require_single_execution(submission):

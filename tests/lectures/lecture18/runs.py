@@ -15,6 +15,9 @@ ASYNC = ("async",)
 SYNC = ("sync",)
 BOTH_TYPES = (*ASYNC, *SYNC)
 
+FIFO = {"fifo": True}
+"""The network for the stories of task 2 in which an overtaken message is not the point."""
+
 STORY_LIMITS = Limits(messages=6_000)
 MAX_CLIENTS_FOR_LINEARIZABILITY = 2
 """With more clients, the operations have too many orders. `store_rules` checks them by the log."""
@@ -31,7 +34,9 @@ def check_outcomes_and_rules(submission, runs, skipped=()):
     runs.satisfy(*safety_rules, *outcomes, rules=OPTIONAL_RULES[submission.algorithm])
 
 
-def check_story(submission, story, *, servers, clients=0, seeds=1, types=ASYNC, with_rules=True):
+def check_story(
+    submission, story, *, servers, clients=0, seeds=1, types=ASYNC, network=None, with_rules=True
+):
     """Run a story once for each cluster size in `servers`, and check these runs.
 
     `story` is called with the `Stage` of each run, and a `Cluster` for that stage. The outcomes are
@@ -42,6 +47,7 @@ def check_story(submission, story, *, servers, clients=0, seeds=1, types=ASYNC, 
         devices=[server_count + clients for server_count in servers],
         seeds=seeds,
         types=types,
+        network=network,
         settings=build_idle_settings(clients),
         limits=STORY_LIMITS,
     )

@@ -72,6 +72,19 @@ def the_replicas_follow_a_script(story, script, with_deltas=False):
         expect_value_everywhere(story, step.value, within=DELIVERY_TIME, hint=hint)
 
 
+def an_old_write_comes_again(story):
+    """Two replicas write in turn, and then the state with the first write arrives once more."""
+    take_over_replicas(story)
+    story.cue(0, "do_update", "write", "old")
+    story.wait(DELIVERY_TIME)
+    old_states = story.sent(lambda message: message.source == 0)
+    story.cue(1, "do_update", "write", "new")
+    story.wait(DELIVERY_TIME)
+    story.repeat(old_states, "the first state")
+    story.wait(DELIVERY_TIME)
+    expect_value_everywhere(story, "new", within=DELIVERY_TIME)
+
+
 def the_replicas_write_in_random_turns(story):
     """Random replicas write, sometimes two at once. All messages arrive between two turns."""
     take_over_replicas(story)
