@@ -6,7 +6,7 @@ it does not depend on the student's stamps.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from emulators.api.lectures import Event, Property, about, frozen, happened_before, required
@@ -87,6 +87,10 @@ class _StampProperty(Property):
         `name` is the event's ID: its device and its number.
         """
 
+    def is_compared(self, first: _EventId, second: _EventId) -> bool:
+        """Return whether the property applies to two events. A weaker property narrows this."""
+        return first in self.stamps and second in self.stamps
+
     def looked_at(self) -> str:
         """Summarize how many stamps were checked."""
         return f"{len(self.stamps)} stamps"
@@ -98,7 +102,9 @@ class _StampProperty(Property):
         this order, a report shows two events that are close to each other.
         """
         candidates = dict.fromkeys([*self.direct_causes[event_id], *reversed(self.stamps)])
-        return [other for other in candidates if other != event_id and other in self.stamps]
+        return [
+            other for other in candidates if other != event_id and self.is_compared(other, event_id)
+        ]
 
     def _find_chain(self, first: _EventId, last: _EventId) -> list[_EventId]:
         """Return a chain of events that leads from `first` to `last`, including both.
@@ -287,7 +293,7 @@ class Comparison(_StampProperty):
         answers = required(self.device[event.device], "earlier")
         if answers:
             self.answer_counts[event.device] = len(answers)
-        pairs = [pair for pair in answers if self._has_stamps(pair)]
+        pairs = [pair for pair in answers if self.is_compared(*pair)]
         # A mistake about two different events is more instructive, so such pairs come first.
         pairs.sort(key=_is_same_event)
         for first, second in pairs:
@@ -296,9 +302,6 @@ class Comparison(_StampProperty):
             if answer != is_cause:
                 self._report_answer(event.device, first, second, answer)
                 return
-
-    def _has_stamps(self, event_ids: Iterable[_EventId]) -> bool:
-        return all(event_id in self.stamps for event_id in event_ids)
 
     def _report_answer(self, device: int, first: _EventId, second: _EventId, answer: bool) -> None:
         """Report the wrong answer of a device to whether `first` happened before `second`."""

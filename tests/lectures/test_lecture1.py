@@ -16,12 +16,15 @@ from tests.lectures.lecture01.checks import (
     only_neighbors_talk,
 )
 from tests.lectures.lecture01.runs import (
+    ANY_ORDER,
     build_hostile_runs,
+    build_overtaking_runs,
     choose_large_size,
     limit_floods,
     list_termination_checks,
     rate_class,
     require_secrets_from_messages,
+    require_success_with_any_delay,
 )
 
 # -- what all cases share
@@ -50,9 +53,11 @@ def secrets_come_from_messages(submission):
 )
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
-    submission.runs(devices=(2, 3), seeds=10).satisfy(everybody_learns_everything)
-    submission.runs(devices=(5, 11), seeds=3).satisfy(everybody_learns_everything)
-    delayed_runs = build_hostile_runs(submission, devices=(3, 7), latency=(0, 1.0))
+    # Two devices make the shortest report, but a failure with only two belongs to a later case.
+    if not submission.runs(devices=(3,)).passes(everybody_learns_everything, until_failure=True):
+        submission.runs(devices=(2, 3)).satisfy(everybody_learns_everything)
+    submission.runs(devices=(5, 10), seeds=3).satisfy(everybody_learns_everything)
+    delayed_runs = build_overtaking_runs(submission, devices=(3, 7), latency=ANY_ORDER)
     delayed_runs.satisfy(everybody_learns_everything)
 
 
@@ -64,7 +69,7 @@ def test_everybody_knows_everything(submission):
 )
 def test_no_secret_comes_from_nowhere(submission):
     """A device passes on only what it knows."""
-    runs = build_hostile_runs(submission, devices=(3, 6), seeds=5)
+    runs = build_overtaking_runs(submission, devices=(3, 6), seeds=5)
     runs.satisfy(NothingInvented, every_secret_arrives)
 
 
@@ -75,9 +80,11 @@ def test_no_secret_comes_from_nowhere(submission):
     hint="when has a device heard enough, and when does no other device need it anymore?",
 )
 def test_every_run_returns(submission):
-    """Every `run` returns, and nobody is left waiting."""
-    runs = build_hostile_runs(submission, devices=(2, 3, 5, 10))
-    runs.satisfy(textbook.Termination, every_secret_arrives)
+    """Every `run` returns, but not too early, no matter how long messages are delayed."""
+    checks = [textbook.Termination, every_secret_arrives]
+    if not submission.is_original:  # The earlier cases may have had only short delays.
+        checks += [everybody_learns_everything, NothingInvented]
+    require_success_with_any_delay(submission, checks, devices=(2, 3, 5, 10))
 
 
 @case(
@@ -102,8 +109,8 @@ def test_fifty_devices(submission):
 def test_improved_everybody_knows_everything(submission):
     """ImprovedGossip: every device learns every secret, and its `run` returns."""
     termination = list_termination_checks(submission, earlier_tasks=["Gossip"])
-    runs = build_hostile_runs(submission, devices=(2, 3, 5, 10))
-    runs.satisfy(everybody_learns_everything, NothingInvented, *termination)
+    checks = [everybody_learns_everything, NothingInvented, *termination]
+    require_success_with_any_delay(submission, checks, devices=(2, 3, 5, 10))
 
 
 @case(
@@ -116,7 +123,7 @@ def test_improved_sends_fewer_messages(submission):
     """ImprovedGossip: it sends fewer messages than when everybody tells everybody."""
     checks = [everybody_learns_everything, NothingInvented, fewer_than_everybody_to_everybody]
     submission.runs(devices=(4, 10), seeds=2).satisfy(*checks)
-    build_hostile_runs(submission, devices=(4, 5), seeds=3).satisfy(*checks)
+    build_overtaking_runs(submission, devices=(4, 5), seeds=3).satisfy(*checks)
 
 
 # -- task 3: the fewest messages
@@ -134,7 +141,10 @@ def test_improved_is_optimal(submission):
     checks = [everybody_learns_everything, fewest_between_devices]
     rules = [no_extra_message_to_itself]
     submission.runs(devices=(2, 3, 4, 5, 8, 13), seeds=2).satisfy(*checks, rules=rules)
-    build_hostile_runs(submission, devices=(4, 5), seeds=3).satisfy(*checks, rules=rules)
+    build_overtaking_runs(submission, devices=(4, 5), seeds=3).satisfy(*checks, rules=rules)
+    # A secret that long delays keep from a device has already cost a point in task 2.
+    hostile_runs = build_hostile_runs(submission, devices=(4, 5), seeds=3)
+    hostile_runs.satisfy(fewest_between_devices, rules=rules)
 
 
 # -- task 1b: on a ring
@@ -155,8 +165,8 @@ def test_the_ring_is_respected(submission):
 def test_everybody_on_the_ring_knows_everything(submission):
     """RingGossip: every device learns every secret, and its `run` returns."""
     termination = list_termination_checks(submission, earlier_tasks=["Gossip", "ImprovedGossip"])
-    runs = build_hostile_runs(submission, devices=(2, 3, 4, 7, 12))
-    runs.satisfy(only_neighbors_talk, everybody_learns_everything, NothingInvented, *termination)
+    checks = [only_neighbors_talk, everybody_learns_everything, NothingInvented, *termination]
+    require_success_with_any_delay(submission, checks, devices=(2, 3, 4, 7, 12))
 
 
 # -- task 2b (bonus): the fewest messages on a ring

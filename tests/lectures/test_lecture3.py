@@ -4,10 +4,17 @@ The checks and the runs that these cases use are in the package `lecture03` besi
 """
 
 from emulators.api.suites import case
+from tests.lectures.lecture03.checks import (
+    ClockConditionOfSends,
+    ComparisonOfTwoEvents,
+    StrongClockConditionOfSends,
+    no_slow_sample_is_trusted,
+)
 from tests.lectures.lecture03.runs import (
     build_async_runs,
     build_backlog_run,
     excusing_wrong_vectors,
+    only_a_rule_if,
     require_accuracy_for_a_minute,
     require_exact_vectors,
     require_first_correction,
@@ -18,6 +25,7 @@ from tests.lectures.lecture03.scenarios import (
     ANY_ORDER,
     build_constant_delay_scenario,
     delay_some_answers,
+    slow_down_few_answers,
     slow_down_some_messages,
 )
 
@@ -27,8 +35,9 @@ from tests.lectures.lecture03.scenarios import (
 @case("LamportClocks", points=2, task="4")
 def test_a_cause_has_the_smaller_stamp(submission):
     """LamportClocks: a cause has the smaller stamp, in any order of messages."""
-    require_stamps(submission, "clock_condition")
-    submission.stress(runs=12).satisfy()
+    with only_a_rule_if(submission, ClockConditionOfSends):
+        require_stamps(submission, "clock_condition")
+        submission.stress(runs=12).satisfy()
 
 
 # -- task 5: vector clocks
@@ -37,7 +46,8 @@ def test_a_cause_has_the_smaller_stamp(submission):
 @case("VectorClocks", points=2, task="5", parts=("stamp_send", "stamp_receive"))
 def test_vectors_tell_causes_from_concurrent_events(submission):
     """VectorClocks: an event has the smaller vector if and only if it is a cause."""
-    require_exact_vectors(submission)
+    with only_a_rule_if(submission, StrongClockConditionOfSends):
+        require_exact_vectors(submission)
 
 
 # -- task 6: compare two vectors
@@ -46,7 +56,7 @@ def test_vectors_tell_causes_from_concurrent_events(submission):
 @case("VectorClocks", task="6", after=[test_vectors_tell_causes_from_concurrent_events])
 def test_two_stamps_are_compared(submission):
     """VectorClocks: happened_before returns True for causes and for nothing else."""
-    with excusing_wrong_vectors(submission):
+    with excusing_wrong_vectors(submission), only_a_rule_if(submission, ComparisonOfTwoEvents):
         runs = build_async_runs(submission, devices=(2, 3, 5), seeds=1, network=ANY_ORDER)
         runs.satisfy("comparison")
         build_backlog_run(submission).satisfy("comparison")
@@ -74,20 +84,24 @@ def test_cristian_keeps_up_with_drift(submission):
 
 @case("Ntp", points=2, task="8")
 def test_the_time_of_the_server_does_not_count(submission):
-    """Ntp: the time that the server needs to answer does not make the clock wrong."""
+    """Ntp: neither a busy server nor a single slow answer makes the clock wrong."""
     network = build_constant_delay_scenario(0.08)
     runs = build_async_runs(submission, seconds=15, devices=(2, 4), seeds=1, network=network)
     runs.satisfy("bounded_error")
     require_first_correction(submission)
+    runs = build_async_runs(
+        submission, seconds=5.5, devices=(5,), seeds=6, network=slow_down_few_answers
+    )
+    runs.satisfy("bounded_error", no_slow_sample_is_trusted)
 
 
 @case("Ntp", task="8", after=[test_the_time_of_the_server_does_not_count])
 def test_the_best_sample_is_used(submission):
-    """Ntp: a slow message among the samples does not make the clock wrong."""
+    """Ntp: the sample with the shortest round trip is used, even if many messages are slow."""
     runs = build_async_runs(
         submission, seconds=6, devices=(2, 5), seeds=12, network=slow_down_some_messages
     )
-    runs.satisfy("bounded_error")
+    runs.satisfy("bounded_error", no_slow_sample_is_trusted)
     require_time_from_messages(submission)
 
 

@@ -9,7 +9,7 @@ The checks and the runs that these cases use are in the package `lecture05` besi
 from emulators.api.lectures import multicast
 from emulators.api.suites import case
 from tests.lectures.lecture05.checks import (
-    GroupsOverlap,
+    MostIsDelivered,
     MostIsDeliveredInGroups,
     NoFixedTurns,
     NothingSkipped,
@@ -17,18 +17,20 @@ from tests.lectures.lecture05.checks import (
 from tests.lectures.lecture05.runs import (
     ASYNC,
     LONG_DELAYS,
-    LONG_RUN,
     OVERTAKING,
     RELIABILITY,
     SHORT,
+    TWO_AT_ONCE,
+    build_swapped_pair_runs,
     choose_group_agreement,
     has_payload_limit,
     require_attempt_at_fifo,
+    require_isis_order,
     require_order,
+    require_overlap,
     require_reliability,
     require_some_delivery,
     require_voting,
-    slow_down_one_link,
 )
 
 PROVIDED_MULTICASTS = (
@@ -114,11 +116,12 @@ def test_the_order_is_total(submission):
     hint="a device must not wait for a payload sent to a group that it does not belong to",
 )
 def test_nobody_waits_for_another_group(submission):
-    """FifoOverlapMulticast: the groups overlap, and every recipient delivers a payload once."""
+    """FifoOverlapMulticast: the groups overlap, and recipients deliver a payload once, in turn."""
     require_some_delivery(submission, size=3)
-    runs = submission.runs(devices=(6,), seeds=2, mix=(), **LONG_RUN)
-    runs.satisfy(multicast.Grouped, GroupsOverlap)
+    require_overlap(submission)
     require_reliability(submission, devices=(3, 6), agreement=choose_group_agreement(submission))
+    if not submission.is_original:  # The provided class passes all of the above.
+        submission.runs(devices=(3,), seeds=2, mix=(), **LONG_DELAYS).satisfy("fifo")
 
 
 @case(
@@ -126,13 +129,17 @@ def test_nobody_waits_for_another_group(submission):
     bonus=True,
     points=2,
     task="4",
-    needs=[test_nobody_waits_for_another_group],  # One group, or dropping what is late, would pass.
+    after=[test_nobody_waits_for_another_group],
     hint="what has the sender sent before, and to which of the receiver's groups?",
 )
 def test_fifo_holds_between_groups(submission):
     """FifoOverlapMulticast: each sender's payloads stay in order, whichever group they go to."""
     delivery = MostIsDeliveredInGroups(members=multicast.ADDRESSED)
     require_order(submission, "fifo", devices=(3, 6), delivery=delivery)
+    # FIFO order alone is easy with a single group, or by dropping what is late.
+    require_overlap(submission)
+    runs = build_swapped_pair_runs(submission, size=6)
+    runs.satisfy("integrity", "validity", choose_group_agreement(submission))
 
 
 # -- task 5 (bonus): repair ISIS
@@ -145,10 +152,12 @@ def test_fifo_holds_between_groups(submission):
     hint="is the lowest-numbered message delivered once it has an agreed number (rule 8)?",
 )
 def test_isis_delivers_everything_once(submission):
-    """ISISMulticast: every payload is delivered once by every device, after all have voted."""
+    """ISISMulticast: all vote, and deliver every payload once, in one order, despite any delay."""
     require_some_delivery(submission, size=2)
     require_voting(submission)
     require_reliability(submission, devices=(2, 4))
+    if not submission.is_original:  # The provided class passes all of the above.
+        require_isis_order(submission)
 
 
 @case(
@@ -161,10 +170,12 @@ def test_isis_delivers_everything_once(submission):
 )
 def test_isis_is_total_though_numbers_tie(submission):
     """ISISMulticast: all devices deliver in the same order, even when numbers are equal."""
-    rules = ["rising_proposals"]
-    require_order(submission, "total_order", rules=rules)
-    slow_link_runs = submission.runs(
-        types=ASYNC, devices=(3, 4), seeds=6, network=slow_down_one_link, max_time=12
-    )
-    slow_link_runs.satisfy("total_order", "agreement", rules=rules)
+    if submission.is_original:
+        require_isis_order(submission)
+    else:  # Payloads that are sent at once nearly always tie, even without long delays.
+        settings = submission.known_settings(**TWO_AT_ONCE)
+        runs = submission.runs(
+            types=ASYNC, devices=(3,), seeds=4, settings=settings, mix=(), limits=SHORT
+        )
+        runs.satisfy("total_order", MostIsDelivered)
     require_voting(submission)

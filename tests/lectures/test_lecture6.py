@@ -11,6 +11,7 @@ from tests.lectures.lecture06.king_attacks import (
     require_agreement_on_split_votes,
     require_agreement_whoever_lies,
     require_integrity_despite_liars,
+    require_kings_to_break_a_tie,
 )
 from tests.lectures.lecture06.king_checks import (
     AGREEMENT,
@@ -123,7 +124,7 @@ def test_king_agrees(submission):
     "King",
     task="1.4",
     after=[test_king_agrees],
-    hint="are there f + 1 phases, and does a value with more than n/2 + f votes always stay?",
+    hint="do the kings take turns, and does a value with more than n/2 + f votes always stay?",
 )
 def test_king_keeps_what_all_propose(submission):
     """King: if all honest devices propose the same value, they decide it despite the liars.
@@ -132,7 +133,10 @@ def test_king_keeps_what_all_propose(submission):
     lies = find_lies(submission)
     require_integrity_despite_liars(submission, lies)
     # A single vote also keeps what all propose, with one king or none, but a liar can split it.
-    require_agreement_on_split_votes(submission, lies)
+    if submission.is_original:  # In that course, f may be fixed at 1.
+        require_agreement_on_split_votes(submission, lies)
+    else:
+        require_kings_to_break_a_tie(submission, lies)
     require_decisions_from_messages(submission)
 
 
@@ -141,11 +145,13 @@ def test_king_keeps_what_all_propose(submission):
     points=2,
     task="1.3",
     after=[test_king_keeps_what_all_propose],
-    hint="n/2 + f: how many of the votes for a value may be lies?",
+    hint="how many of the kings may be liars, and how many of the votes for a value may be lies?",
 )
 def test_king_agrees_though_a_device_lies(submission):
     """King: the honest devices decide the same value no matter who lies, even the king."""
     lies = find_lies(submission)
+    if not submission.is_original:  # Otherwise, the previous case has checked this.
+        require_agreement_on_split_votes(submission, lies)
     # The rules expose a mistake in a few runs. Without them, it takes many to find a disagreement.
     can_check_rules = can_check_king_rules(submission)
     if can_check_rules:

@@ -16,6 +16,11 @@ from tests.lectures.lecture01.checks import (
 ASYNC = ("async",)
 BRIEF = Limits(time=20, messages=3_000)
 
+ANY_ORDER = (0, 1.0)
+"""A range of delays in seconds, so wide that messages overtake each other."""
+LONGEST_DELAY = 70
+"""Seconds that outlast a timeout of one minute."""
+
 FULL_TIME = 200
 """Virtual seconds for a run."""
 SHORT_TIME = 20
@@ -89,6 +94,18 @@ def build_brief_run(submission, devices):
     return submission.runs(types=ASYNC, devices=(devices,), seeds=1, limits=BRIEF)
 
 
+def build_overtaking_runs(submission, devices, seeds=10, **options):
+    """Return runs in which messages overtake each other, and waiting a fixed time is not enough.
+
+    Short delays will do for a program that ends quickly in a quick network, so a timeout that it
+    has only as a last resort costs nothing here. Any other program gets `build_hostile_runs`.
+    """
+    quick_run = submission.aside().runs(devices=(3,), seeds=1, max_time=max(ANY_ORDER)).pilot()
+    if submission.is_original or quick_run is None or quick_run.ended != "done":
+        return build_hostile_runs(submission, devices, seeds, **options)
+    return submission.runs(devices=devices, seeds=seeds, latency=ANY_ORDER)
+
+
 def build_hostile_runs(submission, devices, seeds=10, **options):
     """Return runs against the adversary, which delays messages as it likes.
 
@@ -100,6 +117,20 @@ def build_hostile_runs(submission, devices, seeds=10, **options):
 
 
 # -- parts of several cases
+
+
+def require_success_with_any_delay(submission, checks, devices):
+    """Apply the `checks` against the adversary, and in a run in which every message is very late.
+
+    Only one case of each class does so, so that a device which gives up waiting costs one point.
+    """
+    build_hostile_runs(submission, devices).satisfy(*checks)
+    # A program that need not end would use up the limits of so long a run.
+    if submission.is_original or textbook.Termination not in checks:
+        return
+    limits = Limits(time=20 * LONGEST_DELAY, messages=MAX_MESSAGES)
+    network = {"latency": f"{LONGEST_DELAY}s"}
+    submission.runs(devices=(2,), seeds=1, network=network, limits=limits).satisfy(*checks)
 
 
 def require_secrets_from_messages(submission):

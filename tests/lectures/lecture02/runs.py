@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from emulators.api.lectures import Limits
+from emulators.api.lectures import Limits, about
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, graded_run
 from lectures.lecture02_routing import original
 from tests.lectures.lecture02.checks import (
@@ -19,6 +19,7 @@ from tests.lectures.lecture02.delivery import (
     list_departures,
 )
 from tests.lectures.lecture02.rings import close_the_ring, is_far, split_ring
+from tests.lectures.lecture02.tables import list_route_losses, make_table_recorder
 
 SHORT = Limits(rounds=100, time=10, messages=4_000)
 LONG = Limits(rounds=1000, time=100, messages=50_000)
@@ -193,3 +194,38 @@ def require_routes_over_the_link(submission):
         types=("sync",), devices=(6,), seeds=1, mix=(), limits=SHORT, max_rounds=40
     )
     runs.satisfy(*make_link_usage_checks())
+
+
+def require_news_of_the_failure(submission):
+    """Fail a program whose devices know of the failure by the clock, instead of from messages.
+
+    The middle device has no route over the link, but a correct program may have it start over, on
+    news of the failure or at regular intervals. So it fails only if it does so once, and at the
+    same time even when both ends of the link are cut off.
+    """
+    if submission.is_original:
+        return
+    size = 7
+    middle = size // 2
+    submission = submission.with_defaults(
+        types=("sync",), devices=(size,), seeds=1, mix=(), limits=SHORT, max_rounds=200
+    )
+    history = []
+    run = submission.runs().observe(make_table_recorder(history))
+    loss_times = [event.time for event in list_route_losses(run, history, middle)]
+    if len(loss_times) != 1:
+        return
+
+    groups = [[0, size - 1], list(range(1, size - 1))]
+    runs = submission.runs(network={"partition": [{"groups": groups}]})
+    run = runs.observe(make_table_recorder(history))
+    losses = list_route_losses(run, history, middle)
+    if [event.time for event in losses] == loss_times:
+        violation = run.wrong(
+            f"device {middle} gives up working routes, although no message can have told it "
+            "about the failure",
+            *losses,
+            hint="only the two ends of the link notice the failure; how do the others find out?",
+            about=about.value(middle, "routing_table"),
+        )
+        raise runs.blame(run, "both ends of the link are cut off from the start", violation)

@@ -54,3 +54,20 @@ def make_table_recorder(history):
             history.append((event, table(self.device[event.device], "routing_table")))
 
     return OwnTables
+
+
+def list_route_losses(run, history, device):
+    """Return the sends of a device at which it lacks a route that it had at its previous send.
+
+    `history` has been filled by `make_table_recorder`.
+    """
+    read_table = make_line_reader(run)
+    losses = []
+    previous_routes = {}
+    for event, rows in history:
+        if event.device == device:
+            routes = select_finite_routes(read_table(rows), run.config.devices)
+            if previous_routes.keys() - routes.keys():
+                losses.append(event)
+            previous_routes = routes
+    return losses

@@ -7,12 +7,18 @@ docstring as what was expected.
 from itertools import product
 
 from emulators.api.lectures import about
-from lectures.lecture03_time.causality import locate_stamp
+from lectures.lecture03_time.causality import (
+    ClockCondition,
+    Comparison,
+    StrongClockCondition,
+    locate_stamp,
+)
 from lectures.lecture03_time.chat import written
 from lectures.lecture03_time.clock_error import FIRST_READING
 
 MAX_ERROR = 0.15
 MAX_REQUESTS = 300
+MAX_ERROR_OF_FAST_SAMPLE = 0.06
 
 CAUSES_BY_STAMP = {
     (1, 0, 0): [],
@@ -26,6 +32,29 @@ CAUSES_BY_STAMP = {
 
 
 # -- logical clocks
+
+
+class OnlySends:
+    """Mixin for a clock condition that accepts a clock for which a receipt is not an event."""
+
+    def is_compared(self, first, second):
+        are_sends = self._events[first].kind == self._events[second].kind == "send"
+        return are_sends and super().is_compared(first, second)
+
+
+class ClockConditionOfSends(OnlySends, ClockCondition):
+    """If a send happened before another, it has the smaller stamp."""
+
+
+class StrongClockConditionOfSends(OnlySends, StrongClockCondition):
+    """A send has a smaller vector than another if and only if it happened before it."""
+
+
+class ComparisonOfTwoEvents(Comparison):
+    """happened_before is right about any two different events."""
+
+    def is_compared(self, first, second):
+        return first != second and super().is_compared(first, second)
 
 
 def make_determinism_check():
@@ -105,6 +134,23 @@ def close_to_the_true_time(run):
                 f"but at most {MAX_ERROR:g} s are allowed"
             )
             return run.wrong(reason, reading, about=about.value(reading.device, "correction"))
+    return None
+
+
+def no_slow_sample_is_trusted(run):
+    """A client takes several samples, so that one slow message does not make its clock wrong."""
+    # `bounded_error` cannot tell, because a client's only sample is also its best one.
+    for reading, error in list_clock_errors(run):
+        sends = [event for event in run.trace.of("send") if event.device == reading.device]
+        request_count = sum(send.time < reading.time for send in sends)
+        if request_count == 1 and abs(error) > MAX_ERROR_OF_FAST_SAMPLE:
+            return run.wrong(
+                f"the clock of device {reading.device} is {abs(error):.3f} s off, "
+                "and it has sent only one request",
+                reading,
+                hint="take several samples before you set the correction (rule 11)",
+                about=about.value(reading.device, "correction"),
+            )
     return None
 
 

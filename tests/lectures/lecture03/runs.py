@@ -1,6 +1,7 @@
 """Builds the runs for the suite of lecture 3, and has the steps that several cases share."""
 
 from contextlib import contextmanager
+from functools import partial
 from statistics import mean
 
 from emulators.api.lectures import Limits, about
@@ -61,6 +62,19 @@ def require_stamps(submission, condition):
 def require_exact_vectors(submission):
     """Check that vector stamps tell causes from concurrent events."""
     require_stamps(submission, "strong_clock_condition")
+
+
+@contextmanager
+def only_a_rule_if(submission, weaker_condition):
+    """Count a failure in the block as a broken rule if the property `weaker_condition` holds."""
+    try:
+        yield
+    except Failed:
+        test = partial(require_stamps, condition=weaker_condition)
+        if not submission.aside().passes(test, until_failure=True):
+            raise
+        with submission.only_a_rule():
+            raise
 
 
 @contextmanager

@@ -53,6 +53,15 @@ def slow_down_some_messages(devices, seed):
     return {"latency": f"{FAST}s", "link": [{**direction, "latency": latency}]}
 
 
+def slow_down_few_answers(devices, seed):
+    """Return a scenario in which a few answers are slow, but not slow enough for a timeout.
+
+    They stand out so clearly that even a rough choice among the samples avoids them.
+    """
+    latency = build_occasional_delay(0.25, probability=0.15)
+    return {"latency": f"{FAST}s", "link": [{"from": 0, "to": "all", "latency": latency}]}
+
+
 def delay_some_answers(devices, seed):
     """Return a scenario in which some answers arrive just after a typical timeout.
 

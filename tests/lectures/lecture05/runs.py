@@ -5,6 +5,7 @@ from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented
 from tests.lectures.lecture05.checks import (
     AgreementInProvidedGroups,
     AllHaveAVote,
+    GroupsOverlap,
     MostIsDelivered,
     NoSequencer,
     NothingHeldBack,
@@ -21,6 +22,7 @@ LONG_DELAYS = {"types": ASYNC, "latency": (0, 1), "limits": Limits(time=12)}
 """Options for runs in which messages overtake each other so often that a wrong order shows."""
 LONG_RUN = {"types": ASYNC, "limits": Limits(time=60, messages=1_000)}
 """Options for runs that are long enough for an application that seldom sends."""
+TWO_AT_ONCE = {"CONTENTS": 2, "PAUSE": 0.02}
 FEW_PAYLOADS = [{"seeds": 8, "settings": {"CONTENTS": count, "PAUSE": 0.02}} for count in (2, 3)]
 """Smaller runs, which a report can show instead of a long one."""
 
@@ -39,6 +41,12 @@ def has_payload_limit(submission):
     no_limit = -1  # The result of `constant` if the program does not define `CONTENTS`.
     max_payloads = submission.constant("CONTENTS", usual=no_limit)
     return max_payloads >= 0
+
+
+def build_swapped_pair_runs(submission, size):
+    """Return runs in which each device sends two payloads, which often swap places on their way."""
+    settings = submission.known_settings(**TWO_AT_ONCE)
+    return submission.runs(devices=(size,), seeds=4, settings=settings, mix=(), **LONG_DELAYS)
 
 
 def add_two_digit_runs(runs, submission):
@@ -87,12 +95,14 @@ def require_order(submission, order, *, devices=(3, 5), rules=(), delivery=MostI
     """Fail unless the property `order` holds, with short, long and very long message delays.
 
     `devices` are the network sizes for the long delays. The property `delivery` checks first that
-    enough is delivered for an order to mean something. If it fails, the case is not tested.
+    enough is delivered for an order to mean something. If it fails, the case is not tested, unless
+    the program delivers everything as long as each device sends only two payloads.
     """
     try:
         submission.runs(devices=(3,), seeds=2, mix=(), **LONG_DELAYS).satisfy(delivery)
     except Failed as failure:
-        raise CouldNotRun(f"there is no order to judge: {failure.happened}") from None
+        if not delivers_swapped_pairs(submission):
+            raise CouldNotRun(f"there is no order to judge: {failure.happened}") from None
 
     runs = submission.runs(devices=(2, 4), seeds=1, limits=SHORT)
     runs += submission.runs(devices=devices, seeds=2, **LONG_DELAYS)
@@ -100,6 +110,14 @@ def require_order(submission, order, *, devices=(3, 5), rules=(), delivery=MostI
     runs += submission.runs(devices=(3,), seeds=3, latency=(0, 8), mix=(), **LONG_RUN)
     runs.satisfy(order, rules=rules)
     submission.stress(runs=40).satisfy(order, rules=rules)
+
+
+def delivers_swapped_pairs(submission):
+    """Return whether a single held-back payload is released, even if a longer queue gets stuck."""
+    if not has_payload_limit(submission):
+        return False
+    runs = build_swapped_pair_runs(submission.aside().with_seeds(None), size=4)
+    return runs.passes(*RELIABILITY, multicast.Delivered, until_failure=True)
 
 
 # -- steps of one task
@@ -134,6 +152,22 @@ def choose_group_agreement(submission):
     if submission.is_original:
         return "agreement"
     return AgreementInProvidedGroups(members=multicast.ADDRESSED)
+
+
+def require_overlap(submission):
+    """Fail a class in which no device sends to two groups that overlap."""
+    runs = submission.runs(devices=(6,), seeds=1, mix=(), **LONG_RUN)
+    runs.satisfy(multicast.Grouped, GroupsOverlap)
+
+
+def require_isis_order(submission):
+    """Fail unless the order is total with any delays, even if one link is slower than the rest."""
+    rules = ["rising_proposals"]
+    require_order(submission, "total_order", rules=rules)
+    slow_link_runs = submission.runs(
+        types=ASYNC, devices=(3, 4), seeds=6, network=slow_down_one_link, max_time=12
+    )
+    slow_link_runs.satisfy("total_order", "agreement", rules=rules)
 
 
 def require_voting(submission):

@@ -52,15 +52,23 @@ def require_integrity_despite_liars(submission, lies):
         )
 
 
-def require_agreement_on_split_votes(submission, lies):
-    """Require agreement if five devices propose 0 and 1 in turn, and any one of them lies."""
-    for liar in range(5):
+def require_kings_to_break_a_tie(submission, lies):
+    """Require agreement on a tied vote, with one liar in a network that tolerates two.
+
+    That takes more than one king, but neither the last phase nor the exact threshold.
+    """
+    require_agreement_on_split_votes(submission, lies, size=10, liars=(0, 1, 9))
+
+
+def require_agreement_on_split_votes(submission, lies, size=5, liars=range(5)):
+    """Require agreement if the devices propose 0 and 1 in turn, and any one of `liars` lies."""
+    for liar in liars:
         check_honest_devices(
             submission,
             *AGREEMENT,
             faulty=[liar],
             network=build_liar_scenario(byzantine.Divider, lies, [liar]),
-            devices=(5,),
+            devices=(size,),
             seeds=1,
             decisions=list_alternating_bits,
         )

@@ -1,0 +1,139 @@
+"""In lectures 1 to 6, a slip in an edge case keeps most of a task, and a shortcut at most half."""
+
+import re
+
+import pytest
+
+from emulators.runs.run import EXERCISES
+from tests.framework.grading.suites import judging
+from tests.framework.grading.test_points_of_lectures_8_to_11 import edited, mutant
+
+pytestmark = pytest.mark.content
+
+
+def points_of(algorithm, lecture, folder):
+    """The points of each case about an algorithm."""
+    grading = judging(lecture, folder, evidence=False, until_failure=True)
+    cases = [case for case in grading.cases.values() if case.algorithm == algorithm]
+    return [grading.grade(case).points for case in cases]
+
+
+@pytest.mark.parametrize(
+    ("lecture", "name", "algorithm", "expected"),
+    [
+        (3, "receipt_adds_nothing", "LamportClocks", [1.5]),
+        (3, "receipt_is_not_counted", "VectorClocks", [1.5, 1]),
+        (3, "before_itself", "VectorClocks", [2, 0.75]),
+        (3, "best_by_the_whole_wait", "Ntp", [2, 0, 1, 1]),
+        (5, "agreed_numbers_are_forgotten", "ISISMulticast", [0, 2]),
+        (6, "one_phase_too_few", "King", [1, 2, 1, 0, 0]),
+        (6, "sure_with_n_half_plus_f", "King", [1, 2, 1, 0, 0]),
+    ],
+)
+def test_a_slip_keeps_more_than_half(lecture, name, algorithm, expected, tmp_path):
+    assert points_of(algorithm, lecture, mutant(lecture, name, tmp_path)) == expected
+
+
+LISTENS = "        while not self.knows_everything():\n            self.listen()\n"
+GIVES_UP = """\
+        while not self.knows_everything() and (message := self.medium.wait_for_message({})):
+            self._secrets.update(message.secrets)
+"""
+SLEEPS = """\
+        while self.medium.now < 1.2:
+            self.medium.wait_for_next_round()
+        for message in self.medium.receive_all():
+            self._secrets.update(message.secrets)
+"""
+
+
+@pytest.mark.parametrize("timeout", [2, 10, 60])
+def test_gossip_that_gives_up_waiting_loses_one_case(timeout, tmp_path):
+    edits = {f"{LISTENS}\n": GIVES_UP.format(timeout)}
+    assert points_of("Gossip", 1, edited(1, tmp_path, edits)) == [2, 1, 0, 1]
+
+
+def test_a_collector_that_gives_up_waiting_loses_one_case(tmp_path):
+    edits = {f"{LISTENS}        for": f"{GIVES_UP.format(2)}        for"}
+    assert points_of("ImprovedGossip", 1, edited(1, tmp_path, edits)) == [0, 1, 2]
+
+
+def test_gossip_that_waits_a_fixed_time_earns_at_most_half(tmp_path):
+    assert sum(points_of("Gossip", 1, edited(1, tmp_path, {f"{LISTENS}\n": SLEEPS}))) <= 2.5
+
+
+FAILS = "                self.first_link_fails()\n"
+STARTS_OVER = "                self.routing_table = {n: (n, 1) for n in self.neighbors}\n"
+
+
+def test_routers_that_all_start_over_by_the_clock_earn_nothing(tmp_path):
+    edits = {FAILS: f"{FAILS}{STARTS_OVER}                self.send_table()\n"}
+    assert points_of("LinkFailureRip", 2, edited(2, tmp_path, edits)) == [0]
+
+
+def test_routers_may_start_over_on_news_of_the_failure(tmp_path):
+    handles = "                    self.handle_ingoing(message)\n"
+    hears = f"""\
+            distances = [distance for _, distance in self.routing_table.values()]
+            if self.infinity in distances and now >= self.failure and not hasattr(self, "knows"):
+                self.knows = True
+{STARTS_OVER}                self.send_table()
+"""
+    assert points_of("LinkFailureRip", 2, edited(2, tmp_path, {handles: handles + hears})) == [3]
+
+
+def test_a_lamport_clock_that_ignores_received_stamps_earns_nothing(tmp_path):
+    edits = {"max(self.time, stamp)": "self.time"}
+    assert points_of("LamportClocks", 3, edited(3, tmp_path, edits)) == [0]
+
+
+def test_ntp_with_a_single_sample_earns_at_most_half(tmp_path):
+    assert sum(points_of("Ntp", 3, edited(3, tmp_path, {"< SAMPLES": "< 1"}))) <= 2.5
+
+
+@pytest.mark.parametrize("algorithm", ["FifoOverlapMulticast", "ISISMulticast"])
+def test_a_provided_multicast_earns_nothing(algorithm, tmp_path):
+    template = (EXERCISES / "exercise5.py").read_text(encoding="utf-8")
+    (tmp_path / "exercise5.py").write_text(re.sub(r" +todo\(.*\n", "", template), encoding="utf-8")
+    assert points_of(algorithm, 5, tmp_path) == [0, 0]
+
+
+def test_a_sequencer_whose_long_queue_gets_stuck_loses_one_case(tmp_path):
+    loop = "while (sender, self._next[sender]) in self._early"
+    edits = {loop: f"{loop} and self._next[sender] - message_id[1] in (0, 1)"}
+    assert points_of("FifoTOSEQMulticast", 5, edited(5, tmp_path, edits)) == [0, 3, 2]
+
+
+OVERLAP = "    def stamp(self, group: str)"
+RELEASES_TWO = """\
+    def try_deliver(self):
+        self.tries = 0
+        super().try_deliver()
+
+    def next_message(self):
+        self.tries += 1
+        return super().next_message() if self.tries <= 2 else None
+
+"""
+DROPS_LATE_PAYLOADS = """\
+    def try_deliver(self):
+        sender, _, stamp, content = self._hb_q.pop()
+        if sum(stamp.values()) > self._delivered[sender]:
+            self._delivered[sender] = sum(stamp.values())
+            self._application.deliver(content)
+
+"""
+
+
+@pytest.mark.parametrize(
+    ("methods", "expected"),
+    [(RELEASES_TWO, [0, 2]), (DROPS_LATE_PAYLOADS, [0, 0])],
+    ids=["held back", "dropped"],
+)
+def test_order_between_groups_counts_unless_payloads_are_dropped(methods, expected, tmp_path):
+    folder = edited(5, tmp_path, {OVERLAP: methods + OVERLAP})
+    assert points_of("FifoOverlapMulticast", 5, folder) == expected
+
+
+def test_a_single_king_earns_at_most_half(tmp_path):
+    assert sum(points_of("King", 6, mutant(6, "always_the_same_king", tmp_path))) <= 3.5
