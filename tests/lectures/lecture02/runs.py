@@ -224,7 +224,7 @@ def require_news_of_the_failure(submission):
         violation = run.wrong(
             f"device {middle} gives up working routes, although no message can have told it "
             "about the failure",
-            *losses,
+            losses[0],
             hint="only the two ends of the link notice the failure; how do the others find out?",
             about=about.value(middle, "routing_table"),
         )

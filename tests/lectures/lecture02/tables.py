@@ -46,6 +46,8 @@ def make_table_recorder(history):
     class OwnTables(Property):
         """Every device has a routing table."""
 
+        name = "own_tables"
+
         def begin(self, number_of_devices):
             super().begin(number_of_devices)
             history.clear()
