@@ -49,6 +49,8 @@ class OriginalWordCounts(WordCounts):
         """
         if self._client_has_file_list(run):
             return super().list_result_files(run)
+        if self._client_awaits_file_list(run):
+            return []
         # In a sandbox, the program's working folder is not the project.
         paths = [
             *results_folder(self._results_folder).glob(_VISIBLE_FILES),
@@ -63,7 +65,7 @@ class OriginalWordCounts(WordCounts):
         files.
         """
         counts: Counts = Counter()
-        if self._client_has_file_list(run):
+        if self._client_has_file_list(run) or self._client_awaits_file_list(run):
             return counts
         for device in run.devices:
             if index_of(device) in self.finished_reducers:
@@ -74,6 +76,13 @@ class OriginalWordCounts(WordCounts):
         """Return whether the client has `result_files`, which the first edition lacks."""
         client = self.find_client(run)
         return client is not None and attribute(client, "result_files") is not None
+
+    def _client_awaits_file_list(self, run: RunView) -> bool:
+        """Return whether the client is still waiting, with an empty list of any name."""
+        if self.client not in run.standing:
+            return False
+        variables = peek.variables_of(self.find_client(run)).values()
+        return any(isinstance(value, list) and not value for value in variables)
 
 
 def _find_counts(reducer: Any) -> Counts:

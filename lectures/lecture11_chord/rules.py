@@ -71,7 +71,8 @@ class RoutingRule(ChordProperty):
             if device in (CLIENT, NEWCOMER):
                 continue
             has_all_fingers = isinstance(fingers, tuple) and len(fingers) == self._bits
-            if not isinstance(chord_id, int) or not has_all_fingers:
+            has_unusual_fingers = fingers is not None and not has_all_fingers
+            if not isinstance(chord_id, int) or has_unusual_fingers:
                 return {}
             chord_ids[device] = chord_id
         return chord_ids
@@ -108,6 +109,9 @@ class RoutingRule(ChordProperty):
     def _find_best_finger(self, node: Node, guid: int, ring: list[Node]) -> Node:
         """Return a node's farthest finger strictly before a guid, or else the node itself."""
         _, fingers = self.initial_tables[node.device]
+        if fingers is None:  # The table has another name, but the initial ring determines it.
+            starts = [node.chord_id + 2**bit for bit in range(self._bits)]
+            fingers = [find_owner(ring, start, self._bits) for start in starts]
         distance_to_guid = self._measure_arc(node, guid)
         candidates = [
             other

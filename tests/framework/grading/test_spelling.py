@@ -52,6 +52,16 @@ def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
     assert passed == [], told(passed)
 
 
+@pytest.mark.content
+@pytest.mark.parametrize(("comparison", "outcome"), [("==", "passed"), (">", "failed")])
+def test_an_original_client_must_get_its_result_files_under_any_name(comparison, outcome, tmp_path):
+    text = (ROOT / "tests/framework/grading/originals/exercise9.py").read_text("utf-8")
+    text = text.replace("finished_reducers ==", f"finished_reducers {comparison}")
+    (tmp_path / "exercise9.py").write_text(text.replace("self.result_files", "self.names"), "utf-8")
+    grader = judging(9, tmp_path, seeds=1, evidence=False)
+    assert str(grader.grade(grader.cases["every_word_is_counted_once"]).outcome) == outcome
+
+
 GOSSIP = """
 from emulators.api.students import Device, MessageStub
 
@@ -88,7 +98,6 @@ def gossip_points(text, folder, template):
         pytest.param(FORGETFUL_GOSSIP, id="forgets"),
         pytest.param(GOSSIP.replace("|=", "="), id="overwrites"),
         pytest.param(GOSSIP.replace("|=", "=").replace(".secrets", ".news"), id="own field"),
-        pytest.param(GOSSIP.replace("= {self.index}", "= everybody"), id="knows in advance"),
     ],
 )
 def test_renaming_the_secrets_changes_no_points(text, template, tmp_path):
@@ -107,7 +116,37 @@ def test_a_set_of_all_devices_is_not_taken_for_the_renamed_secrets(text, points,
 
 @pytest.mark.content
 def test_a_file_of_the_original_course_may_keep_its_secrets_in_a_local_variable(tmp_path):
-    assert gossip_points(GOSSIP.replace("self._secrets", "known"), tmp_path, "original") == 5
+    text = GOSSIP.replace("self._secrets", "known").replace("everybody", "self.everybody")
+    assert gossip_points(text, tmp_path, "original") == 5
+
+
+@pytest.mark.content
+@pytest.mark.parametrize("name", ["_secrets", "known"])
+def test_knowing_the_secrets_in_advance_earns_nothing_under_any_name(name, tmp_path):
+    text = GOSSIP.replace("= {self.index}", "= everybody").replace("_secrets", name)
+    assert gossip_points(text, tmp_path, "ours") == 0
+
+
+@pytest.mark.content
+@pytest.mark.parametrize(
+    ("name", "case"),
+    [("JoinDoneMessage", "device_1_joins"), ("finger_table", "a_request_takes_few_hops")],
+)
+def test_a_chord_on_an_earlier_template_passes_with_another_name(name, case, tmp_path):
+    text = (ROOT / "benchmarks/data/shortcuts/exercise11.py").read_text("utf-8")
+    (tmp_path / "exercise11.py").write_text(text.replace(name, "renamed"), "utf-8")
+    grader = judging(11, tmp_path, seeds=1, evidence=False)
+    verdict = grader.grade(grader.cases[case])
+    assert verdict.has_full_points, told([verdict])
+
+
+@pytest.mark.content
+def test_renaming_the_finger_table_hides_no_bad_hop(tmp_path):
+    (mutant,) = [mutant for mutant in load_mutants(11) if mutant.name == "second_best_finger"]
+    file = mutant.write(tmp_path) / "exercise11.py"
+    text = pasted(file.stem, solution=file.read_text("utf-8"))
+    file.write_text(text.replace("finger_table", "renamed"), "utf-8")
+    assert mutant.find_misses(load_cases(11), tmp_path, mutant.seed) == []
 
 
 def test_no_suite_or_property_looks_at_source_text():

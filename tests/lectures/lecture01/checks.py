@@ -153,6 +153,8 @@ def explain_lost_secrets(run, index, owners, name="_secrets"):
 class NothingKnownInAdvance(Property):
     """A device knows no more secrets than messages can have brought to it."""
 
+    looks_for_other_names = True
+
     def __init__(self):
         super().__init__()
         # A device's informants are itself, and all devices from which a chain of messages leads to
@@ -179,7 +181,7 @@ class NothingKnownInAdvance(Property):
         informants = self.informants_by_device.setdefault(index, {index})
         name = "_secrets"
         secrets = attribute(self.device[index], "secrets")
-        if secrets is None:
+        if secrets is None and self.looks_for_other_names:
             # Any collection may hold the secrets, so only the smallest one can prove anything.
             collections = get_collections(self.device[index])
             name = min(
@@ -199,6 +201,13 @@ class NothingKnownInAdvance(Property):
             "from messages",
             about=about.value(index, name.lstrip("_")),
         )
+
+
+class NothingKnownInAdvanceInOriginal(NothingKnownInAdvance):
+    """A device knows no more secrets than messages can have brought to it."""
+
+    # The original course lets secrets be local, so a device's only set may be that of all devices.
+    looks_for_other_names = False
 
 
 # -- to whom they send

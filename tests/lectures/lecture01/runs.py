@@ -6,6 +6,7 @@ All runs are asynchronous, because the tasks are stated for that type of network
 from emulators.api.lectures import Limits, textbook, ticks
 from tests.lectures.lecture01.checks import (
     NothingKnownInAdvance,
+    NothingKnownInAdvanceInOriginal,
     as_few_as_possible,
     everybody_learns_everything,
     fewer_than_everybody_to_everybody,
@@ -138,7 +139,8 @@ def require_secrets_from_messages(submission):
 
     One run is enough to show that, and inspecting the devices at every event is slow.
     """
-    build_brief_run(submission, devices=5).satisfy(NothingKnownInAdvance)
+    check = NothingKnownInAdvanceInOriginal if submission.is_original else NothingKnownInAdvance
+    build_brief_run(submission, devices=5).satisfy(check)
 
 
 def list_termination_checks(submission, earlier_tasks):

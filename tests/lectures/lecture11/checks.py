@@ -231,10 +231,22 @@ def list_join_checks(submission):
     return ["data_found", device_1_joins]
 
 
+def list_join_confirmations(run):
+    """Return the events in which the client hears that device 1 has joined."""
+    try:
+        receipts = [event for event, _ in run.messages("receive", of="JoinDoneMessage")]
+    except Missing:  # An earlier template defines the class itself, so it may have been renamed.
+        receipts = [
+            event
+            for event in run.trace.of("receive")
+            if event.envelope.sender != CLIENT and not event.envelope.is_a("GetRspMessage")
+        ]
+    return [event for event in receipts if event.device == CLIENT]
+
+
 def device_1_joins(run):
     """Device 1 says that it has joined, has a place in the ring, and all data is found then."""
-    receipts = run.messages("receive", of="JoinDoneMessage")
-    confirmations = [event for event, _ in receipts if event.device == CLIENT]
+    confirmations = list_join_confirmations(run)
     if not confirmations:
         invitations = [event for event, _ in run.messages("receive", of="StartJoinMessage")]
         return run.wrong(
