@@ -33,6 +33,10 @@ EARLIER = EarlierTemplates(
         "GfsChunkserver.handle_ingoing": "ab0b52c8",
     },
     sentences={
+        "every_record_is_answered": "Every client receives an ok for each of its records.",
+        "ok_means_stored_though_messages_are_lost": (
+            "Even if messages are lost, every acknowledged record is on all replicas."
+        ),
         "impatient_clients_do_no_harm": (
             "Order and durability hold when messages are very slow or answers are lost; a client "
             "need not retry."

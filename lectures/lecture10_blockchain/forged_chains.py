@@ -67,6 +67,14 @@ def extend_chain(chain: list[Block], length: int) -> list[Block]:
     return blocks
 
 
+def pad_chain(chain: list[Block]) -> list[Block]:
+    """Return a longer copy of a chain, whose new blocks all have a wrong index, link and proof."""
+    block = replace_fields(
+        chain[-1], transactions=[], timestamp=FORGED_TIMESTAMP, previous_hash="0" * 64
+    )
+    return chain + [mine_block(block, _LARGE_HASH_BITS)] * _EXTRA_BLOCKS
+
+
 def iter_forged_chains(true: list[Block]) -> Iterator[list[Block]]:
     """Yield forgeries of the valid chain `true`, each of which has exactly one defect.
 

@@ -16,6 +16,7 @@ from lectures.lecture10_blockchain.forged_chains import (
     FORGED_TRANSACTION,
     forge_next_block,
     iter_forged_chains,
+    pad_chain,
 )
 from lectures.lecture10_blockchain.forged_transactions import (
     collect_leaves,
@@ -42,6 +43,21 @@ def _is_forgeable(chain: object) -> bool:
     if not isinstance(chain, list) or len(chain) < 2:
         return False
     return all(hasattr(chain[-1], name) for name in BLOCK_FIELDS)
+
+
+class CrudeLiar(Liar):
+    """Sends a longer chain that any check of its new blocks exposes, after its first true one."""
+
+    has_lied = False
+
+    def sends(self, message: Any) -> list[Any]:
+        """Return the messages to send: the first chain for a miner is followed by a forgery."""
+        if self.has_lied or not _is_forgeable(getattr(message, "chain", None)):
+            return [message]
+        if not is_miner(message.destination):
+            return [message]
+        self.has_lied = True
+        return [message, _copy_with_chain(message, pad_chain(message.chain))]
 
 
 class ThoroughLiar(Liar):

@@ -221,6 +221,8 @@ EARLIER = EarlierTemplates(
         "the_client_finds_all_data": (
             "Every PUT gets near its owner and is saved (the original course does not require GET)."
         ),
+        "a_put_works_for_every_address": "In further rings, too, a PUT is saved by its owner.",
+        "a_get_works_at_any_time": "In a further ring, too, every PUT gets near its owner.",
         "device_1_joins": "JOIN: device 1 gets a place in the ring.",
     },
     properties=_build_property_factories,

@@ -34,6 +34,7 @@ from tests.lectures.lecture10.runs import (
     choose_tie_options,
     excusing_a_lone_attacker,
     list_transaction_checks,
+    require_some_validation,
     satisfy_and_require_mining,
 )
 
@@ -57,10 +58,11 @@ def test_one_miner_alone_puts_everything_into_its_chain(submission):
 
 @case("BlockchainNetwork", task="3", hint="when should a miner prefer another chain to its own?")
 def test_a_longer_chain_is_taken(submission):
-    """A miner that is shown a longer valid chain does not keep its own."""
+    """A miner gives up its own chain for a longer one that has really been mined."""
     miners = HonestMiners(submission, Counting)
     miners.satisfy("longest_chain", devices=(4, 6), seeds=4)
     miners.satisfy("longest_chain", **choose_edge_case(submission))
+    require_some_validation(submission)
 
 
 @case("BlockchainNetwork", task="3", after=[test_a_longer_chain_is_taken])
@@ -85,6 +87,7 @@ def test_all_miners_agree_after_a_fork(submission):
     miners.satisfy_in_forks(*checks, only_messages_bring_transactions)
     miners.satisfy(*checks, types=("sync",), devices=(20,), seeds=1)
     miners.require_forks(*checks)
+    require_some_validation(submission)
 
 
 @case("BlockchainNetwork", task="3", after=[test_all_miners_agree_after_a_fork])

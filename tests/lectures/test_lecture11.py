@@ -5,10 +5,7 @@ The checks and the runs that these cases use are in the package `lecture11` besi
 """
 
 from emulators.api.suites import case
-from lectures.lecture11_chord.knowledge import (
-    requests_follow_known_links,
-    wrapped_puts_take_few_hops,
-)
+from lectures.lecture11_chord.knowledge import requests_follow_known_links
 from tests.lectures.lecture11.checks import (
     device_1_has_a_place,
     everything_is_stored,
@@ -17,6 +14,12 @@ from tests.lectures.lecture11.checks import (
     list_routing_rules,
     puts_come_near,
 )
+from tests.lectures.lecture11.edge_cases import (
+    HOP_CHECKS,
+    require_gets_in_edge_cases,
+    require_puts_in_edge_cases,
+    satisfy_apart_from_edge_cases,
+)
 from tests.lectures.lecture11.runs import (
     FEW_PUTS,
     NO_JOIN,
@@ -24,7 +27,6 @@ from tests.lectures.lecture11.runs import (
     build_runs,
     build_slow_runs,
     choose_seeds,
-    has_adjustable_timeout,
     require_join_by_messages,
     require_real_answers,
 )
@@ -36,49 +38,72 @@ GET_METHODS = (*PUT_METHODS, "handle_get")
 # -- task 3: routing
 
 
-@case("ChordNetwork", points=3, task="3", parts=PUT_METHODS)
+@case("ChordNetwork", points=2, task="3", parts=PUT_METHODS)
 def test_a_put_ends_at_the_owner(submission):
     """What the client stores is saved by the node that owns its guid."""
     checks = ["keys_at_owners", everything_is_stored]
     seeds = choose_seeds(submission, usual=3, original=8)
-    build_runs(submission, devices=(4, 5, 10), seeds=seeds, network=NO_JOIN).satisfy(*checks)
+    runs = build_runs(submission, devices=(4, 5, 10), seeds=seeds, network=NO_JOIN)
+    satisfy_apart_from_edge_cases(submission, runs, *checks)
     large_runs = build_runs(submission, devices=(30,), seeds=1, network=NO_JOIN)
-    large_runs.satisfy(*checks, requests_follow_known_links)
-    build_full_circle_runs(submission, devices=(4, 12), network=NO_JOIN).satisfy(*checks)
+    satisfy_apart_from_edge_cases(submission, large_runs, *checks, requests_follow_known_links)
 
 
-@case("ChordNetwork", points=2, task="3", parts=GET_METHODS, after=[test_a_put_ends_at_the_owner])
+@case("ChordNetwork", task="3", parts=GET_METHODS, after=[test_a_put_ends_at_the_owner])
 def test_the_client_finds_all_data(submission):
     """The client finds everything that it has stored."""
     checks = [*list_get_checks(submission), everything_is_stored, puts_come_near]
-    build_runs(submission, devices=(4, 5, 10), seeds=2, network=NO_JOIN).satisfy(*checks)
+    runs = build_runs(submission, devices=(4, 5, 10), seeds=2, network=NO_JOIN)
+    satisfy_apart_from_edge_cases(submission, runs, *checks)
     large_runs = build_runs(submission, devices=(20,), seeds=1, network=NO_JOIN)
-    large_runs.satisfy(*checks, requests_follow_known_links)
+    satisfy_apart_from_edge_cases(submission, large_runs, *checks, requests_follow_known_links)
     require_real_answers(submission)
-    build_full_circle_runs(submission, devices=(6,), network=NO_JOIN).satisfy(*checks)
-    if has_adjustable_timeout(submission):  # Let a GET overtake its PUT.
-        hostile_runs = submission.stress(runs=4, devices=(4, 6), network=NO_JOIN)
-        hostile_runs.satisfy("data_found", "keys_at_owners")
 
 
 @case("ChordNetwork", points=2, task="3", parts=PUT_METHODS, after=[test_a_put_ends_at_the_owner])
 def test_a_request_takes_few_hops(submission):
     """Even in a large ring, a request takes at most one hop per finger."""
+    checks = [*HOP_CHECKS, puts_come_near, requests_follow_known_links]
     seeds = choose_seeds(submission, usual=2, original=4)
-    build_runs(submission, devices=(20, 40), seeds=seeds, network=NO_JOIN).satisfy(
-        "few_hops",
-        wrapped_puts_take_few_hops,
-        puts_come_near,
-        requests_follow_known_links,
-        rules=list_routing_rules(submission),
-    )
+    runs = build_runs(submission, devices=(20, 40), seeds=seeds, network=NO_JOIN)
+    satisfy_apart_from_edge_cases(submission, runs, *checks, rules=list_routing_rules(submission))
     require_real_answers(submission)
+
+
+@case(
+    "ChordNetwork",
+    task="3",
+    parts=PUT_METHODS,
+    needs=[test_a_put_ends_at_the_owner],
+    after=[test_a_request_takes_few_hops],
+)
+def test_a_put_works_for_every_address(submission):
+    """A PUT reaches its owner in few hops, even at a chord id or where the circle wraps around."""
+    require_puts_in_edge_cases(submission)
+
+
+@case(
+    "ChordNetwork",
+    task="3",
+    parts=GET_METHODS,
+    needs=[test_the_client_finds_all_data],
+    after=[test_a_put_works_for_every_address],
+)
+def test_a_get_works_at_any_time(submission):
+    """A GET for any address is answered after few hops, even if it has overtaken its PUT."""
+    require_gets_in_edge_cases(submission)
 
 
 # -- task 4 (bonus): a node joins
 
 
-@case("ChordNetwork", bonus=True, points=2, task="4", after=[test_the_client_finds_all_data])
+@case(
+    "ChordNetwork",
+    bonus=True,
+    points=2,
+    task="4",
+    after=[test_the_client_finds_all_data, test_a_get_works_at_any_time],
+)
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
     build_runs(submission, devices=(4, 5, 10), seeds=3).satisfy(*list_join_checks(submission))

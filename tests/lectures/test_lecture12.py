@@ -5,11 +5,16 @@ the runs that they use are in the package `lecture12` beside this file.
 """
 
 from emulators.api.lectures import Liar, attribute, frozen, peek
-from emulators.api.suites import case
-from lectures.lecture12_aodv.discovery import requests_are_flooded
+from emulators.api.suites import NotAsked, case
+from lectures.lecture12_aodv.discovery import requests_are_flooded, routes_come_from_messages
 from lectures.lecture12_aodv.hops import REPLY, REQUEST
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
-from tests.lectures.lecture12.checks import choose_arrival_check, floods_end, the_run_ends
+from tests.lectures.lecture12.checks import (
+    choose_arrival_check,
+    floods_end,
+    most_data_arrives,
+    the_run_ends,
+)
 from tests.lectures.lecture12.loop_search import (
     CROSSING_REPLIES,
     LATE_REQUEST,
@@ -25,11 +30,13 @@ from tests.lectures.lecture12.runs import (
     build_crash_runs,
     build_reordering_runs,
     build_runs,
+    build_runs_with_slow_links,
     build_slow_runs,
     contain_floods,
 )
 from tests.lectures.lecture12.steps import (
     check_requests,
+    excuse_exceptions,
     require_answer_on_behalf,
     require_arrival_of_requests,
     require_discovered_routes,
@@ -77,7 +84,6 @@ def test_a_request_reaches_its_last_device(submission):
 
 @case(
     "AodvNode",
-    points=3,
     task="3",
     after=[test_a_request_reaches_its_last_device],
     hint="the reply travels back along the reverse path; what does each device on it learn?",
@@ -95,6 +101,21 @@ def test_all_data_arrives(submission):
 
 @case(
     "AodvNode",
+    points=2,
+    task="3",
+    after=[test_all_data_arrives],  # Its report shows where data gets stuck.
+    hint="the reply travels back along the reverse path; what does each device on it learn?",
+)
+def test_data_follows_discovered_routes(submission):
+    """Most data arrives, on routes that the devices have learned from messages."""
+    if submission.is_original:  # It gets these points if it has passed the previous case.
+        raise NotAsked("the original course does not say how many devices have data")
+    runs = build_runs_with_slow_links(submission, contain_floods(submission, SendsRequestsOnce))
+    runs.satisfy(routes_come_from_messages, most_data_arrives, excuse_exceptions, each=True)
+
+
+@case(
+    "AodvNode",
     task="3",
     after=[test_a_request_reaches_its_last_device, test_all_data_arrives],
     hint="a route has many hops; `source` names only the previous one",
@@ -102,7 +123,7 @@ def test_all_data_arrives(submission):
 def test_every_device_sends_to_its_neighbors_only(submission):
     """No message goes to a device that is out of range."""
     network = contain_floods(submission, SendsRequestsOnce)
-    runs = build_runs(submission, devices=(5, 10, 20), seeds=2, network=network)
+    runs = build_runs(submission, devices=(5, 10), seeds=4, network=network)
     require_neighbors_only(runs)
 
 

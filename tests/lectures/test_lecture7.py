@@ -9,6 +9,7 @@ from tests.lectures.lecture07.checks import (
     followers_fall_silent,
     list_election_checks,
     the_largest_alive_wins,
+    the_leader_is_an_index,
     the_living_agree,
 )
 from tests.lectures.lecture07.runs import (
@@ -35,7 +36,7 @@ def test_the_largest_becomes_the_leader(submission):
     submission = use_sync_network(submission)
     # An election for each question is wasteful but correct. Each device then doubles the messages.
     runs = submission.runs(devices=(2, 3, 5, 11), seeds=3, max_messages=20_000)
-    runs.satisfy(the_largest_alive_wins)
+    runs.satisfy(the_leader_is_an_index, the_largest_alive_wins)
 
 
 @case(

@@ -15,7 +15,9 @@ from tests.lectures.lecture08.checks import (
     copies_hold_what_was_sent,
     every_replica_has_all,
     everyone_is_answered,
+    excuse_exceptions,
     records_are_appended,
+    the_primary_waits_for_replicas,
     there_is_one_chunk,
     what_comes_again_is_confirmed_again,
     who_asks_again_is_answered,
@@ -65,8 +67,9 @@ def test_clients_find_their_chunk(submission):
 
 @case("GfsNetwork", task="4", hint="who answers the client, and what must happen first?")
 def test_every_record_is_answered(submission):
-    """Every client receives an ok for each of its records."""
-    build_runs(submission, devices=(7, 10), seeds=3).satisfy(everyone_is_answered)
+    """Every client receives an ok for each of its records, from a primary that awaits replicas."""
+    runs = build_runs(submission, devices=(7, 10), seeds=3)
+    runs.satisfy(everyone_is_answered, the_primary_waits_for_replicas)
 
 
 @case(
@@ -97,7 +100,7 @@ def test_all_replicas_have_the_same_order(submission):
         runs = build_runs(submission, devices=(7, 10), seeds=3)
         runs.satisfy("same_records", records_are_appended)
         delayed_runs = build_runs(submission, devices=(10,), seeds=5, types=ASYNC, latency=(0, 0.3))
-        delayed_runs.satisfy("same_records", clients_compete, each=True)
+        delayed_runs.satisfy("same_records", clients_compete, excuse_exceptions, each=True)
     require_real_copies(submission)
 
 
@@ -113,18 +116,18 @@ def test_ok_means_stored_everywhere(submission):
     runs = build_runs(submission, devices=(7, 10), seeds=3)
     runs.satisfy("acknowledged_stored", who_is_left_has_all, each=True)
     delayed_runs = build_runs(submission, devices=(10,), seeds=5, types=ASYNC, latency=(0, 0.3))
-    delayed_runs.satisfy("acknowledged_stored")
+    delayed_runs.satisfy("acknowledged_stored", excuse_exceptions, each=True)
     require_real_copies(submission)
 
 
 @case(
     "GfsNetwork",
     task="4",
-    after=[test_ok_means_stored_everywhere],
+    after=[test_ok_means_stored_everywhere, test_all_replicas_have_the_same_order],
     hint="a silent replica may still be alive, and may not have the record",
 )
 def test_ok_means_stored_though_messages_are_lost(submission):
-    """Even if messages are lost, every acknowledged record is on all replicas."""
+    """Even if messages are lost, every acknowledged record is on all replicas, in order."""
     require_real_copies(submission)
     if submission.is_original:
         require_durability_without_retries(submission)
@@ -135,7 +138,7 @@ def test_ok_means_stored_though_messages_are_lost(submission):
     unconfirmed_runs.satisfy(what_comes_again_is_confirmed_again)
     size = 9 + count_extra_servers(submission)
     stress = submission.stress(runs=12, devices=(size,), faults=("loss", "delay"), longest_delay=1)
-    stress.satisfy("acknowledged_stored")
+    stress.satisfy("acknowledged_stored", "same_records")
 
 
 # -- task 5: many clients
@@ -156,7 +159,12 @@ def test_many_clients_append_at_the_same_time(submission):
     """Even with 45 clients, all records are on all replicas, in the same order."""
     runs = build_runs(submission, devices=(20, 50), seeds=1, mix=(), max_messages=100_000)
     runs.satisfy(
-        "same_records", everyone_is_answered, every_replica_has_all, clients_compete, each=True
+        "same_records",
+        everyone_is_answered,
+        every_replica_has_all,
+        the_primary_waits_for_replicas,
+        clients_compete,
+        each=True,
     )
     require_real_copies(submission)
 

@@ -81,7 +81,7 @@ def test_the_shuffle_gives_each_word_its_partition(submission):
 def test_reducers_visit_the_mappers(submission):
     """Every reducer visits every mapper: it sends a request and receives an answer."""
     with prepare_job(submission) as job:
-        runs = job.build_runs(mappers=(2, 5), seeds=2, mix=(), limits=LONG)
+        runs = job.build_ordinary_runs(mappers=(2, 5), seeds=2)
         rules = [every_reducer_visits_every_mapper]
         satisfy_allowing_slow_workers(runs, every_reducer_hears_from_every_mapper, rules=rules)
 
@@ -109,7 +109,7 @@ def test_every_word_is_counted_once(submission):
 def test_words_travel_by_visits_only(submission):
     """The words reach the reducers in messages from the mappers, not through the master."""
     with prepare_job(submission) as job:
-        runs = job.build_runs(mappers=(2, 5), seeds=1, limits=LONG)
+        runs = job.build_ordinary_runs(mappers=(2, 5), seeds=1)
         satisfy_allowing_slow_workers(runs, words_come_by_visits)
     probe_with_one_book(submission, results_come_from_the_mappers)
     with submission.only_a_rule():

@@ -86,7 +86,7 @@ def test_a_wrong_end_of_an_interval_is_one_failure_and_stops_no_case(tmp_path):
     failures = [verdict for verdict in verdicts if verdict.outcome is not Outcome.PASSED]
     assert {failure.outcome for failure in failures} == {Outcome.FAILED}
     assert [failure.case.name for failure in failures if not failure.blocker] == [
-        "a_put_ends_at_the_owner"
+        "a_put_works_for_every_address"
     ]
 
 
@@ -160,7 +160,7 @@ WRAPS_A_PUT = """\
     ("destination", "expected"),
     [
         ("self.next_hop(ingoing.guid)", 7),
-        ("self.routing_data.finger_table[0][0]", 5),
+        ("self.routing_data.finger_table[0][0]", 3),
         ("min(all_routing_data, key=lambda node: distance(ingoing.guid, node.chord_id)).index", 0),
     ],
     ids=["fingers", "successors", "list of all nodes"],

@@ -5,6 +5,7 @@ docstring as what was expected.
 """
 
 from emulators.api.lectures import ROUND, Missing, about
+from lectures.lecture07_bully.properties import describe_uncalled_leader
 from lectures.lecture07_bully.rules import GRACE_PERIOD
 from tests.lectures.lecture07.diagnosis import (
     describe_endless_wait,
@@ -30,6 +31,16 @@ def the_largest_alive_wins(run):
     if not living_devices:
         return run.wrong("no device sends anything", about=about.missing(None, "Vote"))
     return check_outcome(run, living_devices, allowed_leaders={max(living_devices)})
+
+
+def the_leader_is_an_index(run):
+    """A device stores the index of its leader."""
+    if run.is_original:  # The original course does not say what a device stores.
+        return None
+    for index, device in enumerate(run.devices):
+        if reason := describe_uncalled_leader(device):
+            return run.wrong(reason, at_end=True, about=about.value(index, "leader"))
+    return None
 
 
 def the_living_agree(run):
@@ -173,7 +184,24 @@ def list_election_checks(submission):
     """Return the checks that the devices hold an election, instead of taking turns by the clock."""
     if submission.is_original:  # The original course does not say which votes are answers.
         return [failures_are_found_by_asking]
-    return [failures_are_found_by_asking, the_winner_answers]
+    return [failures_are_found_by_asking, the_winner_answers, a_leader_is_announced]
+
+
+def a_leader_is_announced(run):
+    """Devices learn their leader from an announcement."""
+    # A message of the student's own class may be an announcement too.
+    has_own_messages = any(not event.envelope.is_a("Vote") for event in run.trace.of("send"))
+    if has_own_messages or list_announcements(run):
+        return None
+    for device in list_living_devices(run):
+        leader = find_leader(run, device)
+        if leader not in (None, device):
+            return run.wrong(
+                f"device {device} follows device {leader}, but nobody has announced a leader",
+                hint="a device that was heard from may have failed since (rules 4 and 5)",
+                about=about.value(device, "leader"),
+            )
+    return None
 
 
 def failures_are_found_by_asking(run):

@@ -126,6 +126,37 @@ def everyone_is_answered(run):
     return None
 
 
+def the_primary_waits_for_replicas(run):
+    """No client is told ok before a second chunk server can have acknowledged a record."""
+    if run.is_original:  # Only the cases about what an ok means require this of its files.
+        return None
+    servers = find_servers(run)
+    # For each device and message, the servers through which news of any request has reached it.
+    # An acknowledgment may take any route, such as along a chain of replicas.
+    servers_by_device = {}
+    servers_by_serial = {}
+    for event in run.trace.of("send", "receive"):
+        device = event.device
+        message = event.envelope
+        if event.kind == "receive":
+            if message.serial in servers_by_serial:
+                informants = servers_by_device.setdefault(device, {device} & servers)
+                informants.update(servers_by_serial[message.serial])
+        elif message.is_a("RecordAppendRspMessage") and message.field("result") != "fail":
+            if len(servers_by_device.get(device, ())) > 1:
+                return None  # Whether each ok is justified is left to "acknowledged_stored".
+            return run.wrong(
+                f"device {device} tells client {message.destination} ok before any other replica "
+                "has acknowledged a record",
+                event,
+                hint="rule 4: what must the primary have heard, and from whom, before it answers?",
+                about=about.message(event),
+            )
+        elif device in servers_by_device or message.is_a("RecordAppendReqMessage"):
+            servers_by_serial[message.serial] = set(servers_by_device.get(device, ()))
+    return None
+
+
 def build_no_request_violation(run):
     """Return the violation for a run in which no client tries to append a record."""
     return run.wrong(NO_RECORD, about=about.missing(None, "RecordAppendReqMessage"))
@@ -247,6 +278,14 @@ def copies_hold_what_was_sent(run):
     """The chunk has several copies, and they hold the records that the clients have sent."""
     if violation := check_several_copies(run):
         return violation
+    # A client may push its data to the replicas, as in the paper. Its own messages can have any
+    # form, so there is then no telling what it has sent.
+    clients = find_clients(run)
+    servers = find_servers(run)
+    for event in run.trace.of("send"):
+        is_for_server = event.device in clients and event.envelope.destination in servers
+        if is_for_server and not event.envelope.is_a("RecordAppendReqMessage", "QuitMessage"):
+            return None
     for copy in read_copies(run):
         text = format_record(copy.text)
         # Text that matches a record except for its numbers is a hard-coded or altered record.
@@ -388,6 +427,13 @@ def clients_compete(run):
 
 
 # -- lost acknowledgments and answers
+
+
+def excuse_exceptions(run):
+    """Leave an exception in a slow network to the cases about lost messages and retries."""
+    # Delays cause resends, and a program that trips over a duplicate may be right in all else.
+    if not run.hangs and not run.is_original:
+        run.failures = []
 
 
 def what_comes_again_is_confirmed_again(run):

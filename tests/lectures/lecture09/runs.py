@@ -28,6 +28,8 @@ from tests.lectures.lecture09.observations import (
 
 SMALL_BOOKS = "tests/lectures/books"
 """The path is relative to the project, so that a recorded run can be replayed anywhere."""
+MAX_BUSY_MAPPERS = 4
+"""With more mappers, the small books leave one of them with an empty partition."""
 WORD_LISTS = f"{SMALL_BOOKS}/word_lists"
 """Two books that have no word in common."""
 
@@ -67,6 +69,12 @@ class Job:
             options["smaller"] = self.list_smaller_runs(allow_corner_case="mix" not in options)
         runs = self.submission.runs(devices=devices, settings=self.settings, **options)
         return runs.with_checks(remove_results)
+
+    def build_ordinary_runs(self, mappers, seeds):
+        """Return runs in which each mapper has words for every reducer. This caps `mappers`."""
+        if self.settings.get("BOOKS_FOLDER") == SMALL_BOOKS:
+            mappers = [min(count, MAX_BUSY_MAPPERS) for count in mappers]
+        return self.build_runs(mappers, seeds=seeds, mix=(), limits=LONG)
 
     def count_devices(self, mapper_count):
         """Return the size of the smallest network that has at least `mapper_count` mappers."""
@@ -204,9 +212,9 @@ def require_own_work(submission):
 
 
 def require_correct_counts(submission, rules=()):
-    """Require correct counts in a few ordinary jobs."""
+    """Require correct counts in a few ordinary jobs, in which no partition of a mapper is empty."""
     with prepare_job(submission) as job:
-        runs = job.build_runs(mappers=(2, 3, 5), seeds=3, limits=LONG)
+        runs = job.build_ordinary_runs(mappers=(2, 3, 5), seeds=3)
         satisfy_allowing_slow_workers(runs, "word_counts", rules=rules)
 
 

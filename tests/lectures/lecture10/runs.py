@@ -11,10 +11,10 @@ from typing import NamedTuple
 from emulators.api.lectures import CannotTell, Limits, UsageError
 from emulators.api.suites import CouldNotRun, Failed, NotAsked
 from lectures.lecture10_blockchain.forged_chains import PROOF_BITS
-from lectures.lecture10_blockchain.forgers import Forger, Stripper
+from lectures.lecture10_blockchain.forgers import CrudeLiar, Forger, Stripper
 from lectures.lecture10_blockchain.original import find_attackers
 from lectures.lecture10_blockchain.properties import find_exempt_miners, read_honest_chains
-from tests.lectures.lecture10.checks import find_missing_work
+from tests.lectures.lecture10.checks import find_missing_work, nothing_invalid_is_taken
 
 LONG = Limits(rounds=600, time=60)
 EASY_BLOCKS = {"difficulty": 2}
@@ -134,6 +134,14 @@ def build_forging_clients(devices, seed):
 
 
 # -- parts of several cases
+
+
+def require_some_validation(submission):
+    """Fail a program for which the longest chain wins even if no work has gone into it."""
+    if submission.is_original:  # In the original course, nobody lies.
+        return
+    runs = build_runs_with_liar(submission.with_seeds(1), CrudeLiar, seeds=1)
+    runs.satisfy_only(nothing_invalid_is_taken, "one miner makes its chain longer without mining")
 
 
 def list_transaction_checks(submission):

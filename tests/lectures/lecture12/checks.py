@@ -7,6 +7,7 @@ docstring as what was expected.
 from emulators.api.lectures import about, words
 from lectures.lecture12_aodv.discovery import list_informed_replies
 from lectures.lecture12_aodv.hops import (
+    DATA,
     REPLY,
     REQUEST,
     find_early_quitters,
@@ -115,6 +116,19 @@ def find_dead_end(run, request):
 def choose_arrival_check(submission):
     """Return the check that all data arrives, in the form that suits the submission's template."""
     return all_data_arrives if submission.is_original else DataArrives
+
+
+def most_data_arrives(run):
+    """The data of more than half of the devices arrives."""
+    arrivals = {
+        (hop.last, repr(hop.event.envelope.field("data")))
+        for hop in list_hops(run, "receive", DATA)
+        if hop.device == hop.last
+    }
+    if 2 * len(arrivals) > run.config.devices:
+        return None
+    reason = f"the data of only {len(arrivals)} of {run.config.devices} devices arrives"
+    return run.wrong(reason, at_end=True, about=about.missing(None, DATA))
 
 
 def the_run_ends(run):

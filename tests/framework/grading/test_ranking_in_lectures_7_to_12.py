@@ -1,0 +1,107 @@
+"""In lectures 7 to 12, a slip in an edge case keeps most of a task, and a shortcut does not."""
+
+import pytest
+
+from tests.framework.grading.suites import judging
+from tests.framework.grading.test_points_of_lectures_8_to_11 import (
+    GFS_CLIENT,
+    edited,
+    mutant,
+    points,
+    verdict_on,
+)
+
+pytestmark = pytest.mark.content
+
+UNCALLED_VOTE = {"self._leader = message.vote()": "self._leader = message.vote"}
+ROLL_CALL = {
+    "class BullyWithLateFailure": """\
+class Bully(given.Bully):
+    largest_heard = 0
+
+    def start_election(self):
+        self._election = True
+        for other in self.medium.ids:
+            self.medium.send(Vote(self.index, other, self.index, False))
+
+    def handle_vote(self, message):
+        self.largest_heard = max(self.largest_heard, message.source)
+
+    def check_silence(self):
+        if not self._election:
+            self.start_election()
+        if self._silence > PATIENCE:
+            self._leader = self.largest_heard
+
+class BullyWithLateFailure"""
+}
+SECOND_ACKNOWLEDGMENT_RAISES = {"if key in self.pending and ingoing.source": "if ingoing.source"}
+EMPTY_PARTITION_RAISES = {".get(visit.partition, Counter())": "[visit.partition]"}
+MISSING_ITEM_RAISES = {'.get(ingoing.guid, "")': "[ingoing.guid]"}
+DROPS_REPLY_FOR_KNOWN_ROUTE = {
+    "        ingoing.hops += 1\n": """\
+        if ingoing.last in self.forward_path and ingoing.first != self.index:
+            return
+        ingoing.hops += 1
+"""
+}
+PUSHES_DATA = {
+    GFS_CLIENT: """
+    def send_record(self):
+        for server in self.locations:
+            push = MessageStub(self.index, server)
+            push.record = self.present_record().encode()
+            self.medium.send(push)
+        self.medium.wait_for_next_round()
+        self.medium.wait_for_next_round()
+        super().send_record()
+""",
+    "ingoing.data, ingoing.source)\n": """self.pushed[ingoing.source], ingoing.source)
+        elif hasattr(ingoing, "record"):
+            self.pushed = {**getattr(self, "pushed", {}), ingoing.source: ingoing.record.decode()}
+""",
+}
+
+
+def measure_share(lecture, task, folder):
+    grader = judging(lecture, folder, evidence=False, until_failure=True)
+    cases = [case for case in grader.cases.values() if case.task == task]
+    return points(map(grader.grade, cases)) / sum(case.points for case in cases)
+
+
+@pytest.mark.parametrize(
+    ("lecture", "task", "edits"),
+    [
+        (7, "3", UNCALLED_VOTE),
+        (8, "4", SECOND_ACKNOWLEDGMENT_RAISES),
+        (9, "4", EMPTY_PARTITION_RAISES),
+        (11, "3", MISSING_ITEM_RAISES),
+        (11, "3", {"guid == self.chord_id or ": ""}),
+        (12, "3", DROPS_REPLY_FOR_KNOWN_ROUTE),
+    ],
+)
+def test_a_slip_costs_less_than_half_of_its_task(lecture, task, edits, tmp_path):
+    assert 0.5 < measure_share(lecture, task, edited(lecture, tmp_path, edits)) < 1
+
+
+@pytest.mark.parametrize(
+    ("lecture", "task", "name"),
+    [(8, "4", "answers_at_once"), (10, "3", "longer_is_enough"), (11, "3", "always_the_successor")],
+)
+def test_skipping_the_idea_of_a_task_costs_at_least_half(lecture, task, name, tmp_path):
+    assert measure_share(lecture, task, mutant(lecture, name, tmp_path)) <= 0.5
+
+
+def test_a_roll_call_is_not_an_election(tmp_path):
+    assert measure_share(7, "3", edited(7, tmp_path, ROLL_CALL)) <= 0.5
+
+
+def test_a_method_as_the_leader_violates_a_property(tmp_path):
+    submission = judging(7, edited(7, tmp_path, UNCALLED_VOTE)).submission
+    run = submission.runs("Bully").observe("largest_leads")
+    assert "is the method vote, not an index" in run.violations[0].reason
+
+
+def test_a_gfs_client_may_push_its_data_to_the_replicas(tmp_path):
+    folder = edited(8, tmp_path, PUSHES_DATA)
+    assert verdict_on("all_replicas_have_all_records", 8, folder).has_full_points
