@@ -143,6 +143,8 @@ def _is_device_failure(event: RawEvent) -> bool:
 
 def _find_checkers(tracer: Tracer, violation: Violation) -> list[PropertyInterface]:
     """Return the checkers of a replay that can find this violation by themselves."""
+    if not violation.property and not violation.sentence:
+        return []  # It is a case's own, and must not be taken for that of a nameless property.
     guards = tracer.run.properties if tracer.run else []
     checkers = [
         guard.checker for guard in guards if guard.name == violation.property and not guard.error

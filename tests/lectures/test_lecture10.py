@@ -132,6 +132,8 @@ def test_signed_transactions_get_into_the_chain(submission):
     points=2,
     task="5",
     needs=[test_signed_transactions_get_into_the_chain],
+    review="Read how a transaction is signed: that must need the client's secret key, but a "
+    "checksum that anyone can compute passes too.",
 )
 def test_no_forged_transaction_is_taken_from_a_client(submission):
     """SignedBlockchainNetwork: a transaction that is altered or unsigned is rejected."""

@@ -205,6 +205,7 @@ def test_records_are_stored_as_before(submission):
     task="6",
     after=[test_records_are_stored_as_before],
     hint="how does the shadow learn what the master knows, and what do clients ask a replica?",
+    review="Read a replica's reply to a read: it must carry the chunk or the client's records.",
 )
 def test_clients_read_with_the_help_of_the_shadow(submission):
     """The clients find the file with the help of the shadow, and read it."""

@@ -79,7 +79,7 @@ def _list_forbidden_changes(
         return classes_with_removed_code(lecture, file, harness)
 
     parts = provided.parse_parts(read_source(file))
-    graded_classes = {case.algorithm for case in cases if case.points and not case.given}
+    graded_classes = {case.algorithm for case in cases if not case.given}
     if not provided.forbidden_changes(parts, graded_classes, ()):
         return []  # This is the usual case, in which the solution need not be read.
     if solution_edits is None:
