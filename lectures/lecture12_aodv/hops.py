@@ -21,7 +21,7 @@ REPLY = "AodvRrepMessage"
 DATA = "DataMessage"
 MESSAGES = (REQUEST, REPLY, DATA)
 
-_ADDRESS_FIELDS = ("_source", "_destination")
+ADDRESS_FIELDS = ("_source", "_destination")
 
 
 class Hop(NamedTuple):
@@ -112,7 +112,7 @@ def infer_field_names(run: GradedRun, events: Sequence[Event], kind: str) -> dic
 
 def _list_integer_fields(messages: Sequence[dict[str, Any]]) -> list[str]:
     """Return the names of the fields that hold an integer in all messages, except the addresses."""
-    names = [name for name in messages[0] if name not in _ADDRESS_FIELDS]
+    names = [name for name in messages[0] if name not in ADDRESS_FIELDS]
     return [name for name in names if all(isinstance(fields.get(name), int) for fields in messages)]
 
 

@@ -4,7 +4,7 @@ The cases check the messages: who asks whom, where data goes, and whether it arr
 the runs that they use are in the package `lecture12` beside this file.
 """
 
-from emulators.api.lectures import Liar, attribute, frozen, peek
+from emulators.api.lectures import Liar, Limits, attribute, frozen, peek
 from emulators.api.suites import NotAsked, case
 from lectures.lecture12_aodv.discovery import requests_are_flooded, routes_come_from_messages
 from lectures.lecture12_aodv.hops import REPLY, REQUEST
@@ -13,6 +13,7 @@ from tests.lectures.lecture12.checks import (
     choose_arrival_check,
     floods_end,
     most_data_arrives,
+    own_requests_are_dropped,
     the_run_ends,
 )
 from tests.lectures.lecture12.loop_search import (
@@ -58,6 +59,11 @@ REQUEST_METHODS = ("send_route_request", "handle_route_request")
 def test_a_flood_ends(submission):
     """The flood ends: requests are sent, and no device forwards one that it has seen before."""
     check_requests(submission, floods_end, devices=(5, 12))
+    if not submission.is_original:
+        runs = build_runs_with_slow_links(submission.with_seeds(1), network=None)
+        runs = runs.with_limits(Limits(time=3, messages=USUAL_LIMITS.messages))
+        with submission.only_a_rule():
+            runs.satisfy_only(own_requests_are_dropped, "slow links let a request take a detour")
 
 
 @case(
@@ -111,7 +117,9 @@ def test_data_follows_discovered_routes(submission):
     if submission.is_original:  # It gets these points if it has passed the previous case.
         raise NotAsked("the original course does not say how many devices have data")
     runs = build_runs_with_slow_links(submission, contain_floods(submission, SendsRequestsOnce))
-    runs.satisfy(routes_come_from_messages, most_data_arrives, excuse_exceptions, each=True)
+    # `most_data_arrives` relies on the template's data, which a correct program may have changed.
+    if not runs.passes(routes_come_from_messages, DataArrives, each=True, until_failure=True):
+        runs.satisfy(routes_come_from_messages, most_data_arrives, excuse_exceptions, each=True)
 
 
 @case(

@@ -7,7 +7,7 @@ contents of messages that a student has added. Most helpers are in the package `
 import re
 from contextlib import contextmanager, suppress
 
-from emulators.api.lectures import Liar, Limits, UsageError, about, peek
+from emulators.api.lectures import ROUND, Liar, Limits, UsageError, about, peek
 from emulators.api.suites import CouldNotRun, case
 from lectures.lecture08_gfs import original
 from tests.lectures.lecture08.checks import (
@@ -23,7 +23,7 @@ from tests.lectures.lecture08.checks import (
     who_asks_again_is_answered,
     who_is_left_has_all,
 )
-from tests.lectures.lecture08.observations import find_clients, make_payload_key
+from tests.lectures.lecture08.observations import find_clients, is_ok, make_payload_key
 from tests.lectures.lecture08.runs import (
     ASYNC,
     LONG,
@@ -35,6 +35,7 @@ from tests.lectures.lecture08.runs import (
     TEMPLATE_SERVERS,
     IsolatesAReplica,
     LosesConfirmations,
+    SeparatesReplicas,
     count_extra_servers,
     crash_chunk_server,
     crash_master,
@@ -69,7 +70,8 @@ def test_clients_find_their_chunk(submission):
 def test_every_record_is_answered(submission):
     """Every client receives an ok for each of its records, from a primary that awaits replicas."""
     runs = build_runs(submission, devices=(7, 10), seeds=3)
-    runs.satisfy(everyone_is_answered, the_primary_waits_for_replicas)
+    runs.satisfy(everyone_is_answered)
+    require_acknowledgments(submission)
 
 
 @case(
@@ -117,6 +119,7 @@ def test_ok_means_stored_everywhere(submission):
     runs.satisfy("acknowledged_stored", who_is_left_has_all, each=True)
     delayed_runs = build_runs(submission, devices=(10,), seeds=5, types=ASYNC, latency=(0, 0.3))
     delayed_runs.satisfy("acknowledged_stored", excuse_exceptions, each=True)
+    require_acknowledgments(submission)
     require_real_copies(submission)
 
 
@@ -159,13 +162,9 @@ def test_many_clients_append_at_the_same_time(submission):
     """Even with 45 clients, all records are on all replicas, in the same order."""
     runs = build_runs(submission, devices=(20, 50), seeds=1, mix=(), max_messages=100_000)
     runs.satisfy(
-        "same_records",
-        everyone_is_answered,
-        every_replica_has_all,
-        the_primary_waits_for_replicas,
-        clients_compete,
-        each=True,
+        "same_records", everyone_is_answered, every_replica_has_all, clients_compete, each=True
     )
+    require_acknowledgments(submission)
     require_real_copies(submission)
 
 
@@ -329,6 +328,25 @@ def require_real_copies(submission):
     )
     with suppress(UsageError):  # The case's other runs report a file that cannot be loaded.
         runs.satisfy_only(copies_hold_what_was_sent, "the grader has changed the clients' records")
+
+
+def require_acknowledgments(submission):
+    """Fail a primary that says ok just as soon if it never hears from another replica.
+
+    A primary that does wait for the replicas, but gives up later, is left to the case about loss.
+    """
+    if submission.is_original:
+        return
+    submission = submission.with_seeds(1)
+    options = {"devices": (6,), "types": SYNC, "mix": ()}
+    usual_run = build_runs(submission, limits=SHORT, **options).observe()
+    clients = find_clients(usual_run)
+    for event in usual_run.trace.of("receive"):
+        if event.device in clients and is_ok(event.envelope):
+            limits = Limits(rounds=event.time // ROUND + 1)
+            runs = build_runs(submission, adversary=SeparatesReplicas, limits=limits, **options)
+            runs.satisfy_only(the_primary_waits_for_replicas, "no replica can reach another")
+            return
 
 
 def require_durability_without_retries(submission):

@@ -7,6 +7,7 @@ that these cases use are in the package `lecture09` beside this file.
 from emulators.api.lectures import Liar, peek
 from emulators.api.suites import case
 from tests.lectures.lecture09.checks import (
+    each_reducer_gets_its_own_words,
     every_reducer_hears_from_every_mapper,
     every_reducer_visits_every_mapper,
     every_word_has_one_partition,
@@ -82,8 +83,14 @@ def test_reducers_visit_the_mappers(submission):
     """Every reducer visits every mapper: it sends a request and receives an answer."""
     with prepare_job(submission) as job:
         runs = job.build_ordinary_runs(mappers=(2, 5), seeds=2)
-        rules = [every_reducer_visits_every_mapper]
-        satisfy_allowing_slow_workers(runs, every_reducer_hears_from_every_mapper, rules=rules)
+        with submission.only_a_rule():
+            satisfy_allowing_slow_workers(runs, every_reducer_visits_every_mapper)
+        if submission.has_broken_a_rule:
+            # Two mappers finish the small books in different rounds. A mistake that takes two
+            # notifications at once is left to the cases about the counts.
+            if not submission.is_original:
+                runs = job.build_runs(mappers=(2,), types=("sync",), seeds=1, mix=(), limits=LONG)
+            satisfy_allowing_slow_workers(runs, every_reducer_hears_from_every_mapper)
 
 
 @case(
@@ -114,6 +121,7 @@ def test_words_travel_by_visits_only(submission):
     probe_with_one_book(submission, results_come_from_the_mappers)
     with submission.only_a_rule():
         probe_with_one_book(submission, the_master_gets_no_counts)
+        probe_with_one_book(submission, each_reducer_gets_its_own_words)
 
 
 @case(

@@ -61,6 +61,35 @@ PUSHES_DATA = {
             self.pushed = {**getattr(self, "pushed", {}), ingoing.source: ingoing.record.decode()}
 """,
 }
+OK_BY_THE_CLOCK = {
+    "class GfsClient(": """\
+class GfsChunkserver(GfsChunkserver):
+    def handle_ingoing(self, ingoing):
+        if isinstance(ingoing, RecordAppendReqMessage):
+            answer = StoredMessage(self.index, ingoing.source, "ok", ingoing.data)
+            self.answers = [*getattr(self, "answers", ()), (self.rounds + 20, answer)]
+        return super().handle_ingoing(ingoing)
+
+    def do_each_round(self):
+        super().do_each_round()
+        for due_round, answer in getattr(self, "answers", ()):
+            if due_round == self.rounds:
+                self.medium.send(answer)
+
+class GfsClient(""",
+    'self.medium.send(StoredMessage(self.index, pending.client, "ok", pending.data))': "pass",
+}
+SENDS_ALL_PARTITIONS = {
+    "self.M_stored_results.get(visit.partition, Counter())": (
+        "sum(self.M_stored_results.values(), Counter())"
+    ),
+    "[visit.source] = visit.counts": """[visit.source] = {
+                word: count
+                for word, count in visit.counts.items()
+                if self.mapper_partition_function(word) == self.R_my_partition
+            }""",
+}
+NO_PARTITIONS = {**SENDS_ALL_PARTITIONS, ".setdefault(partition, ": ".setdefault(0, "}
 
 
 def measure_share(lecture, task, folder):
@@ -75,6 +104,7 @@ def measure_share(lecture, task, folder):
         (7, "3", UNCALLED_VOTE),
         (8, "4", SECOND_ACKNOWLEDGMENT_RAISES),
         (9, "4", EMPTY_PARTITION_RAISES),
+        (9, "4", SENDS_ALL_PARTITIONS),
         (11, "3", MISSING_ITEM_RAISES),
         (11, "3", {"guid == self.chord_id or ": ""}),
         (12, "3", DROPS_REPLY_FOR_KNOWN_ROUTE),
@@ -90,6 +120,19 @@ def test_a_slip_costs_less_than_half_of_its_task(lecture, task, edits, tmp_path)
 )
 def test_skipping_the_idea_of_a_task_costs_at_least_half(lecture, task, name, tmp_path):
     assert measure_share(lecture, task, mutant(lecture, name, tmp_path)) <= 0.5
+
+
+@pytest.mark.parametrize("name", ["remembers_the_last_mapper", "asks_again_and_adds_again"])
+def test_a_slip_in_the_visits_costs_less_than_half_of_its_task(name, tmp_path):
+    assert 0.5 < measure_share(9, "4", mutant(9, name, tmp_path)) < 1
+
+
+def test_waiting_for_a_while_does_not_replace_acknowledgments(tmp_path):
+    assert measure_share(8, "4", edited(8, tmp_path, OK_BY_THE_CLOCK)) == 0.5
+
+
+def test_reducers_cannot_do_the_partitioning_for_the_mappers(tmp_path):
+    assert 0 < measure_share(9, "4", edited(9, tmp_path, NO_PARTITIONS)) < 0.5
 
 
 def test_a_roll_call_is_not_an_election(tmp_path):

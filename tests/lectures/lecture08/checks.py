@@ -20,10 +20,12 @@ from tests.lectures.lecture08.observations import (
     find_replicas,
     find_servers,
     get_chunks,
+    is_ok,
     is_replica_set,
     list_arrivals,
     list_server_traffic,
     make_payload_key,
+    may_push_data,
     read_copies,
     trace_record,
 )
@@ -128,8 +130,7 @@ def everyone_is_answered(run):
 
 def the_primary_waits_for_replicas(run):
     """No client is told ok before a second chunk server can have acknowledged a record."""
-    if run.is_original:  # Only the cases about what an ok means require this of its files.
-        return None
+    clients = find_clients(run)
     servers = find_servers(run)
     # For each device and message, the servers through which news of any request has reached it.
     # An acknowledgment may take any route, such as along a chain of replicas.
@@ -142,7 +143,7 @@ def the_primary_waits_for_replicas(run):
             if message.serial in servers_by_serial:
                 informants = servers_by_device.setdefault(device, {device} & servers)
                 informants.update(servers_by_serial[message.serial])
-        elif message.is_a("RecordAppendRspMessage") and message.field("result") != "fail":
+        elif is_ok(message) and message.destination in clients:
             if len(servers_by_device.get(device, ())) > 1:
                 return None  # Whether each ok is justified is left to "acknowledged_stored".
             return run.wrong(
@@ -152,7 +153,7 @@ def the_primary_waits_for_replicas(run):
                 hint="rule 4: what must the primary have heard, and from whom, before it answers?",
                 about=about.message(event),
             )
-        elif device in servers_by_device or message.is_a("RecordAppendReqMessage"):
+        elif device in servers_by_device or (device in clients and message.destination in servers):
             servers_by_serial[message.serial] = set(servers_by_device.get(device, ()))
     return None
 
@@ -278,14 +279,8 @@ def copies_hold_what_was_sent(run):
     """The chunk has several copies, and they hold the records that the clients have sent."""
     if violation := check_several_copies(run):
         return violation
-    # A client may push its data to the replicas, as in the paper. Its own messages can have any
-    # form, so there is then no telling what it has sent.
-    clients = find_clients(run)
-    servers = find_servers(run)
-    for event in run.trace.of("send"):
-        is_for_server = event.device in clients and event.envelope.destination in servers
-        if is_for_server and not event.envelope.is_a("RecordAppendReqMessage", "QuitMessage"):
-            return None
+    if may_push_data(run):  # Pushed data can have any form, so there is no telling what was sent.
+        return None
     for copy in read_copies(run):
         text = format_record(copy.text)
         # Text that matches a record except for its numbers is a hard-coded or altered record.

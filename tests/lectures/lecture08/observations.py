@@ -123,6 +123,28 @@ def count_oks(run):
     )
 
 
+def is_ok(envelope):
+    """Return whether a message is an answer that does not say "fail"."""
+    return envelope.is_a("RecordAppendRspMessage") and envelope.field("result") != "fail"
+
+
+def may_push_data(run):
+    """Return whether a client may be sending its data apart from its request, as in the paper.
+
+    That takes a message to a chunk server that has some content, and precedes the first ok.
+    """
+    clients = find_clients(run)
+    servers = find_servers(run)
+    for event in run.trace.of("send"):
+        message = event.envelope
+        if is_ok(message) and message.destination in clients:
+            break
+        is_for_server = event.device in clients and message.destination in servers
+        if is_for_server and not message.is_a("RecordAppendReqMessage") and any(message.carried()):
+            return True
+    return False
+
+
 def find_first_request(run, record):
     """Return the event in which `record` is first requested. There must be such an event."""
     requests = run.messages(of="RecordAppendReqMessage")

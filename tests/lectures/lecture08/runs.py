@@ -89,6 +89,20 @@ def plan_replica_crash(run):
 # -- adversaries
 
 
+class SeparatesReplicas(Adversary):
+    """Every message from one replica to another is lost."""
+
+    replicas = frozenset()
+
+    def on_send(self, event):
+        """Learn the replicas from the allocation, and lose the messages between them."""
+        destination = event.envelope.destination
+        if event.envelope.is_a("AllocateChunkReqMessage"):
+            self.replicas |= {destination}
+        elif event.device in self.replicas and destination in self.replicas - {event.device}:
+            self.lose(event)
+
+
 class IsolatesAReplica(Adversary):
     """From the first request after an answer on, only the master reaches the last replica."""
 

@@ -12,6 +12,7 @@ from lectures.lecture09_mapreduce import original
 from lectures.lecture09_mapreduce.counting import split_words
 from tests.lectures.lecture09.observations import (
     MASTER,
+    collect_texts,
     count_assigned_words,
     estimate_size,
     find_mappers,
@@ -320,7 +321,32 @@ def results_come_from_the_mappers(run):
             hint="mapper_partition_function tells where each word belongs",
             about=locate_word(run, min(words), limit=1),
         )
+    # A mapper that splits its counts, but then sends all partitions, breaks only a rule.
+    has_split_counts = len({entry.partition for entry in read_stored_counts(run)}) > 1
+    if not has_split_counts and (violation := each_reducer_gets_its_own_words(run)):
+        return violation
     return check_answer_sizes(run, words)
+
+
+def each_reducer_gets_its_own_words(run):
+    """A mapper sends each reducer only the words of that reducer's partition."""
+    reducers = find_reducers(run)
+    word_count = len(count_assigned_words(run))
+    if run.is_original or len(reducers) < 2 or not word_count:
+        return None
+    for mapper in find_mappers(run):
+        answers_by_reducer = [list_receipts(run, mapper, reducer) for reducer in reducers]
+        # In whatever form the words travel, different partitions have little text in common.
+        common_texts = set.intersection(*map(collect_texts, answers_by_reducer))
+        if sum(map(len, common_texts)) >= MIN_BYTES_PER_WORD * word_count:
+            answer = max(answers_by_reducer[0], key=estimate_size)
+            return run.wrong(
+                f"mapper {mapper} sends the same words to every reducer",
+                answer,
+                hint="rules 3 and 4: a mapper splits its counts, and replies with one partition",
+                about=about.message(answer),
+            )
+    return None
 
 
 def check_words_are_from_assigned_books(run, words):
@@ -389,7 +415,7 @@ def create_lenient_check(lenient_counts):
     skipped_mapper_counts = set()
 
     def judgement(run):
-        """A reducer reports once, after one answer to each visit, with all the words it got."""
+        """A reducer reports once, after an answer to each visit, with all the words it got."""
         mapper_count = len(find_mappers(run))
         for reducer, partners in list_partners_by_reducer(run).items():
             visited_mappers = find_visited_mappers(run, reducer)
@@ -432,15 +458,15 @@ def find_visited_mappers(run, reducer):
 
 
 def has_reported_after_answers(partners, mappers):
-    """Return whether a reducer got exactly one answer from each mapper, and then reported once.
+    """Return whether a reducer reported exactly once, and had an answer from each mapper by then.
 
     `partners` is the reducer's list from `list_partners_by_reducer`, in which `MASTER` stands for a
     report. `mappers` must be sorted.
     """
-    if not partners:
+    if partners.count(MASTER) != 1:
         return False
-    *earlier_partners, last_partner = partners
-    return last_partner == MASTER and sorted(earlier_partners) == mappers
+    earlier_partners = partners[: partners.index(MASTER)]
+    return sorted(set(earlier_partners)) == mappers
 
 
 def build_untimely_report_violation(run, reducer):

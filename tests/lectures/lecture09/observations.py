@@ -153,6 +153,12 @@ def list_reports(run):
     return [event for event, _ in run.messages(of="ReducingDoneMessage")]
 
 
+def collect_texts(events):
+    """Return the set of all strings and byte strings in the messages of some events."""
+    parts = [part for event in events for part in event.envelope.carried()]
+    return {part for part in parts if isinstance(part, (str, bytes))}
+
+
 def estimate_size(event):
     """Return a generous estimate of the number of bytes in the message of an event."""
     size = 0

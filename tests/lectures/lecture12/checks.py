@@ -4,9 +4,10 @@ A check takes a finished run, and returns a violation or None. Reports show its 
 docstring as what was expected.
 """
 
-from emulators.api.lectures import about, words
+from emulators.api.lectures import about, frozen, words
 from lectures.lecture12_aodv.discovery import list_informed_replies
 from lectures.lecture12_aodv.hops import (
+    ADDRESS_FIELDS,
     DATA,
     REPLY,
     REQUEST,
@@ -41,6 +42,38 @@ def floods_end(run):
     for hop in list_hops(run, "send", REQUEST):
         rule.count(hop.event, hop.first, hop.last)
     return rule.violation
+
+
+def own_requests_are_dropped(run):
+    """A device drops its own request if that comes back to it."""
+
+    def read_fields(hop):
+        fields = hop.event.envelope.fields
+        return {(name, frozen(fields[name])) for name in fields.keys() - ADDRESS_FIELDS}
+
+    requests = list_original_requests(run)
+    for echo in list_hops(run, "receive", REQUEST):
+        if echo.device != echo.first:
+            continue
+        sends = [request for request in requests if request.ends == echo.ends]
+        earlier_fields = [read_fields(send) for send in sends if send.event.time < echo.event.time]
+        # This leaves out what has changed on the way, such as a hop count. It keeps the broadcast
+        # id, which tells a copy from a new attempt.
+        request_id = read_fields(echo) & set().union(*earlier_fields)
+        for send in sends:
+            if (
+                request_id
+                and send.event.time == echo.event.time
+                and request_id <= read_fields(send)
+            ):
+                return run.wrong(
+                    f"device {echo.device} receives its own request, and sends it out again",
+                    echo.event,
+                    send.event,
+                    hint="rule 2: a device drops any request that it has seen, including its own",
+                    about=about.message(send.event),
+                )
+    return None
 
 
 def requests_arrive(run):
