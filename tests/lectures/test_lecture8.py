@@ -119,8 +119,8 @@ def test_ok_means_stored_everywhere(submission):
     runs.satisfy("acknowledged_stored", who_is_left_has_all, each=True)
     delayed_runs = build_runs(submission, devices=(10,), seeds=5, types=ASYNC, latency=(0, 0.3))
     delayed_runs.satisfy("acknowledged_stored", excuse_exceptions, each=True)
-    require_acknowledgments(submission)
     require_real_copies(submission)
+    require_acknowledgments(submission)
 
 
 @case(
@@ -164,8 +164,8 @@ def test_many_clients_append_at_the_same_time(submission):
     runs.satisfy(
         "same_records", everyone_is_answered, every_replica_has_all, clients_compete, each=True
     )
-    require_acknowledgments(submission)
     require_real_copies(submission)
+    require_acknowledgments(submission)
 
 
 @case(

@@ -90,6 +90,16 @@ SENDS_ALL_PARTITIONS = {
             }""",
 }
 NO_PARTITIONS = {**SENDS_ALL_PARTITIONS, ".setdefault(partition, ": ".setdefault(0, "}
+COMPUTES_RECORDS_AND_GREETS = {
+    GFS_CLIENT: """
+    def send_record(self):
+        self.medium.send(MessageStub(self.index, self.locations[0]))
+        super().send_record()
+""",
+    "ingoing.data, ingoing.source)\n": (
+        'f"[{ingoing.source}.{ingoing.data[-2]}]", ingoing.source)\n'
+    ),
+}
 
 
 def measure_share(lecture, task, folder):
@@ -107,6 +117,7 @@ def measure_share(lecture, task, folder):
         (9, "4", SENDS_ALL_PARTITIONS),
         (11, "3", MISSING_ITEM_RAISES),
         (11, "3", {"guid == self.chord_id or ": ""}),
+        (12, "2", {"self.bcast_ids.append((self.index, self.broadcast_id))": "pass"}),
         (12, "3", DROPS_REPLY_FOR_KNOWN_ROUTE),
     ],
 )
@@ -148,3 +159,8 @@ def test_a_method_as_the_leader_violates_a_property(tmp_path):
 def test_a_gfs_client_may_push_its_data_to_the_replicas(tmp_path):
     folder = edited(8, tmp_path, PUSHES_DATA)
     assert verdict_on("all_replicas_have_all_records", 8, folder).has_full_points
+
+
+def test_a_message_without_data_does_not_excuse_computed_records(tmp_path):
+    folder = edited(8, tmp_path, COMPUTES_RECORDS_AND_GREETS)
+    assert "no client has sent" in verdict_on("ok_means_stored_everywhere", 8, folder).happened
