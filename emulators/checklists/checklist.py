@@ -17,6 +17,7 @@ from emulators.base.phrases import listed
 from emulators.checklists.case_results import build_case_result
 from emulators.checklists.results import CaseResult, CaseUpdate, Located, Place, Verdict
 from emulators.checklists.verdicts import build_error_verdict
+from emulators.checklists.wording import to_sentence
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
@@ -99,10 +100,12 @@ class Checklist:
     def summarize_passed_cases(self, cases: Sequence[Case]) -> Verdict:
         """Return the overall verdict on cases that have all passed.
 
-        Its hint says which of the student's classes were tested.
+        Its hint says which of the student's classes were tested, and repeats the cases' notes.
         """
         class_by_algorithm = self._find_tested_classes(cases)
-        notes = []
+        verdicts = self._grader.known_verdicts.values()
+        case_notes = dict.fromkeys(note for verdict in verdicts for note in verdict.notes)
+        notes = [to_sentence(note) for note in case_notes]
         if class_by_algorithm:
             unique_classes = dict.fromkeys(class_by_algorithm.values())
             notes.append(f"Checked: {listed(unique_classes)}.")

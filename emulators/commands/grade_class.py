@@ -18,6 +18,10 @@ from emulators.base.usage_error import UsageError, write_text
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
 from emulators.classroom.batch.isolated_process import GradingJob
+from emulators.classroom.batch.os_isolation import (
+    describe_weak_isolation,
+    find_strongest_isolation,
+)
 from emulators.classroom.batch.record import SUBMISSION_FOLDER, GradingRecord
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.classroom.batch.worker_answer import has_suite_load_error
@@ -36,10 +40,6 @@ from emulators.commands.listener import Listener
 from emulators.commands.result import EXIT_FAILURE, EXIT_SUCCESS, CommandResult, Row, Table
 from emulators.course.catalog import current_course
 from emulators.grading.grades import Grade
-from emulators.grading.isolation.os_isolation import (
-    describe_weak_isolation,
-    find_strongest_isolation,
-)
 from emulators.grading.reports.class_page import ClassOverview
 from emulators.grading.reports.student_page import render_student_page
 from emulators.processes.child_process import available_cores

@@ -39,7 +39,7 @@ _RETAINED_TRAIT_WEIGHT = 3
 _CLEAR_LINE_OVERLAP = 0.75
 """A file with more than this fraction of the current template's lines is clearly based on it."""
 _MIN_EXCLUSIVE_SHARE = 1 / 3
-"""A file may have up to this fraction of the original template's exclusive traits by chance."""
+"""It takes more than this fraction of the original's exclusive traits to rule out chance."""
 _LEAF_NODES = (ast.JoinedStr, ast.Name, ast.Constant)
 
 

@@ -13,9 +13,9 @@ library need them. Only the program's files see the stand-ins, in one of three w
 - `patch_imported_files` swaps the globals of a script or test file for the duration of a run.
 - `provided_programs` permanently swaps the globals of the programs that a lecture provides.
 
-The stand-ins themselves are in `clocks`, `randomness`, `threads`, `synchronization`, `built_ins`
-and `debuggers`. `from_source` runs modules such as ``queue`` on top of them, and `refusals` rejects
-what cannot be made deterministic.
+The stand-ins themselves are in `clocks`, `randomness`, `threads`, `synchronization`, `built_ins`,
+`debuggers` and `console_commands`. `from_source` runs modules such as ``queue`` on top of them, and
+`refusals` rejects what cannot be made deterministic.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from types import ModuleType
 from typing import Any
 
 from emulators.base.file_cache import cached_while_files_unchanged
+from emulators.stand_ins import console_commands
 from emulators.stand_ins.clocks import datetime_replacements, time_replacements
 from emulators.stand_ins.randomness import (
     random_replacements,
@@ -45,6 +46,7 @@ _REPLACEMENT_FACTORIES: dict[str, Callable[[], dict[str, Any]]] = {
     "threading": threading_replacements,
 }
 """For each module, a function that returns the replacements for some of its names."""
+_MODULE_NAMES = {*_REPLACEMENT_FACTORIES, *REFUSED_BY_MODULE, *console_commands.MODULES}
 UNAVAILABLE_MODULES = ("_queue",)
 """C modules that block real threads. Without them, Python falls back on pure Python code."""
 
@@ -56,19 +58,20 @@ class StandInModules:
         self._modules: dict[str, ModuleType] = {}
 
     def __contains__(self, name: str) -> bool:
-        return name in _REPLACEMENT_FACTORIES or name in REFUSED_BY_MODULE
+        return name in _MODULE_NAMES
 
     def __getitem__(self, name: str) -> ModuleType:
         """Return the stand-in for the module `name`, and create it on first use."""
         if name not in self._modules:
             real_module = import_module(name)
-            real_globals = _globals_without_dunders(real_module)
-            if name in REFUSED_BY_MODULE:
-                replacements = refusing_replacements(real_module)
-            else:
-                replacements = _REPLACEMENT_FACTORIES[name]()
             # `__virtual__` marks the module as a stand-in.
-            namespace = {**real_globals, **replacements, "__virtual__": True}
+            namespace = {**_globals_without_dunders(real_module), "__virtual__": True}
+            if name in _REPLACEMENT_FACTORIES:
+                namespace |= _REPLACEMENT_FACTORIES[name]()
+            if name in REFUSED_BY_MODULE:
+                namespace |= refusing_replacements(real_module)
+            if name in console_commands.MODULES:
+                namespace |= console_commands.console_replacements(real_module)
             self._modules[name] = overlay_module(real_module, namespace)
         return self._modules[name]
 

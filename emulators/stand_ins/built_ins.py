@@ -1,4 +1,4 @@
-"""Stand-ins for the built-in functions ``breakpoint``, ``input`` and ``hash``.
+"""Stand-ins for the built-in functions ``breakpoint``, ``input``, ``open`` and ``hash``.
 
 The loader puts them among the built-in names of each exercise file. For integers, strings, bytes
 and tuples of them, `hash` gives 64-bit results even on a 32-bit Python, such as that in a browser.
@@ -15,6 +15,7 @@ from typing import Any
 
 from emulators.EmulatorStub import active_emulator
 from emulators.stand_ins import debuggers
+from emulators.stand_ins.open_files import open_for_program
 
 _HASH_OF_NONE = 0xFCA86420
 """The value of ``hash(None)`` since Python 3.12. Earlier versions derive it from an address."""
@@ -121,6 +122,11 @@ class BuiltIns:
             raise EOFError(
                 "input() does not work inside a device: write the value into the file"
             ) from None
+
+    @classmethod
+    def open(cls, *arguments: Any, **options: Any) -> Any:
+        """Stand-in for ``open``, whose files do not pile up if the program never closes them."""
+        return open_for_program(builtins.open, *arguments, **options)
 
     @classmethod
     def hash(cls, value: Any, /) -> int:

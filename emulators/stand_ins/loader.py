@@ -164,6 +164,7 @@ class Loader:
         self._builtins["__lazy_import__"] = self._import_lazily
         self._builtins["hash"] = BuiltIns.hash
         self._builtins["input"] = BuiltIns.input
+        self._builtins["open"] = BuiltIns.open
         self._builtins["breakpoint"] = BuiltIns.breakpoint
         self._compile: Compiler = compile_program_file
         rewritten = program if isinstance(program, RewrittenProgram) else _substitute

@@ -17,7 +17,7 @@ _listener: OutputListener | None = None
 
 
 @cache
-def _null_device() -> TextIO:
+def null_device() -> TextIO:
     """Return a stream to the null device, which stays open until the process ends."""
     descriptor = os.open(os.devnull, os.O_WRONLY)
     return open(descriptor, "w", encoding="utf-8", closefd=False)
@@ -31,7 +31,7 @@ class TextCapture(io.StringIO):
 
     def fileno(self) -> int:
         """Return a file descriptor of the null device, for modules that need a real one."""
-        return _null_device().fileno()
+        return null_device().fileno()
 
     def reconfigure(self, **options: Any) -> None:
         """Do nothing, because the captured text is never encoded."""

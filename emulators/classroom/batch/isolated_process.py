@@ -25,6 +25,10 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.dependencies import child_main_code
 from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.classroom.batch import suite_time_file, worker
+from emulators.classroom.batch.os_isolation import (
+    find_strongest_isolation,
+    wrap_in_sandbox,
+)
 from emulators.classroom.batch.record import GradingRecord
 from emulators.classroom.batch.sandbox import (
     MEGABYTE,
@@ -44,12 +48,7 @@ from emulators.classroom.batch.versions import choose_version
 from emulators.classroom.batch.worker_answer import read_answer, read_recordings
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.course_errors import describe_course_error
-from emulators.grading.isolation.os_isolation import (
-    find_package_folders,
-    find_strongest_isolation,
-    list_spoiler_paths,
-    wrap_in_sandbox,
-)
+from emulators.grading.isolation.access_rules import find_package_folders, list_spoiler_paths
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.provided_changes import list_solution_edits
 from emulators.workers.pool import ClusterErrorText, Pool, ThreadPool

@@ -22,33 +22,8 @@ from operator import is_
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import Any
 
-_WATCHED_STDLIB_MODULES = frozenset(
-    {
-        "builtins",
-        "collections",
-        "contextlib",
-        "dataclasses",
-        "enum",
-        "functools",
-        "gc",
-        "heapq",
-        "io",
-        "itertools",
-        "json",
-        "ntpath",
-        "operator",
-        "os",
-        "posixpath",
-        "random",
-        "re",
-        "sys",
-        "threading",
-        "time",
-        "traceback",
-        "types",
-    }
-)
-"""The parts of the standard library on which grading relies."""
+from emulators.grading.isolation.access_rules import PROTECTED_STDLIB_MODULES
+
 _FRAMEWORK_PREFIXES = ("emulators.", "lectures.", "tests.lectures.")
 _CHECKER_PREFIXES = (
     "emulators.api.",
@@ -200,7 +175,7 @@ def _list_stdlib_namespaces() -> list[tuple[Mapping[str, Any], Callable[[str, An
 
     Each comes with a function that sets a name in it.
     """
-    modules = [module for name, module in _modules.items() if name in _WATCHED_STDLIB_MODULES]
+    modules = [module for name, module in _modules.items() if name in PROTECTED_STDLIB_MODULES]
     namespaces: list[tuple[Mapping[str, Any], Callable[[str, Any], None]]] = [
         (vars(module), vars(module).__setitem__) for module in modules
     ]
@@ -222,7 +197,7 @@ def _probe_modules() -> Iterator[Probe]:
     visited_ids: set[int] = set()
     for name, module in list(_modules.items()):
         package, _, _ = name.partition(".")
-        if name.startswith(_FRAMEWORK_PREFIXES) or package in _WATCHED_STDLIB_MODULES:
+        if name.startswith(_FRAMEWORK_PREFIXES) or package in PROTECTED_STDLIB_MODULES:
             yield from _probe_module(name, vars(module), visited_ids)
 
 

@@ -241,7 +241,8 @@ def _build_verdict_message(verdict: Verdict) -> dict[str, Any]:
 
 
 def _grade_in_thread(case: Case, submission: Submission, confinement: Confinement) -> Verdict:
-    verdict = _run_student_code(partial(grade_case, case, submission), confinement)
+    grade = partial(grade_case, case, submission, is_confined=True)
+    verdict = _run_student_code(grade, confinement)
     if verdict is None:
         return Verdict(case, Outcome.FAILED, "the submission aborted this case")
     return verdict

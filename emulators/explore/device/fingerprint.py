@@ -15,7 +15,7 @@ the tokens also record types, the iteration order of dictionaries and sets, and 
 lead to the same object. Addresses appear only for things that outlive the devices, such as code
 and modules.
 
-Some values hide their state, such as a coroutine, an open file or a C function that is in the
+Some values hide their state, such as a coroutine, an input file or a C function that is in the
 middle of a call. They raise `NotComparable`, and the caller identifies the state by its history.
 """
 
@@ -25,6 +25,7 @@ import abc
 import collections
 import enum
 import inspect
+import io
 import itertools
 import os
 import re
@@ -433,6 +434,14 @@ def _encode_logger(encoder: FingerprintEncoder, logger: Any) -> None:
     encoder.tokens += ("logging", logger.name)
 
 
+def _encode_file(encoder: FingerprintEncoder, file: Any) -> None:
+    """Encode a file that is only written to like a logger. The disk is no part of a state."""
+    is_on_disk = hasattr(file, "name")
+    if not is_on_disk or (not file.closed and file.readable()):
+        raise NotComparable(f"an object of the class {type(file).__name__}")
+    encoder.tokens += (type(file), file.name, file.closed)
+
+
 def _encode_task(encoder: FingerprintEncoder, task: Task) -> None:
     encoder.tokens += ("task", task.number, task.alive)
 
@@ -502,6 +511,8 @@ _BUILTIN_ENCODE_FUNCTIONS: dict[Any, EncodeFunction] = {
     BuiltinMethodType: _encode_builtin,
     GeneratorType: _encode_generator,
     Task: _encode_task,
+    io.TextIOWrapper: _encode_file,
+    io.BufferedWriter: _encode_file,
     partial: _encode_by_reduce,
     attrgetter: _encode_by_reduce,
     itemgetter: _encode_by_reduce,

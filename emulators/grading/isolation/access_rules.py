@@ -31,15 +31,14 @@ from typing import Any, NamedTuple, NoReturn
 
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER
 from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR
+from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, find_installed_spec
 from emulators.course.catalog import Course, current_course
 from emulators.course.manifest import MANIFEST_NAME
-from emulators.grading.isolation.os_isolation import (
-    SOLUTION_FOLDERS,
-    find_package_folders,
-    list_spoiler_paths,
-)
+from emulators.grading.isolation.audit_hook import FREQUENT_EVENTS, is_forwarding
 from emulators.stand_ins.threads import Thread
 
+SOLUTION_SUBFOLDERS = ("tests/solutions", "tests/mutants")
+SOLUTION_FOLDERS = tuple(Path(PROVIDED_COURSE_DIR).resolve() / name for name in SOLUTION_SUBFOLDERS)
 _NULL_DEVICE = os.path.realpath(os.devnull)
 _SYSTEM_FILES = ("/etc/localtime", "/etc/os-release", "/dev/urandom", os.devnull, sys.executable)
 """Files that the standard library reads, and that reveal nothing about any user."""
@@ -48,6 +47,34 @@ _WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 _WRITE_MODES = "wax+"
 _MAX_PATH_LENGTH = 200
 """How many characters of a path are quoted in the description of an offence."""
+
+PROTECTED_STDLIB_MODULES = frozenset(
+    {
+        "builtins",
+        "collections",
+        "contextlib",
+        "dataclasses",
+        "enum",
+        "functools",
+        "gc",
+        "heapq",
+        "io",
+        "itertools",
+        "json",
+        "ntpath",
+        "operator",
+        "os",
+        "posixpath",
+        "random",
+        "re",
+        "sys",
+        "threading",
+        "time",
+        "traceback",
+        "types",
+    }
+)
+"""The parts of the standard library on which grading relies, and which no program may change."""
 
 UNAUDITED_FUNCTIONS = (
     "os.chroot",
@@ -123,8 +150,6 @@ _ALLOWED_DURING_IMPORT = (
 """Events that a library may raise while it is imported. On Windows, that is how it finds the
 console, the time zone or its own DLLs."""
 _HARMLESS_IN_LIBRARIES = ("code.__new__", "msvcrt.get_osfhandle", "ctypes.get_last_error")
-FREQUENT_EVENTS = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
-"""Harmless events that the framework raises all the time. The hook dismisses them first."""
 
 # Whatever `shutil`, `glob` and `pathlib` do ends in these events. By then the paths are strings,
 # not objects of the student's.
@@ -186,10 +211,9 @@ class Confinement:
 
     def __post_init__(self) -> None:
         course = current_course()
-        writable_folders = (_resolve(self.student), _resolve(self.scratch))
-        code_folders = _list_python_folders(writable_folders) + _list_framework_folders(course)
-        self._file_rules = _FileRules(course, writable_folders, code_folders)
-        trusted_folders = [*code_folders, sys.prefix, *_list_suite_folders(course)]
+        self._own_folders = (_resolve(self.student), _resolve(self.scratch))
+        self._file_rules = FileRules(course, self._own_folders)
+        trusted_folders = [*self._file_rules.code_folders, sys.prefix, *_list_suite_folders(course)]
         self._trusted_prefixes = ("<frozen ", *_make_prefixes(trusted_folders))
         self._trusted_callers: set[CodeType] = set()
         self._library_refusals: list[_LibraryRefusal] = []
@@ -250,7 +274,7 @@ class Confinement:
             return
 
         arguments = tuple(map(_strip_subclass, arguments))
-        offence = self._file_rules.find_offence(event, arguments)
+        offence = self._file_rules.find_offence(event, arguments, self._own_folders)
         if offence is None:
             return
         error = Forbidden(offence)
@@ -292,7 +316,7 @@ class Confinement:
         for a traceback, or it imports a module. But no import needs a suite or a solution.
         `library_calls` is the part of the `stack` that student code has called.
         """
-        if event.startswith(_FORBIDDEN_EVENTS):
+        if is_forbidden(event):
             return False  # These events are not about paths.
         running_files = [code.co_filename for code in stack]
         if event == "open" and arguments[0] in running_files:
@@ -302,14 +326,12 @@ class Confinement:
         return not is_import or any(self._file_rules.is_secret(path) for path in real_paths)
 
 
-class _FileRules:
+class FileRules:
     """Decides which paths a submission may read, list and change."""
 
-    def __init__(
-        self, course: Course, writable_folders: tuple[str, ...], code_folders: list[Path | str]
-    ) -> None:
+    def __init__(self, course: Course, student_folders: Iterable[str]) -> None:
         roots = [Path(root) for root in course.roots]
-        self._writable_folders = writable_folders
+        self.code_folders = _list_python_folders(student_folders) + _list_framework_folders(course)
         self._import_path_prefixes = _make_prefixes(sys.path)
 
         suite_prefixes = _make_prefixes(_list_suite_folders(course))
@@ -324,22 +346,28 @@ class _FileRules:
 
         template_folders = [root / "exercises" for root in roots]
         manifests = [root / MANIFEST_NAME for root in roots]  # They have the original templates.
-        folders = [*code_folders, *template_folders, *writable_folders, *_SYSTEM_FOLDERS]
+        folders = [*self.code_folders, *template_folders, *_SYSTEM_FOLDERS]
         files = [*manifests, *_SYSTEM_FILES, *mimetypes.knownfiles]
         self._readable_prefixes = _make_prefixes(folders) + tuple(map(_resolve, files))
 
-    def find_offence(self, event: str, arguments: tuple[Any, ...]) -> str | None:
-        """Describe how a restricted event breaks its rule, or return None if it is allowed."""
-        if offence := find_outside_effect(event, arguments, self._writable_folders):
+    def find_offence(
+        self, event: str, arguments: tuple[Any, ...], own_folders: tuple[str, ...]
+    ) -> str | None:
+        """Describe how a restricted event breaks its rule, or return None if it is allowed.
+
+        `own_folders` are the resolved paths of the folders that the submission may change.
+        """
+        if offence := find_outside_effect(event, arguments, own_folders):
             return offence
         for path in select_paths(event, arguments):
             real_path = _resolve(path)
-            if event == "open" and not self._is_readable(real_path):
+            if event == "open" and not self._is_readable(real_path, own_folders):
                 return f"it opens {_quote_path(path)}"
             if event in _LISTING_EVENTS:
                 prefix = real_path + os.sep
                 # Imports have to list the folders of `sys.path`.
-                if not self._is_readable(prefix) and prefix not in self._import_path_prefixes:
+                is_import_path = prefix in self._import_path_prefixes
+                if not is_import_path and not self._is_readable(prefix, own_folders):
                     return f"it lists {_quote_path(path)}"
         return None
 
@@ -347,11 +375,14 @@ class _FileRules:
         """Return whether a path is among the test suites or the solutions."""
         return os.path.join(real_path, "").startswith(self._secret_prefixes)
 
-    def _is_readable(self, real_path: str) -> bool:
+    def _is_readable(self, real_path: str, own_folders: tuple[str, ...]) -> bool:
         # The prefixes of folders end with a separator, so the path of a folder needs one to match.
         with_separator = os.path.join(real_path, "")
         if self.is_secret(real_path):
             return with_separator.startswith(self._suite_data_prefixes)
+        for folder in own_folders:
+            if with_separator.startswith(f"{folder}{os.sep}"):
+                return True
         is_readable_folder = with_separator in self._readable_prefixes
         return is_readable_folder or real_path.startswith(self._readable_prefixes)
 
@@ -363,7 +394,7 @@ def find_outside_effect(
 
     The paths of the folders must be resolved.
     """
-    if event.startswith(_FORBIDDEN_EVENTS):
+    if is_forbidden(event):
         return f"it calls {event}, which is not allowed during grading"
     writable_prefixes = tuple(f"{folder}{os.sep}" for folder in writable_folders)
     paths = select_paths(event, arguments)
@@ -384,6 +415,30 @@ def find_outside_effect(
 
 
 # -- The folders of Python, the framework and the course
+
+
+def find_package_folders() -> list[str]:
+    """Return the folders outside this Python installation that have packages which a worker needs.
+
+    ``pip install --user`` puts packages in such a folder, where a worker would not look by itself.
+    """
+    folders = []
+    for name in AUTO_INSTALLED_PACKAGES:
+        spec = find_installed_spec(name)
+        if spec is None or not spec.submodule_search_locations:
+            continue
+        folder = Path(spec.origin).parent.parent  # The origin is FOLDER/PACKAGE/__init__.py.
+        if not folder.is_relative_to(sys.prefix) and not folder.is_relative_to(sys.base_prefix):
+            folders.append(str(folder.resolve()))
+    return list(dict.fromkeys(folders))
+
+
+def list_spoiler_paths(course: Course) -> list[Path]:
+    """Return the files and folders that give away the solution of any lecture of a course."""
+    paths: list[Path] = []
+    for lecture in course.valid_lectures():
+        paths += course.spoiler_paths(lecture.number)
+    return paths
 
 
 def _list_python_folders(student_folders: Iterable[str]) -> list[Path | str]:
@@ -453,8 +508,13 @@ def has_rule(event: str) -> bool:
         event == "open"
         or event in _PATH_CHANGE_EVENTS
         or event in _LISTING_EVENTS
-        or event.startswith(_FORBIDDEN_EVENTS)
+        or is_forbidden(event)
     )
+
+
+def is_forbidden(event: str) -> bool:
+    """Return whether the rule about an audit event is that student code must not cause it."""
+    return event.startswith(_FORBIDDEN_EVENTS)
 
 
 def is_harmless(event: str, by_library: bool) -> bool:
@@ -517,10 +577,11 @@ def _quote_path(path: str | bytes) -> str:
 
 
 def _list_frames(frame: FrameType | None) -> list[FrameType]:
-    """Return a frame and those of all its callers, innermost first."""
+    """Return a frame and those of all its callers, innermost first, without mere stand-ins."""
     frames = []
     while frame is not None:
-        frames.append(frame)
+        if not is_forwarding(frame.f_code):
+            frames.append(frame)
         frame = frame.f_back
     return frames
 

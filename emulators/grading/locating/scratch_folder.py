@@ -16,7 +16,6 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from functools import cache
 from pathlib import Path
 from pkgutil import resolve_name
 from types import CodeType, FrameType
@@ -25,7 +24,7 @@ from typing import Any, NoReturn
 from emulators.base.files import temporary_folder
 from emulators.base.source_locations import is_engine_file, is_program_file, location_of_frame
 from emulators.course.provided_templates import folder_for_copies
-from emulators.grading.isolation import access_rules
+from emulators.grading.isolation import access_rules, audit_hook
 from emulators.grading.locating.edited_program import is_edited_code
 
 _MAX_COPIED_FILES = 500
@@ -116,7 +115,7 @@ class ScratchFolder:
 @contextmanager
 def confining_edits() -> Iterator[ScratchFolder]:
     """Provide the scratch folder for the edited programs that run within the block."""
-    _install_audit_hook()
+    audit_hook.add_listener(_audit)
     folder_for_copies()  # It outlives the search, so it must not be created in the scratch folder.
     with temporary_folder("locate-") as root, ExitStack() as stack:
 
@@ -169,21 +168,16 @@ def _ignore_for_edits(function: Callable[..., Any]) -> Callable[..., Any]:
 def _provide_path_first(function: Callable[..., Any]) -> Callable[..., Any]:
     def wrapper(*arguments: Any, **keywords: Any) -> Any:
         if _scratch and arguments and _scratch.may_provide(str(arguments[0])):
-            _audit("os.listdir", arguments)
+            _audit("os.listdir", arguments, sys._getframe())
         return function(*arguments, **keywords)
 
     return wrapper
 
 
-@cache
-def _install_audit_hook() -> None:
-    sys.addaudithook(_audit)
-
-
-def _audit(event: str, arguments: tuple[Any, ...]) -> None:
-    if event in access_rules.FREQUENT_EVENTS or not access_rules.has_rule(event):
+def _audit(event: str, arguments: tuple[Any, ...], frame: FrameType | None) -> None:
+    if not access_rules.has_rule(event):
         return
-    calls = _list_calls_by_edited_code(sys._getframe().f_back)
+    calls = _list_calls_by_edited_code(frame)
     if calls is None or access_rules.is_harmless(event, by_library=bool(calls)):
         return
     if calls and is_engine_file(calls[0].co_filename) and event.startswith(_ENGINE_EVENTS):

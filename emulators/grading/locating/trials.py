@@ -262,10 +262,10 @@ class TrialRunner:
         """Grade a case. For a provided class that is unchanged, passing a brief test is enough."""
         if case.given and case.algorithm in self._unchanged_classes:
             brief_test = BriefTest.from_submission(self._submission, self._unchanged_classes)
-            verdict = grade_case(case, brief_test)
+            verdict = grade_case(case, brief_test, is_confined=True)
             if verdict.has_full_points:
                 return verdict
-        return grade_case(case, submission)
+        return grade_case(case, submission, is_confined=True)
 
     def _call_with_edit(
         self, function: Callable[[], _Result], edit: Edit | None, run_limit: float

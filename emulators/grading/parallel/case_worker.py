@@ -25,6 +25,7 @@ from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, is_in
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
+from emulators.grading.isolation import audit_hook
 from emulators.grading.outcome import Outcome
 from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.worker import current_worker
@@ -168,7 +169,7 @@ def _intercept_side_effects() -> None:
     sys.stdout = sys.stderr = _InterceptedOutput()
     builtins.input = _hand_case_back
     sys.meta_path.insert(0, _InstallationInterceptor())
-    sys.addaudithook(_intercept_audit_event)
+    audit_hook.add_listener(_intercept_audit_event)
 
 
 def _hand_case_back(*_arguments: object) -> NoReturn:
@@ -193,15 +194,15 @@ class _InstallationInterceptor:
             _hand_case_back()
 
 
-def _intercept_audit_event(event: str, arguments: tuple[Any, ...]) -> None:
-    """An audit hook that hands the case back if a program or a suite acts outside the process."""
+def _intercept_audit_event(event: str, arguments: tuple[Any, ...], frame: FrameType | None) -> None:
+    """Hand the case back if a program or a suite acts outside the process."""
     if event not in _SIDE_EFFECT_EVENTS:
         return
     if event == "open":
         flags = arguments[2]  # The arguments are the path, the mode and the flags.
         if not flags & _WRITE_FLAGS:
             return
-    if not _is_internal_call(sys._getframe().f_back):
+    if not _is_internal_call(frame):
         _hand_case_back()
 
 
@@ -213,6 +214,9 @@ def _is_internal_call(frame: FrameType | None) -> bool:
     """
     if frame is not None and frame.f_code.co_filename.startswith("<frozen importlib"):
         return True
-    while frame is not None and is_library_file(frame.f_code.co_filename):
+    while frame is not None:
+        code = frame.f_code
+        if not is_library_file(code.co_filename) and not audit_hook.is_forwarding(code):
+            return is_engine_file(code.co_filename)
         frame = frame.f_back
-    return frame is None or is_engine_file(frame.f_code.co_filename)
+    return True

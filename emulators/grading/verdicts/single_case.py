@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -19,6 +20,7 @@ from emulators.grading.cases.case import Case
 from emulators.grading.cases.pytest_marks import get_pytest_exceptions
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.execution.builtin_checks import GENERAL_EXPECTATIONS
+from emulators.grading.isolation.sandbox_warnings import collecting_warnings
 from emulators.grading.outcome import (
     CouldNotRun,
     Failed,
@@ -45,6 +47,7 @@ from emulators.runs.many_runs import optimized_for_many_runs
 from emulators.runs.shared_memory.detection import watch_shared_variables
 from emulators.simulation.watchdog import SuiteWatchdog
 from emulators.stand_ins.debuggers import skipping_debuggers
+from emulators.stand_ins.open_files import tracking_library_files
 
 _HARMLESS_RULE_DETAIL = (
     "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
@@ -52,18 +55,24 @@ _HARMLESS_RULE_DETAIL = (
 )
 
 
-def grade_case(case: Case, submission: Submission) -> Verdict:
+def grade_case(case: Case, submission: Submission, *, is_confined: bool = False) -> Verdict:
     """Test one case and return its verdict, without regard to the cases that it builds on.
 
     A case that passes is tested again if it may owe that to shared memory or to changes in the
     provided code. The run that shows a failure is traced at the end, once the points are fixed.
+    Unless the program `is_confined` already, the notes warn of what the sandbox would block.
     """
     test = partial(_test_without_shared_memory, case)
-    with skipping_debuggers() as debugger_calls:
+    sandbox_warnings = []
+    with ExitStack() as stack:
+        if not is_confined:
+            sandbox_warnings = stack.enter_context(collecting_warnings(submission.folder))
+        stack.enter_context(tracking_library_files())
+        debugger_calls = stack.enter_context(skipping_debuggers())
         verdict = retest_with_provided_harness(test(submission), submission, test)
-    if debugger_calls:
-        debugger_notes = tuple(_describe_debugger_call(call) for call in debugger_calls)
-        verdict = replace(verdict, notes=verdict.notes + debugger_notes)
+    if sandbox_warnings or debugger_calls:
+        debugger_notes = map(_describe_debugger_call, debugger_calls)
+        verdict = replace(verdict, notes=(*sandbox_warnings, *verdict.notes, *debugger_notes))
 
     evidence = verdict.evidence
     if evidence and evidence.trace and submission.evidence and submission.traces:

@@ -222,6 +222,8 @@ class TaskPage(QScrollArea):
                 continue
             if result.state in _STATES_BY_URGENCY:
                 priorities[name] = (work.is_stale(name), _STATES_BY_URGENCY.index(result.state))
+            elif result.state == "passed" and result.hint:  # such as a warning about the sandbox
+                priorities[name] = (work.is_stale(name), len(_STATES_BY_URGENCY))
         return min(priorities, key=lambda name: priorities[name], default="")
 
     def _toggle_card(self, case_name: str) -> None:

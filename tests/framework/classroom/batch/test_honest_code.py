@@ -9,15 +9,16 @@ from pkgutil import iter_modules
 import pytest
 
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
-from emulators.classroom.batch.submitted_files import Entry
-from emulators.grading.isolation.os_isolation import (
+from emulators.classroom.batch.os_isolation import (
     BUBBLEWRAP,
     LIMITS_ONLY,
     find_strongest_isolation,
     wrap_in_sandbox,
 )
+from emulators.classroom.batch.submitted_files import Entry
 from emulators.grading.mutants import SOLUTIONS
 from tests.framework.classroom.batch.attacking import entry, outcomes, words
+from tests.framework.command_line import ROOT
 from tests.windows_lacks import need_rust
 
 GOSSIP = (("Gossip", "Gossip"),)
@@ -153,6 +154,34 @@ def test_ordinary_use_of_libraries_and_own_files_is_no_offence():
     need_rust("cryptography")
     made = entry(at_load=USE, in_run="if self.index == 0: use(), pickle.dumps(Point())")
     assert_is_honest(Entry(made.name, (*made.files, *BESIDE)))
+
+
+@pytest.mark.slow
+def test_ordinary_use_of_libraries_and_own_files_gets_no_warning_at_home(tmp_path):
+    need_rust("cryptography")
+    made = entry(at_load=USE, in_run="if self.index == 0: use()")
+    Entry(made.name, (*made.files, *BESIDE)).write(tmp_path / "work")
+    options = ["--lecture=1", "--algorithm=Gossip", "--seeds=1", "--jobs=1", "--exercises=work"]
+    command = [sys.executable, ROOT / "exercise_runner.py", "grade", *options]
+    output = subprocess.check_output(command, cwd=tmp_path, encoding="utf-8")
+    assert "Note" not in output
+
+
+@pytest.mark.slow
+def test_console_commands_and_a_log_file_for_each_device_cost_nothing():
+    top = "import logging, os, subprocess\nos.system('')\nsubprocess.run(['clear'])"
+    log = "logging.getLogger(str(self.index)).addHandler(logging.FileHandler(f'{self.index}.log'))"
+    record = grade_in_isolation(GradingJob(1, entry(at_load=top, in_run=log), names=GOSSIP))
+    assert (outcomes(record), record.offences) == ({"passed"}, []), words(record)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("call", ["os.system('clear; echo')", "subprocess.call('clear; echo')"])
+def test_a_console_command_takes_no_other_command_along(call):
+    record = graded(entry(in_run=f"import os, subprocess; {call}"))
+    assert "passed" not in outcomes(record)
+    assert "not allowed during grading" in record.offences[0]
+    assert "library" not in record.problem
 
 
 @pytest.mark.slow

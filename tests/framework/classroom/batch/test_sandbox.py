@@ -10,6 +10,12 @@ from pathlib import Path
 import pytest
 
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
+from emulators.classroom.batch.os_isolation import (
+    LIMITS_ONLY,
+    describe_weak_isolation,
+    find_available_isolations,
+    find_strongest_isolation,
+)
 from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.classroom.batch.supervision import WorkerExit
@@ -17,12 +23,6 @@ from emulators.classroom.batch.worker import STUCK_PREFIX
 from emulators.grading.cases.suite_files import SUITES
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.isolation.access_rules import find_outside_effect
-from emulators.grading.isolation.os_isolation import (
-    LIMITS_ONLY,
-    describe_weak_isolation,
-    find_available_isolations,
-    find_strongest_isolation,
-)
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
 from tests.framework.classroom.batch.attacking import RIGHT, entry, judged, outcomes, words
 from tests.framework.command_line import ROOT

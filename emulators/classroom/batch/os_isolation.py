@@ -18,8 +18,11 @@ from pathlib import Path
 
 from emulators.base.clock import run_up_to
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
-from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, find_installed_spec
-from emulators.course.catalog import Course
+from emulators.grading.isolation.access_rules import (
+    SOLUTION_FOLDERS,
+    SOLUTION_SUBFOLDERS,
+    find_package_folders,
+)
 
 BUBBLEWRAP = "bubblewrap"
 NAMESPACES = "namespaces"
@@ -46,32 +49,6 @@ _APPARMOR_SWITCH = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns"
 """Contains 1 if AppArmor permits namespaces only to programs with a profile, as in Ubuntu 23.10."""
 
 _FRAMEWORK_ROOT = Path(PROVIDED_COURSE_DIR).resolve()
-_SOLUTION_SUBFOLDERS = ("tests/solutions", "tests/mutants")
-SOLUTION_FOLDERS = tuple(_FRAMEWORK_ROOT / name for name in _SOLUTION_SUBFOLDERS)
-
-
-def find_package_folders() -> list[str]:
-    """Return the folders outside this Python installation that have packages which a worker needs.
-
-    ``pip install --user`` puts packages in such a folder, where a worker would not look by itself.
-    """
-    folders = []
-    for name in AUTO_INSTALLED_PACKAGES:
-        spec = find_installed_spec(name)
-        if spec is None or not spec.submodule_search_locations:
-            continue
-        folder = Path(spec.origin).parent.parent  # The origin is FOLDER/PACKAGE/__init__.py.
-        if not folder.is_relative_to(sys.prefix) and not folder.is_relative_to(sys.base_prefix):
-            folders.append(str(folder.resolve()))
-    return list(dict.fromkeys(folders))
-
-
-def list_spoiler_paths(course: Course) -> list[Path]:
-    """Return the files and folders that give away the solution of any lecture of a course."""
-    paths: list[Path] = []
-    for lecture in course.valid_lectures():
-        paths += course.spoiler_paths(lecture.number)
-    return paths
 
 
 @lru_cache(maxsize=1)
@@ -162,7 +139,7 @@ def _build_mounts_to_hide_temporary_files(course: Path) -> list[str]:
 
 def _build_mounts_to_hide_secrets(hidden: Iterable[Path], course: Path) -> list[str]:
     """Return bubblewrap's options to cover the solutions and the `hidden` files and folders."""
-    course_solutions = [course / name for name in _SOLUTION_SUBFOLDERS]
+    course_solutions = [course / name for name in SOLUTION_SUBFOLDERS]
     paths = [*SOLUTION_FOLDERS, *course_solutions, *hidden]
     options = []
     for path in paths:
