@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from pathlib import Path
-from types import ModuleType
+from types import MethodType, ModuleType
 from typing import Any
 
 from emulators.base.cannot_tell import Missing
@@ -94,10 +94,16 @@ def has_flag(owner: Any, words: str, value: bool = True) -> bool:
 def read_or_call(owner: Any, name: str) -> Any:
     """Return the attribute with exactly this name, or its result if it is a method.
 
-    Return None if it is missing or raises an exception.
+    Return None if it is missing or raises an exception. A method that was taken from a message, as
+    in ``self._leader = message.vote``, is not called, because that would hide the missing
+    parentheses. A method of any other object is called, since the owner may delegate to it.
     """
     try:
         value = getattr(owner, name, None)
+        if type(value) is MethodType and value.__self__ is not owner:
+            source_class: type = type(value.__self__)
+            if "MessageStub" in class_names(source_class):
+                return value
         return value() if callable(value) and not isinstance(value, type) else value
     except Exception:
         return None

@@ -3,39 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from inspect import ismethod
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import (
-    Declared,
-    Event,
-    Property,
-    PropertyFactory,
-    about,
-    election,
-    index_of,
-    peek,
-)
+from emulators.api.lectures import Declared, Event, Property, PropertyFactory, about, election
 from lectures.lecture07_bully.rules import ElectionRules
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
 _NO_DEVICE = -1
-
-
-def describe_uncalled_leader(device: object) -> str | None:
-    """Return what is wrong if a device has stored a method, such as `message.vote`, as its leader.
-
-    The other checks cannot see this, because `attribute` calls any method that it finds.
-    """
-    leader = peek.variables_of(device).get("_leader")
-    if not ismethod(leader):
-        return None
-    return (
-        f"the _leader of device {index_of(device)} is the method {leader.__name__}, not an index: "
-        f"call it, as in {leader.__name__}()"
-    )
 
 
 class BullyElection(election.Election):
@@ -65,13 +41,6 @@ class RightLeader(BullyElection, election.RightLeader):
     A leader that crashed after taking part in the election is accepted. If it had won, the devices
     that still follow it are exempt, because the others may have elected a successor.
     """
-
-    def end(self, run: RunView) -> None:
-        """Report a leader that is not an index, or not the largest one."""
-        for device in run.devices:
-            if reason := describe_uncalled_leader(device):
-                self.violated(reason, about=self.leader_subjects(index_of(device)))
-        super().end(run)
 
 
 class ElectionEnds(Property):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from types import MethodType
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.cannot_tell import Missing
@@ -32,6 +33,13 @@ def _has_leader_attribute(device: Any) -> bool:
     except Missing:
         return False
     return True
+
+
+def _format_leader(leader: object) -> str:
+    if isinstance(leader, MethodType):
+        name = leader.__name__
+        return f"the method {name}, not an index (call it, as in {name}())"
+    return str(leader)
 
 
 class Election(Property):
@@ -231,8 +239,9 @@ class OneLeader(Election):
         for device, leader in informed:
             if leader != first_leader:
                 self.violated(
-                    f"device {first_device} thinks that the leader is {first_leader}, but device "
-                    f"{device} thinks that it is {leader}",
+                    f"device {first_device} thinks that the leader is "
+                    f"{_format_leader(first_leader)}, but device {device} thinks that it is "
+                    f"{_format_leader(leader)}",
                     about=self.leader_subjects(first_device, device),
                 )
 
@@ -258,7 +267,7 @@ class RightLeader(Election):
         for device, leader in leaders.items():
             if leader not in acceptable:
                 self.violated(
-                    f"device {device} thinks that the leader is {leader}, but it must be "
-                    f"{largest}, the largest",
+                    f"device {device} thinks that the leader is {_format_leader(leader)}, "
+                    f"but it must be {largest}, the largest",
                     about=self.leader_subjects(device),
                 )

@@ -5,6 +5,7 @@ docstring as what was expected.
 """
 
 from collections import Counter
+from inspect import ismethod
 
 from emulators.api.lectures import Missing, about, attribute, ticks
 from emulators.api.students import WorkerDevice
@@ -111,6 +112,8 @@ def all_name_the_largest(run):
     for index, leader in leaders.items():
         if leader != largest:
             belief = "knows no leader" if leader is None else f"follows device {leader}"
+            if ismethod(leader):
+                belief = f"has the uncalled method {leader.__name__} as its leader"
             return run.wrong(
                 f"device {index} {belief} in the end, but should follow device {largest}",
                 hint=suggest_why_leader_is_wrong(leaders, index, largest),

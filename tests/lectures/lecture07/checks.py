@@ -4,8 +4,9 @@ A check takes a finished run, and returns a violation or None. Reports show its 
 docstring as what was expected.
 """
 
-from emulators.api.lectures import ROUND, Missing, about
-from lectures.lecture07_bully.properties import describe_uncalled_leader
+from inspect import ismethod
+
+from emulators.api.lectures import ROUND, Missing, about, attribute
 from lectures.lecture07_bully.rules import GRACE_PERIOD
 from tests.lectures.lecture07.diagnosis import (
     describe_endless_wait,
@@ -38,7 +39,12 @@ def the_leader_is_an_index(run):
     if run.is_original:  # The original course does not say what a device stores.
         return None
     for index, device in enumerate(run.devices):
-        if reason := describe_uncalled_leader(device):
+        leader = attribute(device, "leader")
+        if ismethod(leader):
+            reason = (
+                f"the leader of device {index} is the method {leader.__name__}, not an index: "
+                f"call it, as in {leader.__name__}()"
+            )
             return run.wrong(reason, at_end=True, about=about.value(index, "leader"))
     return None
 
