@@ -33,6 +33,7 @@ from tests.lectures.lecture02.runs import (
     require_routes_over_the_link,
     satisfy_despite_early_routing,
     stress_far_messages,
+    treating_late_offers_as_a_rule,
 )
 
 # The methods that a student must have written for tasks 1, 2 and 4.
@@ -73,7 +74,8 @@ def test_the_tables_are_right(submission):
     )
     checks = [NoEarlyStop, ShortestRoutes(build_ring)]
     rules = ["offer_rule", "whole_merge"]
-    satisfy_despite_early_routing(usual_runs, delayed_runs, checks, rules)
+    with treating_late_offers_as_a_rule(submission):
+        satisfy_despite_early_routing(usual_runs, delayed_runs, checks, rules)
     require_routes_from_messages(submission, SHORT, usual_runs.repair)
 
 

@@ -20,7 +20,8 @@ from tests.lectures.lecture04.ring import (
     has_own_late_joiner,
     require_heartbeats,
     require_message_driven_turns,
-    stress_ring,
+    require_recovery,
+    require_single_token,
     those_that_live_go_on,
 )
 from tests.lectures.lecture04.runs import (
@@ -30,7 +31,6 @@ from tests.lectures.lecture04.runs import (
     SHORT,
     SOME_VERY_LATE,
     SYNC,
-    crash_at,
     crash_largest_device,
     start_last_device_late,
 )
@@ -136,7 +136,7 @@ def test_the_ring_works_while_nobody_fails(submission):
 )
 def test_the_ring_survives_a_failure(submission):
     """When a device fails, with or without the token, the others continue."""
-    check_ring(submission, those_that_live_go_on, devices=(3, 5), seeds=7, network=crash_at(2))
+    require_recovery(submission)
     require_message_driven_turns(submission)
 
 
@@ -150,10 +150,7 @@ def test_the_ring_survives_a_failure(submission):
 )
 def test_a_lost_token_is_replaced_by_one_only(submission):
     """After failures, only one new token is created, so two devices are never inside at once."""
-    # A file from the original course gets more seeds, because `stress_ring` skips it.
-    seeds = 6 if submission.is_original else 2
-    check_ring(submission, *RING_CHECKS, devices=(4, 6), seeds=seeds, network=crash_at(1, 8))
-    stress_ring(submission, "mutual_exclusion", "carries_on", runs=16)
+    require_single_token(submission)
     require_message_driven_turns(submission)
 
 

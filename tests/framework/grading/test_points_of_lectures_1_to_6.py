@@ -25,6 +25,7 @@ def points_of(algorithm, lecture, folder):
         (3, "receipt_is_not_counted", "VectorClocks", [1.5, 1]),
         (3, "before_itself", "VectorClocks", [2, 0.75]),
         (3, "best_by_the_whole_wait", "Ntp", [2, 0, 1, 1]),
+        (4, "everybody_makes_a_token", "HeartbeatTokenRing", [1, 2, 0, 2]),
         (5, "agreed_numbers_are_forgotten", "ISISMulticast", [0, 2]),
         (6, "one_phase_too_few", "King", [1, 2, 1, 0, 0]),
         (6, "sure_with_n_half_plus_f", "King", [1, 2, 1, 0, 0]),
@@ -60,6 +61,14 @@ def test_a_collector_that_gives_up_waiting_loses_one_case(tmp_path):
 
 def test_gossip_that_waits_a_fixed_time_earns_at_most_half(tmp_path):
     assert sum(points_of("Gossip", 1, edited(1, tmp_path, {f"{LISTENS}\n": SLEEPS}))) <= 2.5
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"), [("new_rows_only", 2.25), ("forgets_the_own_link", 0)]
+)
+def test_a_wrong_merge_earns_points_only_if_it_works_in_rounds(name, expected, tmp_path):
+    grading = judging(2, mutant(2, name, tmp_path), evidence=False, until_failure=True)
+    assert grading.grade(grading.cases["the_tables_are_right"]).points == expected
 
 
 FAILS = "                self.first_link_fails()\n"

@@ -1,10 +1,13 @@
 """Chooses the runs for the suite of lecture 2, and has the steps that several cases share."""
 
+from contextlib import contextmanager
 from dataclasses import replace
 
 from emulators.api.lectures import Limits, about
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, graded_run
 from lectures.lecture02_routing import original
+from lectures.lecture02_routing.network import build_ring
+from lectures.lecture02_routing.properties import ShortestRoutes
 from tests.lectures.lecture02.checks import (
     make_link_usage_checks,
     routes_come_from_offers,
@@ -72,6 +75,24 @@ def build_ring_runs(submission, **options):
 
 
 # -- task 2: the merge
+
+
+@contextmanager
+def treating_late_offers_as_a_rule(submission):
+    """Count wrong routes only as a broken rule if they are right in a synchronous network.
+
+    There, the best offer arrives first. Such a merge works, except for a part of rule 4.
+    """
+    try:
+        yield
+    except Failed as failure:
+        if failure.check != ShortestRoutes.name:
+            raise
+        runs = build_ring_runs(submission.aside(), types=("sync",), devices=(4, 7, 11), seeds=3)
+        if not runs.passes(ShortestRoutes(build_ring), until_failure=True):
+            raise
+        with submission.only_a_rule():  # This records the failure, and the case goes on.
+            raise
 
 
 def satisfy_despite_early_routing(usual_runs, delayed_runs, checks, rules):

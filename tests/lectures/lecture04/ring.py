@@ -4,7 +4,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import pairwise
 
-from emulators.api.lectures import Limits, about, ticks
+from emulators.api.lectures import Limits, about, textbook, ticks
 from emulators.api.suites import Failed, NotPassed, graded_run
 from lectures.lecture04_mutual_exclusion import original
 from lectures.lecture04_mutual_exclusion.properties import REPAIR
@@ -13,6 +13,8 @@ from tests.lectures.lecture04.runs import ALL_LOST, BOTH_TYPES, SYNC, crash_at
 RING = "HeartbeatTokenRing"
 ONE_MINUTE = Limits(time=60, messages=100_000)
 ADDRESS_FIELDS = ("_source", "_destination")
+COLLISION = "in the critical section at the same time"
+"""How a run reports that two devices are inside."""
 
 MIN_HANDOVERS = 4
 """With fewer handovers than this, devices that get no messages do not count as taking turns."""
@@ -136,6 +138,51 @@ def has_own_late_joiner(submission):
     return original.stages_late_join(partial(ring.runs, devices=(5,), seeds=2, limits=ONE_MINUTE))
 
 
+# -- failures
+
+
+def require_recovery(submission):
+    """Fail a ring whose other devices do not continue after a crash.
+
+    A second token should cost points only once. If `require_single_token` finds that mistake too,
+    only the runs without it count here, provided that there are any.
+    """
+    options = {"devices": (3, 5), "seeds": 7, "network": crash_at(2)}
+    try:
+        check_ring(submission, those_that_live_go_on, **options)
+    except Failed as failure:
+        if COLLISION not in failure.happened or passes(require_single_token, submission):
+            raise
+        runs = choose_ring_class(submission).runs(limits=ONE_MINUTE, **options)
+        configs = [config for config in runs.configs if not has_collision(graded_run(config))]
+        if not configs:
+            raise
+        replace(runs, configs=configs).satisfy(those_that_live_go_on)
+
+
+def has_collision(run):
+    return any(COLLISION in failure.problem for failure in run.failures)
+
+
+def require_single_token(submission):
+    """Fail a ring that lets two devices in, or that stops, after several crashes."""
+    # A file from the original course gets more seeds, because `stress_ring` skips it.
+    seeds = 6 if submission.is_original else 2
+    checks = (textbook.MutualExclusion, those_that_live_go_on)
+    check_ring(submission, *checks, devices=(4, 6), seeds=seeds, network=crash_at(1, 8))
+    stress_ring(submission, "mutual_exclusion", "carries_on", runs=16)
+
+
+def passes(step, submission, *checks, **options):
+    """Return whether a submission passes a step, in a trial that the report does not show."""
+    probe = replace(submission.aside().quietly(), until_failure=True)
+    try:
+        step(probe, *checks, **options)
+    except NotPassed:
+        return False
+    return True
+
+
 # -- heartbeats
 
 
@@ -190,13 +237,9 @@ def sends_repeatedly(run, survivor):
 
 def survives_failures(submission):
     """Return whether the ring goes on after a crash in a few runs, however it notices the crash."""
-    # This is only a trial, which should not appear in the report of the case.
-    probe = replace(submission.aside().quietly(), until_failure=True)
-    try:
-        check_ring(probe, those_that_live_go_on, devices=(3,), seeds=3, network=crash_at(2))
-    except NotPassed:
-        return False
-    return True
+    return passes(
+        check_ring, submission, those_that_live_go_on, devices=(3,), seeds=3, network=crash_at(2)
+    )
 
 
 # -- taking turns by the clock
