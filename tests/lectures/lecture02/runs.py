@@ -79,16 +79,24 @@ def build_ring_runs(submission, **options):
 
 @contextmanager
 def treating_late_offers_as_a_rule(submission):
-    """Count wrong routes only as a broken rule if they are right in a synchronous network.
+    """Count wrong routes only as a broken rule if they are right when the best offer comes first.
 
-    There, the best offer arrives first. Such a merge works, except for a part of rule 4.
+    Such a merge works, except for a part of rule 4. Equal delays ensure that order. They are long,
+    because a device may read only one message per round.
     """
     try:
         yield
     except Failed as failure:
         if failure.check != ShortestRoutes.name:
             raise
-        runs = build_ring_runs(submission.aside(), types=("sync",), devices=(4, 7, 11), seeds=3)
+        runs = build_ring_runs(
+            submission.aside(),
+            types=("async",),
+            devices=(4, 7, 11),
+            seeds=2,
+            mix=(),
+            latency=(1, 1),
+        )
         if not runs.passes(ShortestRoutes(build_ring), until_failure=True):
             raise
         with submission.only_a_rule():  # This records the failure, and the case goes on.
