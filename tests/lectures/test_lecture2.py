@@ -27,8 +27,8 @@ from tests.lectures.lecture02.runs import (
     SHORT,
     build_ring_runs,
     build_runs,
+    require_failure_learned_from_messages,
     require_far_delivery,
-    require_news_of_the_failure,
     require_routes_from_messages,
     require_routes_over_the_link,
     satisfy_despite_early_routing,
@@ -184,4 +184,4 @@ def test_a_failed_link_is_routed_around(submission):
     runs.satisfy(ShortestRoutes(build_broken_ring), the_link_has_worked)
     require_routes_over_the_link(submission)
     require_routes_from_messages(submission, LONG)
-    require_news_of_the_failure(submission)
+    require_failure_learned_from_messages(submission)

@@ -80,6 +80,12 @@ def test_routers_that_all_start_over_by_the_clock_earn_nothing(tmp_path):
     assert points_of("LinkFailureRip", 2, edited(2, tmp_path, edits)) == [0]
 
 
+def test_routers_may_start_over_at_long_intervals(tmp_path):
+    flush = f"            if now % 60 == 0:\n{STARTS_OVER}                self.send_table()\n"
+    edits = {FAILS: FAILS + flush, "self.failure + 4 * number_of_devices + 20": "359"}
+    assert points_of("LinkFailureRip", 2, edited(2, tmp_path, edits)) == [3]
+
+
 def test_routers_may_start_over_on_news_of_the_failure(tmp_path):
     handles = "                    self.handle_ingoing(message)\n"
     hears = f"""\

@@ -225,7 +225,7 @@ def require_routes_over_the_link(submission):
     runs.satisfy(*make_link_usage_checks())
 
 
-def require_news_of_the_failure(submission):
+def require_failure_learned_from_messages(submission):
     """Fail a program whose devices know of the failure by the clock, instead of from messages.
 
     The middle device has no route over the link, but a correct program may have it start over, on
@@ -237,19 +237,24 @@ def require_news_of_the_failure(submission):
     size = 7
     middle = size // 2
     submission = submission.with_defaults(
-        types=("sync",), devices=(size,), seeds=1, mix=(), limits=SHORT, max_rounds=200
+        types=("sync",), devices=(size,), seeds=1, mix=(), limits=SHORT
     )
-    history = []
-    run = submission.runs().observe(make_table_recorder(history))
-    loss_times = [event.time for event in list_route_losses(run, history, middle)]
-    if len(loss_times) != 1:
+
+    def observe_losses(runs):
+        history = []
+        run = runs.observe(make_table_recorder(history))
+        return run, list_route_losses(run, history, middle)
+
+    _, usual_losses = observe_losses(submission.runs())
+    if usual_losses:  # A longer run shows whether it starts over at regular intervals.
+        _, usual_losses = observe_losses(submission.runs(limits=LONG))
+    if len(usual_losses) != 1:
         return
 
     groups = [[0, size - 1], list(range(1, size - 1))]
     runs = submission.runs(network={"partition": [{"groups": groups}]})
-    run = runs.observe(make_table_recorder(history))
-    losses = list_route_losses(run, history, middle)
-    if [event.time for event in losses] == loss_times:
+    run, losses = observe_losses(runs)
+    if [event.time for event in losses] == [usual_losses[0].time]:
         violation = run.wrong(
             f"device {middle} gives up working routes, although no message can have told it "
             "about the failure",
