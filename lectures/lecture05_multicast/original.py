@@ -38,5 +38,13 @@ EARLIER = EarlierTemplates(
         "ReliableIPMulticast.send": "7835cb6a",
         "COMulticast.send": "57455a5c",
     },
+    sentences={
+        "nobody_waits_for_another_group": (
+            "FifoOverlapMulticast: the groups overlap, and every recipient delivers a payload once."
+        ),
+        "isis_delivers_everything_once": (
+            "ISISMulticast: every payload is delivered once by every device, after all have voted."
+        ),
+    },
     properties=_load_properties,
 )

@@ -8,7 +8,7 @@ before the nodes, so 7 devices include 3 nodes.
 from functools import partial
 from itertools import product
 
-from emulators.api.suites import case
+from emulators.api.suites import CouldNotRun, case
 from tests.lectures.lecture15.checks import (
     ATOMICITY,
     CONSISTENT_COPIES,
@@ -38,6 +38,7 @@ from tests.lectures.lecture15.runs import (
     require_atomicity_despite_delays,
     require_crash_tolerance,
     require_replication,
+    require_story,
 )
 from tests.lectures.lecture15.stories import (
     a_node_is_behind,
@@ -46,6 +47,7 @@ from tests.lectures.lecture15.stories import (
     an_older_write_arrives_last,
     an_overtaken_write_arrives,
     an_overtaken_write_is_read,
+    older_writes_arrive_last_at_a_majority,
     operations_are_overtaken,
     the_nodes_split_in_halves,
     values_travel_in_messages,
@@ -98,6 +100,7 @@ def test_what_is_written_can_be_read_everywhere(submission):
     """Without faults, a read finds what was written before, no matter which node is asked."""
     check_story(submission, a_node_is_behind, *CONSISTENT_COPIES, devices=(7, 8))
     check_story(submission, an_older_write_arrives_last, *CONSISTENT_COPIES, mix=())
+    check_story(submission, older_writes_arrive_last_at_a_majority, *FRESH_READS, mix=())
     require_replication(submission)
     games = build_short_games(submission, level=1, devices=(8,), mix=())
     games.satisfy(answers_at_least(0.5), nothing_stale_is_read)
@@ -172,8 +175,9 @@ def test_nothing_is_answered_without_a_majority(submission):
 )
 def test_the_register_is_linearizable(submission):
     """The register is linearizable, even when writes are slow."""
-    has_run = check_story(submission, a_write_reaches_few, *ATOMICITY, devices=(7, 9), seeds=2)
-    if not has_run:
+    try:
+        require_story(submission, a_write_reaches_few, *ATOMICITY, devices=(7, 9), seeds=2)
+    except CouldNotRun:
         require_atomicity_despite_delays(submission)
     require_replication(submission)
 

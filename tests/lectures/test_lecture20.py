@@ -14,9 +14,9 @@ from tests.lectures.lecture20.anti_entropy_stories import (
 from tests.lectures.lecture20.data_type_stories import (
     ScriptStep,
     add,
-    an_old_write_comes_again,
     decrement,
     increment,
+    old_writes_arrive_last,
     remove,
     script_writes,
     the_replicas_write_in_random_turns,
@@ -86,9 +86,9 @@ def test_the_counter_in_any_order(submission):
 )
 def test_the_last_writer_wins(submission):
     """A write replaces every write its replica has seen, and the old value does not return."""
-    distinct_writes = script_writes(writers=[0, 0, 0, 1, 0, 1, 1, 0], texts=list("tsrwbzca"))
-    require_script(submission, distinct_writes)
-    require_replica_story(submission, an_old_write_comes_again, devices=2)
+    writes = script_writes(writers=[0, 0, 0, 1, 0, 1, 1, 0], texts=list("tsrwbzta"))
+    require_script(submission, writes)
+    require_replica_story(submission, old_writes_arrive_last, devices=2)
 
 
 @case("RegisterOnce", points=0.75, task="2", after=[test_the_last_writer_wins])

@@ -17,10 +17,10 @@ from tests.lectures.lecture05.checks import (
 from tests.lectures.lecture05.runs import (
     ASYNC,
     LONG_DELAYS,
+    ONE_EACH_AT_ONCE,
     OVERTAKING,
     RELIABILITY,
     SHORT,
-    TWO_AT_ONCE,
     build_swapped_pair_runs,
     choose_group_agreement,
     has_payload_limit,
@@ -172,10 +172,10 @@ def test_isis_is_total_though_numbers_tie(submission):
     """ISISMulticast: all devices deliver in the same order, even when numbers are equal."""
     if submission.is_original:
         require_isis_order(submission)
-    else:  # Payloads that are sent at once nearly always tie, even without long delays.
-        settings = submission.known_settings(**TWO_AT_ONCE)
+    else:  # Payloads that are sent at once often tie, even without long delays.
+        settings = submission.known_settings(**ONE_EACH_AT_ONCE)
         runs = submission.runs(
-            types=ASYNC, devices=(3,), seeds=4, settings=settings, mix=(), limits=SHORT
+            types=ASYNC, devices=(3,), seeds=8, settings=settings, mix=(), limits=SHORT
         )
         runs.satisfy("total_order", MostIsDelivered)
     require_voting(submission)

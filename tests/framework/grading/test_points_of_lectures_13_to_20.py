@@ -7,6 +7,8 @@ import pytest
 
 from emulators.grading.mutants import load_mutants
 from tests.framework.grading.suites import judging, told
+from tests.framework.grading.test_points_of_lectures_1_to_6 import points_of
+from tests.framework.grading.test_points_of_lectures_8_to_11 import edited
 
 pytestmark = pytest.mark.content
 
@@ -35,3 +37,13 @@ def test_a_slip_costs_less_than_half_of_its_task(lecture, task, name, tmp_path):
     verdicts = [grader.grade(case) for case in cases]
     maximum = sum(case.points for case in cases)
     assert maximum / 2 < sum(verdict.points for verdict in verdicts) < maximum, told(verdicts)
+
+
+@pytest.mark.parametrize("key", ["content", "stamp"])
+def test_a_register_that_takes_any_unseen_write_earns_nothing(key, tmp_path):
+    takes_unseen = f"self.seen.add(self.{key})\n        if other.{key} not in self.seen:"
+    edits = {
+        "self.stamp = (0, 0)": "self.seen = set()\n        self.stamp = (0, 0)",
+        "if other.stamp > self.stamp:": takes_unseen,
+    }
+    assert points_of("RegisterOnce", 20, edited(20, tmp_path, edits)) == [0, 0]

@@ -102,8 +102,34 @@ def test_a_lamport_clock_that_ignores_received_stamps_earns_nothing(tmp_path):
     assert points_of("LamportClocks", 3, edited(3, tmp_path, edits)) == [0]
 
 
-def test_ntp_with_a_single_sample_earns_at_most_half(tmp_path):
-    assert sum(points_of("Ntp", 3, edited(3, tmp_path, {"< SAMPLES": "< 1"}))) <= 2.5
+@pytest.mark.parametrize("pause", [2, 5])
+def test_ntp_with_a_single_sample_earns_at_most_half(pause, tmp_path):
+    pauses = ".offset\n            self.pause({})"
+    edits = {"< SAMPLES": "< 1", pauses.format("INTERVAL"): pauses.format(pause)}
+    assert sum(points_of("Ntp", 3, edited(3, tmp_path, edits))) <= 2.5
+
+
+BREAKS_TIES_BY_SENDER = """\
+class ISISMulticast(ISISWithTies):
+    def agree(self, message_id, order):
+        self._a_seq = max(self._a_seq, order)
+        self._order[message_id] = order
+        self._agreed.add(message_id)
+        self._hb_q = dict(sorted(self._hb_q.items(), key=lambda item: item[0][0]))
+        self.try_deliver()
+
+class Unused("""
+
+
+def test_isis_that_forgets_ties_within_one_sender_loses_one_case(tmp_path):
+    folder = edited(5, tmp_path, {"class ISISMulticast(": BREAKS_TIES_BY_SENDER})
+    assert points_of("ISISMulticast", 5, folder) == [0, 2]
+
+
+def test_an_original_isis_is_not_said_to_have_one_order_just_for_delivering(tmp_path):
+    grading = judging(5, edited(5, tmp_path, {}), seeds=1, evidence=False, rests_on="original")
+    verdict = grading.grade(grading.cases["isis_delivers_everything_once"])
+    assert "order" not in verdict.case.sentence
 
 
 @pytest.mark.parametrize("algorithm", ["FifoOverlapMulticast", "ISISMulticast"])

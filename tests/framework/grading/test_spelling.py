@@ -108,10 +108,18 @@ def test_renaming_the_secrets_changes_no_points(text, template, tmp_path):
 
 
 @pytest.mark.content
-@pytest.mark.parametrize(("text", "points"), [(GOSSIP, 5), (FORGETFUL_GOSSIP, 2)], ids=["5", "2"])
+@pytest.mark.parametrize(("text", "points"), [(GOSSIP, 5), (FORGETFUL_GOSSIP, 1)], ids=["5", "1"])
 def test_a_set_of_all_devices_is_not_taken_for_the_renamed_secrets(text, points, tmp_path):
+    assert gossip_points(text, tmp_path / "kept", "ours") == points
     text = text.replace("_secrets", "known").replace("everybody", "self.everybody")
     assert gossip_points(text, tmp_path, "ours") == points
+
+
+@pytest.mark.content
+@pytest.mark.parametrize("name", ["_secrets", "known"])
+def test_the_secrets_may_be_stored_only_at_the_end(name, tmp_path):
+    text = GOSSIP.replace("self._secrets", "known").replace("everybody", "self.everybody")
+    assert gossip_points(f"{text}        self.{name} = known\n", tmp_path, "ours") == 5
 
 
 @pytest.mark.content

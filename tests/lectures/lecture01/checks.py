@@ -5,7 +5,9 @@ expected. A plain text would do as the message of an `assert`. `run.wrong` adds 
 the explanation where to start.
 """
 
-from emulators.api.lectures import Property, about, attribute, peek, words
+from typing import NamedTuple
+
+from emulators.api.lectures import Event, Property, about, attribute, peek, words
 from lectures.lecture01_gossip import original
 from lectures.lecture01_gossip.properties import (
     get_secrets,
@@ -73,8 +75,7 @@ def check_secrets_are_kept(run, index, own_secrets):
     shows that secret. The original course does not say where secrets are kept, so its files get
     more leeway.
     """
-    renamed = find_renamed_secrets(run, index, own_secrets)
-    name = renamed or "secrets"
+    name = find_secrets_attribute(run, index, own_secrets) or "_secrets"
     if run.is_original and all(own_secrets):
         all_secrets = set().union(*own_secrets)
         kept_secrets = (
@@ -82,20 +83,16 @@ def check_secrets_are_kept(run, index, own_secrets):
         )
     elif run.is_original and original.may_hold_all_secrets(run, index, name):
         return
-    elif renamed:
-        kept_secrets = get_secrets(run.devices[index], renamed)
     else:
-        kept_secrets = require_secrets(run.devices[index])
+        kept_secrets = get_secrets(run.devices[index], name) or require_secrets(run.devices[index])
 
     lost_owners = [
         owner for owner, secret in enumerate(own_secrets) if not secret.issubset(kept_secrets)
     ]
-    shown_name = renamed or "_secrets"
-    assert not lost_owners, explain_lost_secrets(run, index, lost_owners, shown_name)
+    assert not lost_owners, explain_lost_secrets(run, index, lost_owners, name)
     # Secrets that no message shows can only be counted.
     assert len(kept_secrets) >= len(own_secrets), run.wrong(
-        f"device {index} has only {len(kept_secrets)} of {len(own_secrets)} secrets "
-        f"in {shown_name}",
+        f"device {index} has only {len(kept_secrets)} of {len(own_secrets)} secrets in {name}",
         about=about.value(index, name),
     )
 
@@ -109,14 +106,20 @@ def get_collections(owner):
     }
 
 
-def find_renamed_secrets(run, index, own_secrets):
-    """Return the name of the attribute that device `index` uses instead of `_secrets`, or None.
+def measure_collections(device):
+    """Return how many secrets each collection of a device could be holding, by name."""
+    return {name: len(parse_secrets(value)) for name, value in get_collections(device).items()}
 
-    That is the collection with its own secret, or else one that a message has overwritten.
+
+def find_secrets_attribute(run, index, own_secrets):
+    """Return the name of the attribute in which device `index` keeps its secrets, or None.
+
+    Without `_secrets`, that is the collection with its own secret, or else one that a message has
+    overwritten.
     """
     device = run.devices[index]
     if attribute(device, "secrets") is not None:
-        return None
+        return "_secrets" if getattr(device, "secrets", None) is None else "secrets"
     contents = {name: parse_secrets(value) for name, value in get_collections(device).items()}
     own_secret = own_secrets[index] or {index}
     names = [name for name, secrets in contents.items() if own_secret <= secrets]
@@ -137,7 +140,7 @@ def explain_lost_secrets(run, index, owners, name="_secrets"):
     """Return the violation for device `index`, which ends without the secrets of the `owners`."""
     secret = infer_own_secrets(run)[owners[0]]
     lost_secrets = f"the secret of {words.devices(owners)}"
-    missing_value = about.value(index, name.lstrip("_"), owners[0])
+    missing_value = about.value(index, name, owners[0])
     all_arrivals = list_events_with_secret(run, "receive", secret)
     arrivals = [event for event in all_arrivals if event.device == index]
     if not arrivals:
@@ -148,6 +151,16 @@ def explain_lost_secrets(run, index, owners, name="_secrets"):
         hint=f"add the secrets of every message that you receive to those in self.{name}",
         about=[missing_value, about.ignored(arrivals[-1])],
     )
+
+
+class EarlyKnowledge(NamedTuple):
+    """An event at which a device has more secrets in the attribute `name` than it can know."""
+
+    event: Event
+    name: str
+    secret_count: int
+    informant_count: int
+    collection_sizes: dict[str, int]
 
 
 class NothingKnownInAdvance(Property):
@@ -161,6 +174,8 @@ class NothingKnownInAdvance(Property):
         # it. A message has the informants that its sender had when it was sent.
         self.informants_by_device = {}
         self.informants_by_message = {}
+        # Under a guessed name, early knowledge is only a suspicion until the run ends.
+        self.suspicions_by_device = {}
 
     def on_send(self, event):
         self.check_device(event)
@@ -179,27 +194,50 @@ class NothingKnownInAdvance(Property):
         """
         index = event.device
         informants = self.informants_by_device.setdefault(index, {index})
+        device = self.device[index]
         name = "_secrets"
-        secrets = attribute(self.device[index], "secrets")
-        if secrets is None and self.looks_for_other_names:
+        secrets = attribute(device, "secrets")
+        is_guess = secrets is None and self.looks_for_other_names
+        if is_guess:
             # Any collection may hold the secrets, so only the smallest one can prove anything.
-            collections = get_collections(self.device[index])
-            name = min(
-                collections, key=lambda name: len(parse_secrets(collections[name])), default=None
-            )
-            if name is None or index not in collections[name]:
+            sizes = measure_collections(device)
+            name = min(sizes, key=sizes.get, default=None)
+            secrets = get_collections(device).get(name, ())
+            if index not in secrets:
                 return
-            secrets = collections[name]
         if not isinstance(secrets, (set, frozenset)):  # A list or a table may have placeholders.
             return
         secret_count = len(secrets.intersection(range(self.number_of_devices)))
-        assert secret_count <= len(informants), self.violated(
-            f"device {index} has {secret_count} secrets in {name} "
-            f"when it can know only {len(informants)}",
-            event,
+        if secret_count <= len(informants):
+            return
+        knowledge = EarlyKnowledge(
+            event, name, secret_count, len(informants), measure_collections(device)
+        )
+        if is_guess:
+            self.suspicions_by_device.setdefault(index, knowledge)
+        else:
+            self.report_early_knowledge(knowledge)
+
+    def end(self, run):
+        """Report each suspicion, unless the device has since put its secrets somewhere else."""
+        for index, suspicion in self.suspicions_by_device.items():
+            device = run.devices[index]
+            has_filled_another = any(
+                name != suspicion.name and size > suspicion.collection_sizes.get(name, 0)
+                for name, size in measure_collections(device).items()
+            )
+            if attribute(device, "secrets") is None and not has_filled_another:
+                self.report_early_knowledge(suspicion)
+
+    def report_early_knowledge(self, knowledge):
+        index = knowledge.event.device
+        self.violated(
+            f"device {index} has {knowledge.secret_count} secrets in {knowledge.name} "
+            f"when it can know only {knowledge.informant_count}",
+            knowledge.event,
             hint="a device starts with only its own secret (rule 1), and learns the others "
             "from messages",
-            about=about.value(index, name.lstrip("_")),
+            about=about.value(index, knowledge.name),
         )
 
 

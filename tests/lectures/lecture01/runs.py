@@ -19,6 +19,8 @@ BRIEF = Limits(time=20, messages=3_000)
 
 ANY_ORDER = (0, 1.0)
 """A range of delays in seconds, so wide that messages overtake each other."""
+QUICK_RUN_TIME = max(ANY_ORDER)
+"""A program that ends within these seconds has no fixed wait that outlasts those delays."""
 LONGEST_DELAY = 70
 """Seconds that outlast a timeout of one minute."""
 
@@ -101,10 +103,11 @@ def build_overtaking_runs(submission, devices, seeds=10, **options):
     Short delays will do for a program that ends quickly in a quick network, so a timeout that it
     has only as a last resort costs nothing here. Any other program gets `build_hostile_runs`.
     """
-    quick_run = submission.aside().runs(devices=(3,), seeds=1, max_time=max(ANY_ORDER)).pilot()
-    if submission.is_original or quick_run is None or quick_run.ended != "done":
-        return build_hostile_runs(submission, devices, seeds, **options)
-    return submission.runs(devices=devices, seeds=seeds, latency=ANY_ORDER)
+    if not submission.is_original:
+        quick_run = submission.aside().runs(devices=(3,), seeds=1, max_time=QUICK_RUN_TIME).pilot()
+        if quick_run is not None and quick_run.ended == "done":
+            return submission.runs(devices=devices, seeds=seeds, latency=ANY_ORDER)
+    return build_hostile_runs(submission, devices, seeds, **options)
 
 
 def build_hostile_runs(submission, devices, seeds=10, **options):

@@ -19,6 +19,7 @@ from lectures.lecture03_time.clock_error import FIRST_READING
 MAX_ERROR = 0.15
 MAX_REQUESTS = 300
 MAX_ERROR_OF_FAST_SAMPLE = 0.06
+MAX_DELAY_OF_FAST_MESSAGE = 0.1
 
 CAUSES_BY_STAMP = {
     (1, 0, 0): [],
@@ -139,16 +140,26 @@ def close_to_the_true_time(run):
 
 def no_slow_sample_is_trusted(run):
     """A client takes several samples, so that one slow message does not make its clock wrong."""
-    # `bounded_error` cannot tell, because a client's only sample is also its best one.
+    # `bounded_error` cannot tell, because it allows any sample until a client has four of them.
+    send_times = {send.envelope.original: send.seconds for send in run.trace.of("send")}
+    slow_receipts = [
+        receipt
+        for receipt in run.trace.of("receive")
+        if receipt.seconds - send_times[receipt.envelope.original] > MAX_DELAY_OF_FAST_MESSAGE
+    ]
     for reading, error in list_clock_errors(run):
-        sends = [event for event in run.trace.of("send") if event.device == reading.device]
-        request_count = sum(send.time < reading.time for send in sends)
-        if request_count == 1 and abs(error) > MAX_ERROR_OF_FAST_SAMPLE:
+        slow_count = sum(
+            reading.device in (receipt.message.source, receipt.device)
+            for receipt in slow_receipts
+            if receipt.time <= reading.time
+        )
+        # With more slow messages, even the best of several samples may be slow.
+        if slow_count == 1 and abs(error) > MAX_ERROR_OF_FAST_SAMPLE:
             return run.wrong(
                 f"the clock of device {reading.device} is {abs(error):.3f} s off, "
-                "and it has sent only one request",
+                "though only one message to or from it was slow",
                 reading,
-                hint="take several samples before you set the correction (rule 11)",
+                hint="take several samples, and use the best one (rule 11)",
                 about=about.value(reading.device, "correction"),
             )
     return None

@@ -22,6 +22,7 @@ LONG_DELAYS = {"types": ASYNC, "latency": (0, 1), "limits": Limits(time=12)}
 """Options for runs in which messages overtake each other so often that a wrong order shows."""
 LONG_RUN = {"types": ASYNC, "limits": Limits(time=60, messages=1_000)}
 """Options for runs that are long enough for an application that seldom sends."""
+ONE_EACH_AT_ONCE = {"CONTENTS": 1, "PAUSE": 0.02}
 TWO_AT_ONCE = {"CONTENTS": 2, "PAUSE": 0.02}
 FEW_PAYLOADS = [{"seeds": 8, "settings": {"CONTENTS": count, "PAUSE": 0.02}} for count in (2, 3)]
 """Smaller runs, which a report can show instead of a long one."""

@@ -153,29 +153,32 @@ def build_hostile_runs(submission, **options):
 # -- parts of several cases
 
 
-def check_story(
+def require_story(
     submission, story, *checks, rules=(), devices=(7,), seeds=1, settings=(), **options
 ):
-    """Require that the runs of a story satisfy the checks, and return whether it could run.
+    """Require that the runs of a story satisfy the checks.
 
-    Nothing is checked if the provided clients have changed too much for a story to direct them.
+    Raises `CouldNotRun` if the provided clients have changed too much for a story to direct them.
     """
     if not submission.has_constant("LONGEST_BREAK"):
-        return False
+        raise CouldNotRun("the clients differ from the template")
+    runs = build_runs(
+        submission,
+        story=story,
+        devices=devices,
+        seeds=seeds,
+        network=OVERTAKING,
+        settings={**IDLE_CLIENTS, **dict(settings)},
+        smaller=select_small_runs(SMALL_SAFETY_RUNS, settings),
+        **options,
+    )
+    runs.satisfy(*checks, rules=rules)
+
+
+def check_story(submission, story, *checks, **options):
+    """As `require_story`, but a story that cannot run is skipped."""
     with suppress(CouldNotRun):
-        runs = build_runs(
-            submission,
-            story=story,
-            devices=devices,
-            seeds=seeds,
-            network=OVERTAKING,
-            settings={**IDLE_CLIENTS, **dict(settings)},
-            smaller=select_small_runs(SMALL_SAFETY_RUNS, settings),
-            **options,
-        )
-        runs.satisfy(*checks, rules=rules)
-        return True
-    return False
+        require_story(submission, story, *checks, **options)
 
 
 def require_answers(submission):

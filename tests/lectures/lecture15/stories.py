@@ -99,6 +99,29 @@ def an_older_write_arrives_last(story):
     clients.read_everywhere()
 
 
+def older_writes_arrive_last_at_a_majority(story):
+    """After three writes in turn, two of three nodes receive an older one. Those two serve a read.
+
+    With only one such node, a read that asks a majority would still find the newest value.
+    """
+    clients = ClientDriver(story)
+    first_writer, second_writer, third_writer = story.random.sample(clients.nodes, 3)
+    hold_values_between(story, first_writer, third_writer)
+    clients.perform("write", first_writer, within=2)
+    hold_values_between(story, second_writer, first_writer)
+    clients.perform("write", second_writer, within=2)
+    clients.perform("write", third_writer, within=2)
+    story.wait(0.4)  # The newest value reaches every node.
+    story.heal()
+    clients.wait_for_all()
+    story.wait(0.4)
+
+    newest_value = hold_values_from(story, second_writer)
+    clients.perform("read", first_writer, within=2)
+    newest_value.end()
+    clients.wait_for_all()
+
+
 def writes_meet(story):
     """All clients write at once, at one node or at several. Then every node is read."""
     clients = ClientDriver(story)

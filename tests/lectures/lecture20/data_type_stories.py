@@ -72,15 +72,19 @@ def the_replicas_follow_a_script(story, script, with_deltas=False):
         expect_value_everywhere(story, step.value, within=DELIVERY_TIME, hint=hint)
 
 
-def an_old_write_comes_again(story):
-    """Two replicas write in turn, and then the state with the first write arrives once more."""
+def old_writes_arrive_last(story):
+    """After the newest write, a replica receives one that it has missed and one that it knows."""
     take_over_replicas(story)
+    outage = story.lose(lambda message: message.source == 0, "the first state")
+    story.cue(0, "do_update", "write", "oldest")
+    story.wait(DELIVERY_TIME)
+    outage.end()
     story.cue(0, "do_update", "write", "old")
     story.wait(DELIVERY_TIME)
     old_states = story.sent(lambda message: message.source == 0)
     story.cue(1, "do_update", "write", "new")
     story.wait(DELIVERY_TIME)
-    story.repeat(old_states, "the first state")
+    story.repeat(old_states, "the first two states")
     story.wait(DELIVERY_TIME)
     expect_value_everywhere(story, "new", within=DELIVERY_TIME)
 
