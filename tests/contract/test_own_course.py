@@ -321,7 +321,9 @@ def test_an_isolated_submission_gets_given_modules_and_data(course, tmp_path):
 def test_a_submission_cannot_read_the_solution_or_the_suite(file, course, tmp_path):
     curious = f"open({str(course / 'tests' / file)!r}).close()\n{SOLUTION}"
     _, rows = grades(course, hand_in(tmp_path / "handed-in", curious=curious))
-    assert (rows["curious"]["points"], "it opens" in rows["curious"]["note"]) == ("0", True)
+    assert (rows["curious"]["points"], rows["curious"]["status"]) == ("", "needs a look")
+    assert "it opens" in rows["curious"]["note"]
+    assert "it gets 0 of 3 points" in rows["curious"]["note"]
 
 
 @pytest.mark.slow

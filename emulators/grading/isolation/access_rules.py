@@ -21,6 +21,7 @@ import sys
 import sysconfig
 from _thread import start_new_thread
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import pairwise
 from pathlib import Path
@@ -276,6 +277,8 @@ class Confinement:
         arguments = tuple(map(_strip_subclass, arguments))
         offence = self._file_rules.find_offence(event, arguments, self._own_folders)
         if offence is None:
+            if event == "open" and not is_reading(event, arguments):
+                _create_parent_folders(select_paths(event, arguments))
             return
         error = Forbidden(offence)
         # A library may try something forbidden on its own and recover from the error. Whether the
@@ -574,6 +577,15 @@ def _quote_path(path: str | bytes) -> str:
 
 
 # -- The call stack
+
+
+def _create_parent_folders(paths: Iterable[str | bytes]) -> None:
+    """Provide a folder such as ``logs``, which the student has at home but has not handed in."""
+    for path in paths:
+        folder = os.path.dirname(_resolve(path))
+        if folder != os.path.dirname(_NULL_DEVICE) and not os.path.isdir(folder):
+            with suppress(OSError):  # The program's own call will report that.
+                os.makedirs(folder)
 
 
 def _list_frames(frame: FrameType | None) -> list[FrameType]:

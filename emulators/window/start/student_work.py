@@ -194,10 +194,10 @@ class StudentWork:
         stored.cases = {name: result for name, result in stored.cases.items() if name in cases}
         for name, stored_case in stored.cases.items():
             result = stored_case.result
-            if result.state == "failed" and result.points:
-                result.points = SHARE_OF_GUARANTEES * cases[name].points
-            elif result.points:
+            if result.state == "passed":
                 result.points = cases[name].points
+            elif result.points:
+                result.points = SHARE_OF_GUARANTEES * cases[name].points
 
     @property
     def task(self) -> SiteTask:

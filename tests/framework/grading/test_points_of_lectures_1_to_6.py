@@ -80,9 +80,10 @@ def test_routers_that_all_start_over_by_the_clock_earn_nothing(tmp_path):
     assert points_of("LinkFailureRip", 2, edited(2, tmp_path, edits)) == [0]
 
 
-def test_routers_may_start_over_at_long_intervals(tmp_path):
+@pytest.mark.parametrize("lifetime", ["119", "359"])
+def test_routers_may_start_over_at_long_intervals(lifetime, tmp_path):
     flush = f"            if now % 60 == 0:\n{STARTS_OVER}                self.send_table()\n"
-    edits = {FAILS: FAILS + flush, "self.failure + 4 * number_of_devices + 20": "359"}
+    edits = {FAILS: FAILS + flush, "self.failure + 4 * number_of_devices + 20": lifetime}
     assert points_of("LinkFailureRip", 2, edited(2, tmp_path, edits)) == [3]
 
 

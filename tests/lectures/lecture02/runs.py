@@ -3,7 +3,7 @@
 from contextlib import contextmanager
 from dataclasses import replace
 
-from emulators.api.lectures import Limits, about
+from emulators.api.lectures import ROUND, Limits, about
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, graded_run
 from lectures.lecture02_routing import original
 from lectures.lecture02_routing.network import build_ring
@@ -245,11 +245,14 @@ def require_failure_learned_from_messages(submission):
         run = runs.observe(make_table_recorder(history))
         return run, list_route_losses(run, history, middle)
 
-    _, usual_losses = observe_losses(submission.runs())
+    usual_run, usual_losses = observe_losses(submission.runs())
     if usual_losses:  # A longer run shows whether it starts over at regular intervals.
-        _, usual_losses = observe_losses(submission.runs(limits=LONG))
+        usual_run, usual_losses = observe_losses(submission.runs(limits=LONG))
     if len(usual_losses) != 1:
         return
+    ends = [event.time for event in usual_run.trace.of("end") if event.device == middle]
+    if ends and ends[0] <= 2 * usual_losses[0].time + 2 * ROUND:
+        return  # It has ended before a second interval would have passed.
 
     groups = [[0, size - 1], list(range(1, size - 1))]
     runs = submission.runs(network={"partition": [{"groups": groups}]})

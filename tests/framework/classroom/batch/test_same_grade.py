@@ -203,3 +203,14 @@ def test_a_stall_that_uses_no_processor_is_a_time_out():
     lines = "import itertools, select\nfor _ in itertools.count(): select.select([], [], [], 0.05)"
     record = judged(entry(in_run=lines), patience=0.05)
     assert (record.done, record.timed_out) == (True, True)
+
+
+def test_a_log_may_go_into_a_folder_that_was_not_handed_in():
+    record = judged(entry(in_run="open(f'logs/{self.index}.log', 'w').close()"))
+    assert (outcomes(record), record.offences) == ({"passed"}, [])
+
+
+def test_replacing_print_needs_a_look():
+    assert judged(
+        entry(at_load="import builtins\nbuiltins.print = lambda *_, **__: None")
+    ).undecided
