@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
@@ -66,6 +68,7 @@ def grade_case(case: Case, submission: Submission, *, is_confined: bool = False)
     sandbox_warnings = []
     with ExitStack() as stack:
         if not is_confined:
+            test = partial(_test_in_any_folder, test)
             sandbox_warnings = stack.enter_context(collecting_warnings(submission.folder))
         stack.enter_context(tracking_library_files())
         debugger_calls = stack.enter_context(skipping_debuggers())
@@ -82,6 +85,21 @@ def grade_case(case: Case, submission: Submission, *, is_confined: bool = False)
 
 def _describe_debugger_call(location: SourceLocation) -> str:
     return f"the call to a debugger in {Path(location.file).name}, line {location.line} was skipped"
+
+
+def _test_in_any_folder(test: Callable[[Submission], Verdict], submission: Submission) -> Verdict:
+    """Undo a program's `os.chdir`, and test it again with paths that such a call cannot break."""
+    working_folder = os.getcwd()
+    try:
+        verdict = test(submission)
+        if os.path.samefile(os.curdir, working_folder):
+            return verdict
+        os.chdir(working_folder)
+        out = submission.out.absolute() if submission.out else None
+        return test(replace(submission, folder=submission.folder.absolute(), out=out))
+    finally:
+        if not os.path.samefile(os.curdir, working_folder):  # A worker must not call it needlessly.
+            os.chdir(working_folder)
 
 
 def _test_without_shared_memory(case: Case, submission: Submission) -> Verdict:

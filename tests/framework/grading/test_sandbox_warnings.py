@@ -13,7 +13,7 @@ from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from tests.framework.classroom.batch.attacking import RIGHT
+from tests.framework.classroom.batch.attacking import RIGHT, entry
 from tests.framework.command_line import command
 from tests.framework.grading.submitting import CASES, handed_in, verdicts
 
@@ -133,3 +133,12 @@ def test_the_logs_of_earlier_runs_do_not_pile_up_and_still_accept_lines(call, ha
                 device.log.close()
 
     assert notes_of(hand_in(f"self.log = {call}"), get_cases(keeps_its_runs)) == ()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("options", [["--jobs=2"], ["--jobs=1", "--algorithm=Gossip"]])
+def test_a_program_that_changes_its_folder_keeps_its_points(options, tmp_path, monkeypatch):
+    entry(at_load="import os\nos.chdir(os.path.dirname(__file__))").write(tmp_path / "work")
+    monkeypatch.chdir(tmp_path)
+    answer = command("grade", "--lecture=1", "--seeds=1", "--exercises=work", *options)
+    assert answer.status == 0, answer.out
