@@ -61,7 +61,8 @@ def test_who_begins_sends_tokens(submission):
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot and closes all its channels."""
     checks = ["complete_records", TERMINATION, who_begins_records]
-    hostile_runs = build_hostile_runs(submission, runs=10, settings=ONE_SNAPSHOT)
+    settings = submission.known_settings(**ONE_SNAPSHOT)
+    hostile_runs = build_hostile_runs(submission, runs=10, settings=settings)
     hostile_runs.satisfy(*checks, rules=["closing_rule"], each=True)
     if submission.has_broken_a_rule:  # A channel that closes at the wrong time loses or adds money.
         busy_runs = build_busy_runs(submission, devices=(5,), seeds=3, snapshots=4)
@@ -79,7 +80,8 @@ def test_every_record_is_completed(submission):
 def test_every_cut_is_consistent(submission):
     """Money that is received before a cut was also sent before it."""
     checks = ["consistent_cut", TERMINATION, who_begins_records]
-    hostile_runs = build_hostile_runs(submission, runs=12, settings=ONE_SNAPSHOT)
+    settings = submission.known_settings(**ONE_SNAPSHOT)
+    hostile_runs = build_hostile_runs(submission, runs=12, settings=settings)
     hostile_runs.satisfy(*checks, rules=["token_rules"], each=True)
     if submission.has_broken_a_rule:
         busy_runs = build_busy_runs(submission, devices=(5,), seeds=3, snapshots=4)

@@ -82,7 +82,12 @@ def test_an_old_reply_changes_nothing(submission):
     check_story(submission, all_old_replies_come_again, CLIENT_GUARANTEES, settings=settings)
 
 
-@case("Retrying", points=0.5, task="1", after=[test_an_old_reply_changes_nothing])
+@case(
+    "Retrying",
+    points=0.5,
+    task="1",
+    needs=[test_an_old_reply_changes_nothing],  # Making no calls would pass.
+)
 def test_calls_survive_an_adversary(submission):
     """Despite losses, delays and duplicates, every call returns its own result."""
     submission.stress(runs=16, devices=(2, 3)).satisfy(rules=CALL_RULES)
