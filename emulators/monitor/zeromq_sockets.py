@@ -16,6 +16,7 @@ import logging
 import socket
 import sys
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from time import monotonic
 from typing import Any
@@ -239,7 +240,8 @@ class MonitorSockets:
 
     def wake(self) -> None:
         """Make `poll` return. This is meant to be called from another thread."""
-        self._wakeup_sender.send(b"!")
+        with suppress(OSError):  # The polling thread may have woken by itself, and closed us.
+            self._wakeup_sender.send(b"!")
 
     def poll(self, timeout: float) -> list[FrameArrived | ProcessDied]:
         """Wait at most `timeout` seconds, and return the frames and deaths since the last call."""

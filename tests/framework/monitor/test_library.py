@@ -233,3 +233,18 @@ def test_a_process_that_waits_for_others_says_for_whom(caplog, monkeypatch):
     with caplog.at_level(logging.WARNING), DistributedMonitor(Numbers, 0, where, finish_timeout=0):
         assert said.wait(PATIENCE)
     assert caplog.messages[0] == f"waiting for process 1 at {where[1]}"
+
+
+def test_a_monitor_closes_even_if_its_thread_ends_before_it_is_woken():
+    monitor = DistributedMonitor(Numbers, 0, free_addresses(1), 0.0, 0.0)
+    wake = monitor._sockets.wake
+
+    def wake_late():
+        wake()
+        if monitor._stopping:
+            monitor._thread.join()
+            wake()
+
+    monitor._sockets.wake = wake_late
+    monitor.die()
+    assert not monitor._thread.is_alive()
