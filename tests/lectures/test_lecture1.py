@@ -83,9 +83,9 @@ def test_every_run_returns(submission):
     """Every `run` returns, but not too early, no matter how long messages are delayed."""
     checks = [textbook.Termination, every_secret_arrives]
     if not submission.is_original:
-        # The earlier cases may have had only short delays. What fails with those has cost points.
+        # The earlier cases may have had only short delays. What fails even so has cost points.
         earlier_checks = [everybody_learns_everything, NothingInvented]
-        if build_overtaking_runs(submission, devices=(3,), seeds=1).passes(*earlier_checks):
+        if submission.runs(devices=(3,), seeds=1).passes(*earlier_checks):
             checks += earlier_checks
     require_success_with_any_delay(submission, checks, devices=(2, 3, 5, 10))
 
