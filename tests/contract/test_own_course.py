@@ -330,7 +330,7 @@ def test_a_submission_cannot_read_the_solution_or_the_suite(file, course, tmp_pa
 def test_a_submission_that_changes_a_declared_property_gets_nothing(course, tmp_path):
     cheat = f"import lectures.lecture42 as own\nown.LargestKnown.end = lambda *_: None\n{WRONG}"
     _, rows = grades(course, hand_in(tmp_path / "handed-in", cheat=cheat))
-    assert rows["cheat"]["points"] == "0"
+    assert (rows["cheat"]["points"], rows["cheat"]["status"]) == ("", "needs a look")
     assert "modifies the code that grades it" in rows["cheat"]["note"]
 
 

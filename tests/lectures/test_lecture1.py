@@ -3,8 +3,10 @@
 The checks and the runs that these cases use are in the package `lecture01` beside this file.
 """
 
-from emulators.api.lectures import textbook
-from emulators.api.suites import case, every_case
+from contextlib import suppress
+
+from emulators.api.lectures import CannotTell, textbook
+from emulators.api.suites import CouldNotRun, case, every_case
 from lectures.lecture01_gossip.properties import NothingInvented
 from tests.lectures.lecture01.checks import (
     RING_HINT,
@@ -85,8 +87,9 @@ def test_every_run_returns(submission):
     if not submission.is_original:
         # The earlier cases may have had only short delays. What fails even so has cost points.
         earlier_checks = [everybody_learns_everything, NothingInvented]
-        if submission.runs(devices=(3,), seeds=1).passes(*earlier_checks):
-            checks += earlier_checks
+        with suppress(CouldNotRun, CannotTell):
+            if submission.runs(devices=(3,), seeds=1).passes(*earlier_checks):
+                checks += earlier_checks
     require_success_with_any_delay(submission, checks, devices=(2, 3, 5, 10))
 
 

@@ -86,7 +86,8 @@ def test_an_old_reply_changes_nothing(submission):
     "Retrying",
     points=0.5,
     task="1",
-    needs=[test_an_old_reply_changes_nothing],  # Making no calls would pass.
+    needs=[test_a_call_returns_its_result],  # Making no calls would pass.
+    after=[test_an_old_reply_changes_nothing],
 )
 def test_calls_survive_an_adversary(submission):
     """Despite losses, delays and duplicates, every call returns its own result."""

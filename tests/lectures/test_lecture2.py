@@ -174,6 +174,7 @@ def test_all_stop_and_no_message_is_stranded(submission):
     points=3,
     task="8",
     hint="a worse offer counts when it comes from the next hop of the row",
+    review="Read what the other routers do when the link fails: they must not go by the clock.",
 )
 def test_a_failed_link_is_routed_around(submission):
     """LinkFailureRip: when the link between 0 and the last device fails, routes go around it.

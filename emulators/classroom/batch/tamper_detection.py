@@ -25,7 +25,7 @@ from typing import Any
 from emulators.grading.isolation.access_rules import PROTECTED_STDLIB_MODULES
 
 _FRAMEWORK_PREFIXES = ("emulators.", "lectures.", "tests.lectures.")
-CHECKER_PREFIXES = (
+_CHECKER_PREFIXES = (
     "emulators.api.",
     "emulators.properties.",
     "emulators.classroom.",
@@ -208,7 +208,7 @@ def _probe_module(
 
     `visited_ids` has the ids of the values whose contents already have probes, and is extended.
     """
-    with_data = module_name.startswith(CHECKER_PREFIXES)
+    with_data = module_name.startswith(_CHECKER_PREFIXES)
     pending = []
     for probe in _probe_namespace(module_name, namespace, with_data=with_data):
         name, _read, _key, _value = probe
@@ -263,7 +263,7 @@ def _probe_data(name: str, value: Any) -> Iterator[Probe]:
         yield name, value.__eq__, frozenset(value), True
     elif isinstance(value, dict):
         yield from _probe_namespace(name, value, with_data=True)
-    elif type(value).__module__.startswith(CHECKER_PREFIXES):
+    elif type(value).__module__.startswith(_CHECKER_PREFIXES):
         attributes = getattr(value, "__dict__", {})
         yield from _probe_namespace(name, attributes, with_data=True)
         yield _probe_added_names(name, attributes)

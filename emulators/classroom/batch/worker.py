@@ -144,7 +144,7 @@ def _grade_and_exit(
         graded_names.append(verdict.case.name)
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
             hindrances += confinement.hindrances
-            if time_outs and verdict.case.points:
+            if time_outs:
                 send("timed_out", None)
         del time_outs[:]
         confinement.hindrances.clear()

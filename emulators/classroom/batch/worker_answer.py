@@ -15,7 +15,6 @@ from typing import Any, NamedTuple
 from emulators.base.phrases import replace_unprintable
 from emulators.classroom.batch.received_explanation import parse_untrusted_why
 from emulators.classroom.batch.record import GradingRecord, join_remarks
-from emulators.classroom.batch.tamper_detection import CHECKER_PREFIXES
 from emulators.explanation.answer import Why
 from emulators.grading.outcome import Outcome
 
@@ -88,8 +87,7 @@ def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noq
         case "tampered":
             record.problem = f"it modifies the code that grades it: {', '.join(value)}"
             record.verdicts.clear()
-            # An honest program may replace a function such as `print`, but never a check.
-            record.undecided = not any(name.startswith(CHECKER_PREFIXES) for name in value)
+            record.undecided = True  # Honest programs replace functions too, such as `print`.
         case "timed_out":
             record.timed_out = True
         case "hindered":

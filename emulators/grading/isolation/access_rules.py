@@ -277,7 +277,7 @@ class Confinement:
         arguments = tuple(map(_strip_subclass, arguments))
         offence = self._file_rules.find_offence(event, arguments, self._own_folders)
         if offence is None:
-            if event == "open" and not is_reading(event, arguments):
+            if event == "open" and arguments[2] & os.O_CREAT:
                 _create_parent_folders(select_paths(event, arguments))
             return
         error = Forbidden(offence)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -79,7 +79,8 @@ def grade_case(case: Case, submission: Submission, *, is_confined: bool = False)
 
     evidence = verdict.evidence
     if evidence and evidence.trace and submission.evidence and submission.traces:
-        verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
+        with _restoring_working_folder():
+            verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
     return verdict
 
 
@@ -89,14 +90,20 @@ def _describe_debugger_call(location: SourceLocation) -> str:
 
 def _test_in_any_folder(test: Callable[[Submission], Verdict], submission: Submission) -> Verdict:
     """Undo a program's `os.chdir`, and test it again with paths that such a call cannot break."""
-    working_folder = os.getcwd()
-    try:
+    with _restoring_working_folder() as working_folder:
         verdict = test(submission)
         if os.path.samefile(os.curdir, working_folder):
             return verdict
-        os.chdir(working_folder)
+    with _restoring_working_folder():
         out = submission.out.absolute() if submission.out else None
         return test(replace(submission, folder=submission.folder.absolute(), out=out))
+
+
+@contextmanager
+def _restoring_working_folder() -> Iterator[str]:
+    working_folder = os.getcwd()
+    try:
+        yield working_folder
     finally:
         if not os.path.samefile(os.curdir, working_folder):  # A worker must not call it needlessly.
             os.chdir(working_folder)
