@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING, TypeGuard
 
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Lecture
 from emulators.inspection.device_classes import find_algorithms, find_bases
@@ -64,6 +65,7 @@ def default_algorithm(lecture: Lecture, algorithms: Sequence[str]) -> str:
     return algorithms[0] if algorithms else ""
 
 
+@cached_while_files_unchanged
 def role_tables(path: Path | str) -> Mapping[str, ast.expr]:
     """Return the expression that each class assigns to `roles`. Raises SyntaxError and OSError."""
     source = read_source(path)

@@ -130,11 +130,10 @@ class StudentProgram:
     def require_runnable(self, config: RunConfig) -> None:
         """Raise `NotPassed` unless the file has a class of the student's that `config` can run."""
         class_name = config.algorithm
-        classes = self.list_classes()
         try:
             validate_config(config)
         except UsageError as error:
-            if class_name in classes:
+            if class_name in self.list_classes():
                 raise CouldNotRun(str(error)) from None
             raise build_missing_class_error(self.file, class_name, self.ungraded_classes) from None
         if base := find_duplicated_class(self.file, class_name, self.template):

@@ -76,9 +76,12 @@ class TemplateVariables:
         A variable counts as renamed if it is missing from the student's class, and the student has
         added another variable with the same initial value.
         """
+        initial_values = self._initial_values_of_missing(student_class)
+        if not initial_values:
+            return []
         added_variables = self._added_variables(student_class)
         new_names = []
-        for initial in self._initial_values_of_missing(student_class):
+        for initial in initial_values:
             matches = [
                 name for name, value in added_variables.items() if _equals_literal(value, initial)
             ]
