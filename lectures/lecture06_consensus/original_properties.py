@@ -13,8 +13,9 @@ from collections import Counter
 from collections.abc import Collection, Hashable, Mapping
 from contextlib import redirect_stdout
 from dataclasses import replace
+from functools import partial
 from io import StringIO
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Event, Property, about, consensus, frozen, index_of
 from lectures.lecture06_consensus import king_rules, paxos_rules, properties
@@ -33,12 +34,17 @@ def count_tolerated_liars(number_of_devices: int) -> int:
     return (number_of_devices - 1) // 4
 
 
-def _read_vote(event: Event) -> Hashable:
-    """Return the vote in the message of an event: its field `value`, or None if it has none.
+def _read_vote(event: Event, vote_fields: Collection[str]) -> Hashable:
+    """Return the vote in the message of an event, or None if it has none.
 
+    It is in the field `value`, or else in the only one of the `vote_fields` that the message has.
     If that field is a sequence such as (phase, vote), the vote is its last item.
     """
-    value = event.envelope.field("value")
+    envelope = event.envelope
+    value = envelope.field("value")
+    names = [name for name in envelope.fields if f"{envelope.cls.__name__}.{name}" in vote_fields]
+    if value is None and len(names) == 1:
+        value = envelope.fields[names[0]]
     if isinstance(value, (list, tuple)) and value:
         return frozen(value[-1])
     return frozen(value)
@@ -54,21 +60,28 @@ class ObservedConsensus(consensus.Consensus):
 
     `liars` are devices that were seen to lie in another run. If `reads_output` is true and no
     device calls `consensus_reached`, the decisions are read from what the devices print.
+    `vote_fields` were seen to carry votes in other runs, and are given as "Class.field".
     """
 
     clock_optional = True
     requires_reading = False
 
     def __init__(
-        self, faulty: Collection[int] = (), liars: Collection[int] = (), reads_output: bool = False
+        self,
+        faulty: Collection[int] = (),
+        liars: Collection[int] = (),
+        reads_output: bool = False,
+        vote_fields: Collection[str] = (),
     ) -> None:
         super().__init__(faulty=faulty)
         self._known_liars = set(liars)
         self._reads_output = reads_output
+        self._vote_fields = vote_fields
         # For each sender and time, the content of its first message to each destination.
         self._broadcasts: dict[tuple[int, int], dict[int, Hashable]] = {}
         self._votes_by_text: dict[str, Hashable] = {}
         self._voters: set[int] = set()
+        self._renamed_votes: list[tuple[Event, Hashable]] = []
         self._has_reported_decision = False
         self._is_paxos = False
 
@@ -92,13 +105,16 @@ class ObservedConsensus(consensus.Consensus):
         if event.envelope.is_a(*_PAXOS_MESSAGES):
             self._is_paxos = True
             return
-        vote = _read_vote(event)
+        vote = _read_vote(event, self._vote_fields)
         self._votes_by_text[str(vote)] = vote
         broadcast = self._broadcasts.setdefault((event.device, event.time), {})
         broadcast.setdefault(event.envelope.destination, _extract_scalars(event))
         if vote is not None and event.device not in self._voters:
             self._voters.add(event.device)
-            self._infer_proposal(event, vote)
+            if event.envelope.field("value") is not None:
+                self._infer_proposal(event, vote)
+            elif isinstance(vote, (int, float)):
+                self._renamed_votes.append((event, vote))
 
     def _infer_proposal(self, send: Event, vote: Hashable) -> None:
         """Record a device's first `vote` as its proposal.
@@ -110,6 +126,17 @@ class ObservedConsensus(consensus.Consensus):
         parts = (frozen(part) for part in send.envelope.carried())
         if application_value is None or application_value not in parts:
             self.proposals[send.device] = vote
+
+    def note_decision(self, device: int, value: Hashable, *event: Any) -> None:
+        """Record a decision.
+
+        A renamed vote may merely encode a proposal. So it counts as one only if both the vote and
+        the decision are numbers.
+        """
+        if isinstance(value, (int, float)):
+            while self._renamed_votes:
+                self._infer_proposal(*self._renamed_votes.pop())
+        super().note_decision(device, value, *event)
 
     def end(self, run: RunView) -> None:
         """Check the finished run, after inferring what the program does not report.
@@ -165,6 +192,8 @@ class ObservedConsensus(consensus.Consensus):
 
     def _read_printed_decisions(self, run: RunView) -> None:
         """Record the decision of each device that prints one."""
+        # Printing hides the difference between 3 and "3".
+        proposals_by_text = {str(value): value for value in self.proposals.values()}
         for device in run.devices:
             try:
                 candidates = _list_printed_decisions(device, self._votes_by_text)
@@ -173,7 +202,8 @@ class ObservedConsensus(consensus.Consensus):
                     raise
                 continue  # It has no result to print, and the run's failure says why.
             if candidates:
-                self.note_decision(index_of(device), candidates[0])
+                decision = proposals_by_text.get(str(candidates[0]), candidates[0])
+                self.note_decision(index_of(device), decision)
 
 
 def _list_printed_decisions(device: Device, votes: Mapping[str, Hashable]) -> list[Hashable]:
@@ -334,7 +364,7 @@ LENIENT_PROPERTIES = (
 )
 
 
-def find_liars(run: GradedRun) -> set[int]:
+def find_liars(run: GradedRun, vote_fields: Collection[str] = ()) -> set[int]:
     """Return the devices that the student has programmed to lie.
 
     `run` must be a run of King in which all devices propose the same value. If at least n - f
@@ -344,19 +374,20 @@ def find_liars(run: GradedRun) -> set[int]:
     The result is empty if the first round has no such majority. It is also empty if there would be
     more than f liars, because the program is then simply wrong.
     """
-    sends = [event for event in run.trace.of("send") if _read_vote(event) is not None]
+    read_vote = partial(_read_vote, vote_fields=vote_fields)
+    sends = [event for event in run.trace.of("send") if read_vote(event) is not None]
     if not sends:
         return set()
     size = run.config.devices
     max_liars = count_tolerated_liars(size)
     start_time = sends[0].time
-    first_votes = {send.device: _read_vote(send) for send in sends if send.time == start_time}
+    first_votes = {send.device: read_vote(send) for send in sends if send.time == start_time}
     [(common_value, vote_count)] = Counter(first_votes.values()).most_common(1)
     if vote_count < size - max_liars:
         return set()
 
     later_sends = [send for send in sends if send.time > start_time]
-    dissenters = {send.device for send in later_sends if _read_vote(send) != common_value}
+    dissenters = {send.device for send in later_sends if read_vote(send) != common_value}
     silent_devices = set(range(size)) - first_votes.keys()
     liars = dissenters | silent_devices
     return liars if len(liars) <= max_liars else set()

@@ -157,6 +157,50 @@ def test_renaming_the_finger_table_hides_no_bad_hop(tmp_path):
     assert mutant.find_misses(load_cases(11), tmp_path, mutant.seed) == []
 
 
+def king_points(edits, name, folder):
+    text = (ROOT / "tests/framework/grading/originals/exercise6.py").read_text("utf-8")
+    for old, new in edits.items():
+        assert old in text
+        text = text.replace(old, new)
+    (folder / "exercise6.py").write_text(re.sub(r"value\b", name, text), "utf-8")
+    grader = judging(6, folder, evidence=False)
+    verdicts = [grader.grade(case) for case in grader.cases.values() if case.algorithm == "King"]
+    return sum(verdict.points for verdict in verdicts)
+
+
+@pytest.mark.content
+@pytest.mark.parametrize("name", ["value", "vote"])
+@pytest.mark.parametrize(
+    ("edits", "points"),
+    [
+        pytest.param({"_decision = v": "_decision = 0"}, 2, id="decides a constant"),
+        pytest.param({"random.randint(1, 100)": "self.index % 2"}, 7, id="fixed proposals"),
+        pytest.param({"Propose(v)": "Propose(v if self.index else 77)"}, 7, id="has a liar"),
+        pytest.param(
+            {"randint(1, 100)": "choice(['yes', 'no'])", " 0\n": " 'no'\n"}, 7, id="votes in words"
+        ),
+    ],
+)
+def test_an_original_king_may_rename_its_vote(edits, points, name, tmp_path):
+    assert king_points(edits, name, tmp_path) == points
+
+
+@pytest.mark.content
+@pytest.mark.parametrize("name", ["value", "vote"])
+def test_an_original_king_may_send_a_number_as_a_text(name, tmp_path):
+    edits = {"Propose(v)": "Propose(str(v))", "return self._value": "return int(self._value)"}
+    assert king_points(edits, name, tmp_path) == 7
+
+
+@pytest.mark.content
+def test_a_renamed_vote_may_stand_for_a_word(tmp_path):
+    edits = {
+        "1, 100": "0, 1",
+        "{self._decision}": "{['retreat', 'attack'][self._decision]} after 2 phases",
+    }
+    assert king_points(edits, "vote", tmp_path) == 7
+
+
 def test_no_suite_or_property_looks_at_source_text():
     files = [*(ROOT / "lectures").rglob("*.py"), *(ROOT / "tests" / "lectures").rglob("*.py")]
     looking = re.compile(

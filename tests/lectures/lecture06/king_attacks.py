@@ -8,7 +8,7 @@ from emulators.api.lectures import consensus
 from emulators.api.suites import Failed, NotAsked, byzantine
 from tests.lectures.lecture06.king_checks import AGREEMENT, BYZANTINE_CONSENSUS
 from tests.lectures.lecture06.king_runs import RuleUse, check_honest_devices, find_built_in_liars
-from tests.lectures.lecture06.lies import build_liar_scenario, find_lies
+from tests.lectures.lecture06.lies import build_liar_scenario, find_lies, find_renamed_votes
 from tests.lectures.lecture06.proposals import (
     build_few_values_options,
     build_unanimous_options,
@@ -48,7 +48,7 @@ def require_integrity_despite_liars(submission, lies):
     if not has_checked_any:
         raise NotAsked(
             "the original course lets devices choose their values, and these devices "
-            "never all proposed the same one"
+            "were never seen to all propose the same one"
         )
 
 
@@ -114,8 +114,9 @@ def require_agreement_despite_pretender(submission):
     This is for a file from the original course. That course does not expect such messages, so only
     a disagreement counts as a failure.
     """
+    vote_fields = find_renamed_votes(submission)
     # If the file has a liar of its own, use that device, so that there still is only one.
-    liar = min(find_built_in_liars(submission, devices=5), default=4)
+    liar = min(find_built_in_liars(submission, devices=5, vote_fields=vote_fields), default=4)
     scenario = build_liar_scenario(byzantine.Pretender, find_lies(submission), [liar])
     close_votes = build_few_values_options(submission, value_count=2)
     try:

@@ -7,6 +7,7 @@ from emulators.api.lectures import Limits, consensus
 from emulators.api.suites import CouldNotRun
 from lectures.lecture06_consensus import original_properties
 from tests.lectures.lecture06.king_checks import SIDES, DecidesWhatItHasHeard, IsOutvoted
+from tests.lectures.lecture06.lies import find_renamed_votes
 from tests.lectures.lecture06.proposals import TEN_VALUES
 from tests.lectures.lecture06.runs import (
     ASYNC_LIMITS,
@@ -72,10 +73,14 @@ def check_original_king(submission, guarantees, sizes, faulty, other_checks, **o
     """
     # That course lets devices choose their values, so validity is left out.
     classes = [LENIENT_CLASSES[cls] for cls in guarantees if cls is not consensus.Validity]
+    vote_fields = find_renamed_votes(submission)
     has_checked_any = False
     for size in sizes:
-        liars = find_built_in_liars(submission, size)
-        properties = [cls(faulty=faulty, liars=liars, reads_output=True) for cls in classes]
+        liars = find_built_in_liars(submission, size, vote_fields)
+        properties = [
+            cls(faulty=faulty, liars=liars, reads_output=True, vote_fields=vote_fields)
+            for cls in classes
+        ]
         try:
             runs = build_sync_runs(submission, devices=(size,), **options)
             runs.satisfy(*other_checks, *properties)
@@ -87,12 +92,13 @@ def check_original_king(submission, guarantees, sizes, faulty, other_checks, **o
     return has_checked_any
 
 
-def find_built_in_liars(submission, devices):
+def find_built_in_liars(submission, devices, vote_fields=()):
     """Return the devices that the student has programmed to lie, in a network of size `devices`.
 
     Only files from the original course have such liars. A unanimous run reveals them.
     """
-    return original_properties.find_liars(perform_unanimous_run(submission, devices, proposal=1))
+    run = perform_unanimous_run(submission, devices, proposal=1)
+    return original_properties.find_liars(run, vote_fields)
 
 
 def satisfy_with_rules(runs, checks, rule_use):

@@ -1,9 +1,14 @@
 """Works out which lies a Byzantine device can tell in a student's own messages."""
 
+import re
+
 from emulators.api.lectures import Missing
+from emulators.api.suites import Failed
 from tests.lectures.lecture06.runs import perform_unanimous_run
 
 ADDRESS_FIELDS = ("_source", "_destination")
+TEMPLATE_FIELDS = (".value", "._value")
+VOTE_TYPES = {bool, int, float, str}
 
 
 def get_payload(message):
@@ -14,28 +19,74 @@ def get_payload(message):
 def find_lies(submission):
     """Return the values that a liar may send, as a mapping from "Class.field" to two values.
 
-    Only fields that carry votes are included. A field carries votes if it is called `value`, or if
-    its content depends on what the devices propose. Raises `Missing` if there is no such field.
+    Only fields that carry votes are included. A field carries votes if it is called `value`, if its
+    content depends on what the devices propose, or if messages have no other content. Raises
+    `Missing` if there is no such field.
     """
-    values_if_0 = collect_field_values(perform_unanimous_run(submission, devices=5, proposal=0))
-    values_if_1 = collect_field_values(perform_unanimous_run(submission, devices=5, proposal=1))
+    run_with_0, run_with_1 = perform_runs_with_0_and_1(submission)
+    values_if_0 = collect_field_values(run_with_0)
+    values_if_1 = collect_field_values(run_with_1)
+    payloads = [get_payload(message) for _, message in run_with_1.messages()]
+    names = {name for payload in payloads for name in payload}
+    types = {type(value) for payload in payloads for value in payload.values()}
+    is_only_content = len(names) == 1 and types <= VOTE_TYPES
+
     lies = {}
     for field in sorted(values_if_0.keys() & values_if_1.keys()):
-        if field.endswith((".value", "._value")) or values_if_0[field] != values_if_1[field]:
+        follows_proposals = values_if_0[field] != values_if_1[field]
+        if field.endswith(TEMPLATE_FIELDS) or follows_proposals or is_only_content:
             lies[field] = choose_two_lies(values_if_0[field] | values_if_1[field])
     if not lies:
         raise Missing("the message with a vote", "value", "number or text in a field value")
     return lies
 
 
-def collect_field_values(run):
+def find_renamed_votes(submission):
+    """Return each "Class.field" that takes the place of the template's `value`.
+
+    A wrong guess would fail a correct program, so this is stricter than `find_lies`. The fields
+    must follow the proposals, and all carry one and the same value throughout a unanimous run.
+    """
+    try:
+        runs = perform_runs_with_0_and_1(submission)
+    except Failed:  # The current case may not concern these proposals.
+        return []
+    if any(field.endswith(TEMPLATE_FIELDS) for field in collect_field_values(runs[0])):
+        return []
+
+    vote_fields = set()
+    votes = set()
+    for liar in range(5):  # The student may have made any one device lie.
+        values_if_0, values_if_1 = (collect_field_values(run, except_from=liar) for run in runs)
+        for field, values in values_if_0.items():
+            other_values = values_if_1.get(field, ())
+            if len(values) == len(other_values) == 1 and values != other_values:
+                vote_fields.add(field)
+                votes |= values
+    if len(votes) != 1:
+        return []
+
+    [vote] = votes
+    words_if_0, words_if_1 = (re.findall("[A-Za-z]+", " ".join(run.printed)) for run in runs)
+    stands_for_word = type(vote) is int and words_if_0 != words_if_1  # as 1 does for "attack"
+    return [] if stands_for_word else sorted(vote_fields)
+
+
+def perform_runs_with_0_and_1(submission):
+    """Return a run in which five devices all propose 0, and one in which they propose 1."""
+    return [perform_unanimous_run(submission, devices=5, proposal=value) for value in (0, 1)]
+
+
+def collect_field_values(run, except_from=None):
     """Return the numbers and strings that the messages of a run carry, by "Class.field"."""
     values_by_field = {}
-    for _, message in run.messages():
+    for send, message in run.messages():
+        if send.device == except_from:
+            continue
         for name, value in get_payload(message).items():
             is_sequence = isinstance(value, (list, tuple)) and len(value) > 0
             vote = value[-1] if is_sequence else value  # as in (phase, vote)
-            if type(vote) in (bool, int, float, str):
+            if type(vote) in VOTE_TYPES:
                 field = f"{type(message).__name__}.{name}"
                 values_by_field.setdefault(field, set()).add(vote)
     return values_by_field
