@@ -4,7 +4,7 @@ The finger tables and the client are provided. Routing is checked in a ring that
 The checks and the runs that these cases use are in the package `lecture11` beside this file.
 """
 
-from emulators.api.suites import case
+from emulators.api.suites import Failed, case
 from lectures.lecture11_chord.knowledge import requests_follow_known_links
 from tests.lectures.lecture11.checks import (
     device_1_has_a_place,
@@ -16,9 +16,11 @@ from tests.lectures.lecture11.checks import (
 )
 from tests.lectures.lecture11.edge_cases import (
     HOP_CHECKS,
+    hands_over_some_data,
     require_gets_in_edge_cases,
     require_puts_in_edge_cases,
     satisfy_apart_from_edge_cases,
+    updates_most_fingers,
 )
 from tests.lectures.lecture11.runs import (
     FEW_PUTS,
@@ -106,7 +108,15 @@ def test_a_get_works_at_any_time(submission):
 )
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
-    build_runs(submission, devices=(4, 5, 10), seeds=3).satisfy(*list_join_checks(submission))
+    runs = build_runs(submission, devices=(4, 5, 10), seeds=3)
+    try:
+        satisfy_apart_from_edge_cases(submission, runs, *list_join_checks(submission))
+    except Failed:
+        # A handover that only misses some items is left to the next case, if that reports it.
+        if not hands_over_some_data(submission, runs):
+            raise
+        if submission.passes(test_data_moves_to_the_new_node, until_failure=True):
+            raise
     require_join_by_messages(submission)
 
 
@@ -143,5 +153,14 @@ def test_the_ring_is_right_after_the_join(submission):
 )
 def test_a_slow_network_breaks_no_join(submission):
     """JOIN: the ring and the data are correct even if messages are slow and out of order."""
-    checks = ["right_ring", "keys_at_owners", *list_join_checks(submission)]
-    build_slow_runs(submission).satisfy(*checks)
+    checks = ["keys_at_owners", *list_join_checks(submission)]
+    runs = build_slow_runs(submission)
+    try:
+        runs.satisfy("right_ring", *checks)
+    except Failed:
+        # A few wrong fingers are left to the previous case, if that reports them.
+        if not updates_most_fingers(submission):
+            raise
+        if submission.passes(test_the_ring_is_right_after_the_join, until_failure=True):
+            raise
+        runs.satisfy(*checks)

@@ -208,14 +208,26 @@ def test_answers_of_others_lead_in_no_circle(submission):
 @case(
     "RepairingAodvNode",
     bonus=True,
-    points=2,
+    points=1.25,
     task="6",
     hint="who can notice that data has not arrived, and what must it forget before it asks again?",
 )
 def test_data_takes_another_way(submission):
-    """RepairingAodvNode: if a device goes offline, data that has another route arrives once."""
+    """RepairingAodvNode: if a device goes offline, data that has another route arrives."""
+    build_crash_runs(submission, devices=(10,), seeds=12).satisfy(DataArrives, "neighbors_only")
+
+
+@case(
+    "RepairingAodvNode",
+    bonus=True,
+    points=0.75,
+    task="6",
+    needs=[test_data_takes_another_way],
+    hint="what if the first attempt was only slow, or the second one fails too?",
+)
+def test_repeated_data_is_saved_once(submission):
+    """RepairingAodvNode: data arrives and is saved once, even on long routes and slow links."""
     checks = [DataArrives, "neighbors_only", SavedOnce]
-    build_crash_runs(submission, devices=(10,), seeds=12).satisfy(*checks)
     build_crash_runs(submission, devices=(12,), seeds=10, link_probability=0.2).satisfy(*checks)
     submission.stress(runs=8).satisfy(*checks)
     # With slow links, the second attempt fails, too. `patient` excuses missing data if the run ends

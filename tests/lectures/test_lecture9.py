@@ -20,6 +20,8 @@ from tests.lectures.lecture09.observations import MASTER, REAL_BOOKS
 from tests.lectures.lecture09.runs import (
     BRIEF,
     LONG,
+    PERMANENT_PAUSES,
+    TEMPORARY_PAUSES,
     WORD_LISTS,
     build_overtaking_runs,
     limit_to_first_seed,
@@ -175,21 +177,33 @@ def test_any_number_of_mappers_and_reducers(submission):
 @case(
     "BackupMapReduceNetwork",
     bonus=True,
-    points=3,
+    points=2,
     task="7",
-    hint="who can take over a slow mapper's work, and what happens if both finish it?",
+    hint="who can take over a slow mapper's work, and how do the reducers learn of that?",
 )
 def test_another_mapper_does_the_work_of_a_slow_one(submission):
-    """BackupMapReduceNetwork: every word is counted exactly once, even if a mapper is slow."""
+    """BackupMapReduceNetwork: every word is counted exactly once, even if a mapper stalls."""
     with submission.trying_improved("MapReduceNetwork") as candidate:
         if candidate is not submission:
             # MapReduceNetwork is tested instead, and rarely has backup tasks. Seed 1 shows that
             # quickly, since a mapper stops for good.
             quick_trial = limit_to_first_seed(candidate)
-            require_backup_tasks(quick_trial)
+            require_backup_tasks(quick_trial, PERMANENT_PAUSES)
             probe_with_one_book(quick_trial, results_come_from_the_mappers)
-        require_backup_tasks(candidate)
+        require_backup_tasks(candidate, PERMANENT_PAUSES)
         probe_with_one_book(candidate, results_come_from_the_mappers)
+
+
+@case(
+    "BackupMapReduceNetwork",
+    bonus=True,
+    task="7",
+    needs=[test_another_mapper_does_the_work_of_a_slow_one],  # Merely waiting would pass.
+    hint="what happens if both mappers finish the same books?",
+)
+def test_a_slow_mapper_may_finish_after_all(submission):
+    """BackupMapReduceNetwork: the counts are correct even if the stalled mapper resumes."""
+    require_backup_tasks(submission.or_improved("MapReduceNetwork"), TEMPORARY_PAUSES)
 
 
 # -- exposing shortcuts

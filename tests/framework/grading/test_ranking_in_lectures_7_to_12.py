@@ -119,6 +119,10 @@ def measure_share(lecture, task, folder):
         (11, "3", {"guid == self.chord_id or ": ""}),
         (12, "2", {"self.bcast_ids.append((self.index, self.broadcast_id))": "pass"}),
         (12, "3", DROPS_REPLY_FOR_KNOWN_ROUTE),
+        (9, "7", {"if share in self.open_shares:": "if True:"}),
+        (11, "4", {"if distance(start, node[1]) <": "if 0 < distance(start, node[1]) <"}),
+        (11, "4", {"for_me(guid):": "for_me(guid) and guid != newcomer.chord_id:"}),
+        (12, "6", {"if ingoing.data in self.saved_data:": "if False:"}),
     ],
 )
 def test_a_slip_costs_less_than_half_of_its_task(lecture, task, edits, tmp_path):
@@ -127,7 +131,15 @@ def test_a_slip_costs_less_than_half_of_its_task(lecture, task, edits, tmp_path)
 
 @pytest.mark.parametrize(
     ("lecture", "task", "name"),
-    [(8, "4", "answers_at_once"), (10, "3", "longer_is_enough"), (11, "3", "always_the_successor")],
+    [
+        (8, "4", "answers_at_once"),
+        (10, "3", "longer_is_enough"),
+        (11, "3", "always_the_successor"),
+        (9, "7", "slow_mapper_is_waited_for"),
+        (11, "4", "data_stays_behind"),
+        (11, "4", "only_the_node_before_is_told"),
+        (12, "6", "old_route_is_tried_again"),
+    ],
 )
 def test_skipping_the_idea_of_a_task_costs_at_least_half(lecture, task, name, tmp_path):
     assert measure_share(lecture, task, mutant(lecture, name, tmp_path)) <= 0.5

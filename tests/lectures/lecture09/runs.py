@@ -282,8 +282,13 @@ def require_any_size(submission, reducer_counts, devices):
 
 # -- backup tasks
 
+# The last digits of the seeds for the scenario of `create_slow_mapper_scenario`.
+ALL_PAUSES = range(10)
+PERMANENT_PAUSES = (1, 3, 5, 7)
+TEMPORARY_PAUSES = (0, 2, 4, 6, 8)
 
-def require_backup_tasks(submission):
+
+def require_backup_tasks(submission, pauses=ALL_PAUSES):
     """Require correct counts from three mappers, first in ordinary runs, then with one paused."""
     with prepare_job(submission) as job:
         # The first ordinary run is collected to learn which devices are the mappers.
@@ -294,6 +299,9 @@ def require_backup_tasks(submission):
         )
         scenario = create_slow_mapper_scenario(finished_runs[0])
         slow_runs = job.build_runs(mappers=(3,), seeds=10, network=scenario, limits=LONG)
+        # With a single seed, there may be no run of the wanted kind.
+        if configs := [config for config in slow_runs.configs if config.seed % 10 in pauses]:
+            slow_runs = replace(slow_runs, configs=configs)
         satisfy_allowing_slow_workers(slow_runs, "word_counts")
 
 

@@ -2,6 +2,7 @@
 
 There are three: a guid that is a chord id, a guid on the arc where the circle wraps around, and a
 GET that overtakes its PUT. The provided client runs into them by chance in almost any series.
+For a JOIN, this module tells a step that misses some items or fingers from one that is left out.
 """
 
 from contextlib import suppress
@@ -10,9 +11,24 @@ from dataclasses import replace
 from emulators.api.lectures import attribute, live
 from emulators.api.suites import CouldNotRun
 from lectures.lecture11_chord.knowledge import wrapped_puts_take_few_hops
-from lectures.lecture11_chord.ring import CLIENT
-from tests.lectures.lecture11.checks import everything_is_stored, list_get_checks, puts_come_near
+from lectures.lecture11_chord.ring import (
+    CLIENT,
+    NEWCOMER,
+    as_tuple,
+    find_neighbors,
+    find_owner,
+    read_address_bits,
+    read_ring,
+    read_routing_field,
+)
+from tests.lectures.lecture11.checks import (
+    everything_is_stored,
+    list_get_checks,
+    list_join_confirmations,
+    puts_come_near,
+)
 from tests.lectures.lecture11.runs import (
+    FEW_PUTS,
     NO_JOIN,
     build_full_circle_runs,
     build_runs,
@@ -80,3 +96,57 @@ def avoid_edge_cases(devices):
             client.medium.wait_for_next_round()
 
     client.put_data = put_data
+
+
+# -- task 4 (bonus): JOIN
+
+
+def hands_over_some_data(submission, runs):
+    """Return whether the ring is correct in all `runs`, and device 1 joins with data in some."""
+    if submission.is_original:
+        return False
+    served_data = []
+
+    def note_answers(run):
+        if list_join_confirmations(run):
+            for event, answer in run.messages(of="GetRspMessage"):
+                if event.device == NEWCOMER:
+                    served_data.append(attribute(answer, "data"))
+
+    with suppress(CouldNotRun):
+        return runs.passes("right_ring", note_answers, until_failure=True) and any(served_data)
+    return False
+
+
+def updates_most_fingers(submission):
+    """Return whether most fingers of device 1 end up correct, and most of those to it.
+
+    Fingers to a node's successor do not count, since merely entering the ring sets them. Nor does
+    the edge case of a finger whose address is a chord id.
+    """
+    if submission.is_original:
+        return False
+    outgoing = []  # for each finger, whether it is correct
+    incoming = []
+
+    def note_fingers(run):
+        ring = read_ring(run)
+        bits = read_address_bits(run)
+        for node in ring:
+            _, successor = find_neighbors(ring, node)
+            fingers = read_routing_field(run.devices[node.device], "finger_table") or ()
+            for number, finger in enumerate(fingers):
+                address = (node.chord_id + 2**number) % 2**bits
+                owner = find_owner(ring, address, bits)
+                if owner == successor or address == owner.chord_id:
+                    continue
+                if node.device == NEWCOMER:
+                    outgoing.append(as_tuple(finger) == owner)
+                elif owner.device == NEWCOMER:
+                    incoming.append(as_tuple(finger) == owner)
+
+    runs = build_runs(submission.with_seeds(4), devices=(10,), mix=FEW_PUTS)
+    with suppress(CouldNotRun):
+        if runs.passes(note_fingers, until_failure=True):
+            return all(sum(results) > len(results) / 2 for results in (outgoing, incoming))
+    return False
