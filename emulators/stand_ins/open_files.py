@@ -12,7 +12,7 @@ import codecs
 import io
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 from weakref import WeakKeyDictionary
@@ -57,7 +57,7 @@ def _release_descriptor(file: Any) -> None:
 
 @contextmanager
 def tracking_library_files() -> Iterator[None]:
-    """Within the block, treat a program's `Path.open` and `codecs.open` like its own `open`."""
+    """Within the block, treat a program's calls of `Path.open` and the like as its own `open`."""
 
     def track(open_file: Callable[..., Any]) -> Callable[..., Any]:
         def stand_in(*arguments: Any, **options: Any) -> Any:
@@ -68,12 +68,17 @@ def tracking_library_files() -> Iterator[None]:
 
         return stand_in
 
-    owners: list[Any] = [Path, codecs]
-    originals = {owner: owner.open for owner in owners}
-    for owner, original in originals.items():
-        owner.open = track(original)
-    try:
+    import tempfile  # here, so that an ordinary run starts faster
+
+    functions = [
+        (Path, "open"),
+        (codecs, "open"),
+        (tempfile, "NamedTemporaryFile"),
+        (tempfile, "TemporaryFile"),
+    ]
+    with ExitStack() as stack:
+        for owner, name in functions:
+            original = getattr(owner, name)
+            stack.callback(setattr, owner, name, original)
+            setattr(owner, name, track(original))
         yield
-    finally:
-        for owner, original in originals.items():
-            owner.open = original

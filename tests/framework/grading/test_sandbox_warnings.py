@@ -118,7 +118,14 @@ def test_a_line_at_the_top_is_named_once_with_several_jobs(tmp_path):
 @pytest.mark.skipif(os.name == "nt", reason="Windows does not count descriptors")
 @pytest.mark.filterwarnings("ignore::ResourceWarning", "ignore:codecs.open")
 @pytest.mark.parametrize(
-    "call", ["open('a', 'w')", "Path('a').open('a')", "codecs.open('a', 'w', 'utf-8')"]
+    "call",
+    [
+        "open('a', 'w')",
+        "Path('a').open('a')",
+        "codecs.open('a', 'w', 'utf-8')",
+        "tempfile.TemporaryFile('w')",
+        "tempfile.NamedTemporaryFile('w')",
+    ],
 )
 def test_the_logs_of_earlier_runs_do_not_pile_up_and_still_accept_lines(call, hand_in):
     @case("PingPong")
