@@ -70,6 +70,7 @@ class Concern(Enum):
     ZERO = "No points"
     DOES_NOT_LOAD = "The file does not load"
     UNGRADED_CLASSES = "Classes that were not graded"
+    UNTESTED = "Points lost without a test"
     REVIEW = "Code to read"
     CHANGED = "Changed since the last grading"
     RESUBMITTED = "Resubmitted since your decision"

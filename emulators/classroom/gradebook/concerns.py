@@ -26,6 +26,13 @@ def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
         concerns[Concern.UNGRADED_CLASSES] = (
             f"not graded: {ungraded_classes}; missing: {missing_classes}"
         )
+    untested = [
+        _shorten_reason(verdict.happened, record)
+        for verdict in report.verdicts
+        if verdict.outcome is Outcome.COULD_NOT_RUN and verdict.case.points and not verdict.blocker
+    ]
+    if untested and Concern.ZERO not in concerns:
+        concerns[Concern.UNTESTED] = "; ".join(dict.fromkeys(untested))
     reviews = [
         verdict.case.review
         for verdict in report.verdicts

@@ -13,7 +13,7 @@ from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
 from tests.exercises.pasting import pasted
 from tests.framework.classroom.batch.attacking import outcomes, words
-from tests.framework.command_line import ROOT
+from tests.framework.command_line import ROOT, command
 from tests.framework.grading.respelling import respelled
 from tests.framework.grading.suites import judging, told
 
@@ -199,6 +199,24 @@ def test_a_renamed_vote_may_stand_for_a_word(tmp_path):
         "{self._decision}": "{['retreat', 'attack'][self._decision]} after 2 phases",
     }
     assert king_points(edits, "vote", tmp_path) == 7
+
+
+@pytest.mark.content
+def test_a_renamed_vote_may_stand_for_another_number(tmp_path):
+    edits = {"Propose(v)": "Propose(v + 1)", "return self._value": "return self._value - 1"}
+    assert king_points(edits, "vote", tmp_path) == 7
+
+
+@pytest.mark.content
+def test_the_instructor_is_told_when_an_unreadable_vote_costs_points(tmp_path, monkeypatch):
+    text = (ROOT / "tests/framework/grading/originals/exercise6.py").read_text("utf-8")
+    text = text.replace("Propose(v)", "Propose({'v': v})").replace("m.value()", "m.value()['v']")
+    file = tmp_path / "in/ada/exercise6.py"
+    file.parent.mkdir(parents=True)
+    file.write_text(re.sub(r"value\b", "vote", text), "utf-8")
+    monkeypatch.chdir(tmp_path)
+    answer = command("grade", "--lecture", 6, "--submissions", "in")
+    assert "Points lost without a test (1):\n  ada: the message" in answer.out
 
 
 def test_no_suite_or_property_looks_at_source_text():

@@ -1,9 +1,7 @@
 """Works out which lies a Byzantine device can tell in a student's own messages."""
 
-import re
-
 from emulators.api.lectures import Missing
-from emulators.api.suites import Failed
+from emulators.api.suites import Failed, result_in
 from tests.lectures.lecture06.runs import perform_unanimous_run
 
 ADDRESS_FIELDS = ("_source", "_destination")
@@ -66,10 +64,14 @@ def find_renamed_votes(submission):
     if len(votes) != 1:
         return []
 
+    # A number only encodes the proposal if the results follow it, but say something else.
     [vote] = votes
-    words_if_0, words_if_1 = (re.findall("[A-Za-z]+", " ".join(run.printed)) for run in runs)
-    stands_for_word = type(vote) is int and words_if_0 != words_if_1  # as 1 does for "attack"
-    return [] if stands_for_word else sorted(vote_fields)
+    results_if_0, results_if_1 = (run.printed for run in runs)
+    if type(vote) is int and results_if_0 != results_if_1:
+        numbers = [result_in(text, device) for device, text in enumerate(results_if_0)]
+        if numbers.count(vote) < len(numbers) / 2:
+            return []
+    return sorted(vote_fields)
 
 
 def perform_runs_with_0_and_1(submission):
