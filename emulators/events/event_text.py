@@ -127,7 +127,7 @@ class EventDescriber:
             parts["message"] = format_message(subject)
             for placeholder, end in (("from", subject[SENDER]), ("to", subject[DESTINATION])):
                 # A device "sends to itself", and "receives from itself".
-                is_itself = end == device and placeholder == OTHER_ENDS.get(kind)
+                is_itself = placeholder == OTHER_ENDS.get(kind) and end == device
                 parts[placeholder] = "itself" if is_itself else self._name(end)
             # Likewise, a fault hits a message "from device 1 to itself".
             is_sent_to_self = isinstance(subject[DESTINATION], int) and parts["to"] == parts["from"]

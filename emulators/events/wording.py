@@ -4,9 +4,8 @@ Reports, captions and labels take their words for an event from here. `event_tex
 sentences in for the terminal and for reports, and `visualization.sentences` does so in color for
 pictures.
 
-An explanation adds words of its own. "starts", "continues", "a timer of … fires" and "receives 3
-messages together" are in `describe_cause` in ``explanation/step_text.py``, and "Step by step, in …"
-is in ``explanation/answer.py``. The docstring of `emulators.explanation` lists the rest.
+An explanation adds words of its own, such as "starts" and "a timer of … fires". The docstring of
+`emulators.explanation` says where they are.
 """
 
 from __future__ import annotations

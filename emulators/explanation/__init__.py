@@ -5,16 +5,17 @@ It uses `replay` to repeat the run, and the package `tracing` to record the hist
 
 `chain` turns the history into a `Why`. `slicing_criteria` finds the starting points for each
 subject, and `dependences` and `slicing` follow them back. `omissions` adds what did not happen,
-`selection` picks the few lines to show, and `faults` picks the faults that matter. `timeline`
-arranges all of them in order of time, and `assembly` makes the result fit on a screen.
+and `faults` picks the faults that matter. `steps` divides the run into whole steps, `selection`
+picks the few that are expanded, and `turns` picks the turn of a loop that they show. `timeline`
+arranges all of them in order of time.
 
 To change the text of an explanation, find it in this list:
 
 - `answer`: the layout in the terminal, with "Step by step, in …" and "prints:".
-- `step_text.describe_cause`: why a device runs ("starts", "continues", "a timer of … fires",
-  "receives 3 messages together").
-- `emulators.events.wording`: the sentence for a single event, such as the receipt of one message.
-- `timeline`: "is created", "continues in run()", "The check calls …", and how clauses are joined.
+- `slips`: the sentence above the steps that names a plain slip.
+- `headlines`: the sentence of a step ("starts", "wakes up", "a timer of … fires").
+- `emulators.events.wording`: the words for a single event, such as the receipt of one message.
+- `hidden_changes`: "Changed meanwhile: …".
 - `faults` and `omissions`: the steps for restarts and lost messages, and for what did not happen.
 - `line_text`, `condition_text`, `change_text` and `listing`: the comment beside a line of code.
 - `answer_sentence` and `status_text`: the answer to a question, and the notes below the steps.

@@ -191,14 +191,11 @@ def _format_code(lines: list[WhyLine], with_file_names: bool) -> Iterator[str]:
             marker = ">" if line.is_marked else " "
             label = f"{_get_file_name(line)}:{line.line}" if with_file_names else f"{line.line:>4}"
             row = f" {marker} {label}  {line.code[indentation:]}"
-            yield from _add_comment(row, line.values)
-
-
-def _add_comment(row: str, comment: str) -> list[str]:
-    """Put a comment beside a row of code if it fits, or else into a row of its own."""
-    if not comment:
-        return [row]
-    suffix = f"  # {comment}"
-    if len(row) + len(suffix) <= _MAX_WIDTH:
-        return [row + suffix]
-    return [row, _CODE_INDENT + suffix]
+            comment = f"  # {line.values}" if line.values else ""
+            if not comment or len(row) + len(comment) <= _MAX_WIDTH:
+                yield row + comment
+            else:  # It goes below its code, and further left only if it has to.
+                code_column = len(row) - len(line.code.lstrip())
+                column = max(min(code_column, _MAX_WIDTH - len(comment)), len(_CODE_INDENT))
+                yield row
+                yield " " * column + comment

@@ -1,53 +1,38 @@
 """Builds an explanation from a traced run: the chain from its subjects back to the program.
 
 `build_chain` explains a violation, and `answer_question` a single subject. Both find the slicing
-criteria, compute a slice and select its best lines. `assembly` then turns those into a `Why`.
+criteria, compute a slice, select the steps to expand, and put them on a timeline.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 
+from msgspec.structs import replace
+
+from emulators.base.phrases import replace_unprintable
+from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
 from emulators.explanation.answer_sentence import compose_answer_sentence
-from emulators.explanation.assembly import ExplanationParts, assemble_explanation
-from emulators.explanation.dependence_kinds import DependenceKind
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.execution_traits import may_have_effect
+from emulators.explanation.execution_traits import is_in_constructor, may_have_effect
 from emulators.explanation.history_search import IsProvided
-from emulators.explanation.line_roles import LineRole, classify_execution
 from emulators.explanation.omissions.lost_state import find_loss_in_restart
-from emulators.explanation.omissions.search import Omissions, find_omissions
-from emulators.explanation.selection import DEFAULT_MAX_SCORE, select_executions
-from emulators.explanation.slicing import (
-    PROXIMITY_KINDS,
-    SliceEntry,
-    compute_slice,
-    measure_along_data,
-    measure_within_step,
-)
+from emulators.explanation.omissions.search import find_omissions
+from emulators.explanation.report_helpers import attach_device_names
+from emulators.explanation.selection import Selection
+from emulators.explanation.slicing import compute_slice
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.slicing_criteria.finder import find_criterion
 from emulators.explanation.status_text import compose_notes
-from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.timeline import Timeline
+from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 
 _MAX_SLICED_SUBJECTS = 8
-
-# These adjust the distance at which a slice starts.
-_UNNAMED_SUBJECT_PENALTY = 1.7
-"""For an event that a violation only lists, in addition to the subjects that it names."""
-_VALUE_BONUS = 0.6
-
-# These apply once the line is known at which things went wrong.
-_OTHER_LINE_PENALTY = 1.5
-_PROXIMITY_PENALTY = 3.5
-"""For a line that merely ran nearby."""
-_OTHER_DEVICE_PENALTY = 2.0
-"""For the lines of the other devices, if an omission of one device explains the failure."""
-_MAX_SCORE_WITH_KNOWN_LINE = 5.0
 
 
 def build_chain(
@@ -70,17 +55,18 @@ def build_chain(
     criteria = sliced_criteria + empty_criteria
     central_criteria = _choose_central_criteria(criteria, named_subjects)
 
-    starts = list(_generate_starts(criteria, named_subjects))
-    omissions = find_omissions(graph, criteria, central_criteria, starts)
-    parts = ExplanationParts(
-        criteria=sliced_criteria,
-        selection=_select_for_violation(graph, criteria, central_criteria, starts, omissions),
-        omission_steps=omissions.steps,
-        marked_execution=_find_raising_execution(criteria),
-        clock=history.goal_clock,
-        notes=compose_notes(history, criteria, is_mail_covered=omissions.covers_mail),
-    )
-    return assemble_explanation(graph, parts)
+    omissions = find_omissions(graph, criteria, central_criteria)
+    raiser = _find_raising_execution(criteria)
+    focus = _choose_focus(graph, criteria, omissions.steps, raiser)
+    selection = Selection(graph, omissions.distances, focus, marked=raiser)
+    selection.expand_focus()
+    selection.expand_causes()
+    timeline = Timeline(selection, sliced_criteria, omissions.steps)
+    if not timeline.add_whole_run():
+        timeline.add_relevant_faults(history.goal_clock)
+    notes = compose_notes(history, criteria, is_mail_covered=omissions.covers_mail)
+    why = replace(timeline.build(), notes=tuple(replace_unprintable(note) for note in notes))
+    return _add_cause_and_names(why, history, criteria[0]) if criteria else why
 
 
 def _build_graph(
@@ -108,97 +94,31 @@ def _choose_central_criteria(
     return named_criteria + device_criteria
 
 
-def _generate_starts(
-    criteria: Sequence[SlicingCriterion], named_subjects: Collection[Subject]
-) -> Iterator[SliceEntry]:
-    """Yield the starting points of the slice, each with its initial distance.
-
-    Lines at a smaller distance are more likely to be shown. So the first subjects start nearest,
-    and values and the subjects that the property has named are favored.
-    """
-    criteria_with_edges = [criterion for criterion in criteria if criterion.edges]
-    for subject_rank, criterion in enumerate(criteria_with_edges):
-        offset = DependenceKind.SUBJECT.length(subject_rank)
-        if named_subjects and criterion.subject not in named_subjects:
-            offset += _UNNAMED_SUBJECT_PENALTY
-        if criterion.subject.kind == subjects.VALUE:
-            offset -= _VALUE_BONUS
-        for execution, kind, rank in criterion.edges:
-            yield SliceEntry(offset + kind.length(rank), execution, kind)
-
-
-def _select_for_violation(
+def _choose_focus(
     graph: DependenceGraph,
     criteria: Sequence[SlicingCriterion],
-    central_criteria: Sequence[SlicingCriterion],
-    starts: Sequence[SliceEntry],
-    omissions: Omissions,
+    omissions: Sequence[StepDraft],
+    raiser: Execution | None,
 ) -> list[Execution]:
-    """Select the executions that the explanation of a violation shows, the most important first."""
-    raiser = _find_raising_execution(criteria)
-    required = [] if raiser is None else [raiser]
-    required += omissions.evidence
-    decisive_execution = _find_decisive_execution(graph, criteria)
-    if decisive_execution is not None and omissions.conclusive_step is None:
-        required.append(decisive_execution)
+    """Return the executions that have to be shown, the most important first."""
+    focus = [] if raiser is None else [raiser]
+    for draft in omissions:
+        if draft.cause is not None:
+            focus += draft.evidence
 
-    if omissions.conclusive_step or raiser or _has_undeliverable_message(criteria):
-        # The line at which things went wrong is known, so the rest of the run matters less.
-        entries = _slice_from_known_line(graph, starts, omissions)
-        max_score = _MAX_SCORE_WITH_KNOWN_LINE
-    else:
-        entries = omissions.slice_entries
-        max_score = DEFAULT_MAX_SCORE
-    central_causes = _list_ignored_receipts(central_criteria)
-    return select_executions(graph, entries, required, central_causes, max_score)
-
-
-def _slice_from_known_line(
-    graph: DependenceGraph, starts: Sequence[SliceEntry], omissions: Omissions
-) -> list[SliceEntry]:
-    """Compute a slice that follows the values of the line at which things went wrong.
-
-    That line is the evidence of a conclusive omission, or else a decisive one among `starts`.
-    """
-    conclusive_step = omissions.conclusive_step
-    new_starts = list(omissions.starts)
-    for start in starts:
-        if start.kind in PROXIMITY_KINDS:
-            new_starts.append(start.add_distance(_PROXIMITY_PENALTY))
-        elif conclusive_step is None and start.kind is DependenceKind.DECIDES:
-            new_starts.append(start)
-        else:
-            new_starts.append(start.add_distance(_OTHER_LINE_PENALTY))
-    entries = compute_slice(graph, new_starts, measure_along_data)
-
-    if conclusive_step is not None:
-        for index, entry in enumerate(entries):
-            # Constants belong to no device.
-            if entry.execution.cause.device not in (conclusive_step.device, None):
-                entries[index] = entry.add_distance(_OTHER_DEVICE_PENALTY)
-    return entries
-
-
-def _find_decisive_execution(
-    graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
-) -> Execution | None:
-    """Return the first decisive execution that is the student's code, and does more than print."""
+    leads = []
     for criterion in criteria:
-        execution = criterion.decisive_execution
-        if execution is None or graph.is_provided(execution.statement):
-            continue
-        if classify_execution(graph, execution) is not LineRole.OUTPUT:
-            return execution
-    return None
+        leads.append(criterion.decisive_execution)
+        if criterion.subject.kind == subjects.IGNORED:
+            leads += criterion.suspects
+    own_leads = [lead for lead in leads if lead and not graph.is_provided(lead.statement)]
+    focus += own_leads[:1]
 
-
-def _list_ignored_receipts(criteria: Sequence[SlicingCriterion]) -> list[Cause]:
-    """Return the receipts of the messages that should have had another effect."""
-    return [
-        criterion.cause
-        for criterion in criteria
-        if criterion.subject.kind == subjects.IGNORED and criterion.cause is not None
-    ]
+    if raiser is not None:  # The last write to what it reads counts even if its line is shown.
+        writers = [write.execution for _, write in raiser.reads if write is not None]
+        updates = [writer for writer in writers if not is_in_constructor(writer)]
+        focus += [writer for writer in updates[-1:] if not graph.is_provided(writer.statement)]
+    return focus
 
 
 def _find_raising_execution(criteria: Sequence[SlicingCriterion]) -> Execution | None:
@@ -208,11 +128,6 @@ def _find_raising_execution(criteria: Sequence[SlicingCriterion]) -> Execution |
         if event is not None and event.kind == "fail" and criterion.decisive_execution:
             return criterion.decisive_execution
     return None
-
-
-def _has_undeliverable_message(criteria: Sequence[SlicingCriterion]) -> bool:
-    events = (criterion.traced_event for criterion in criteria)
-    return any(event is not None and event.kind == "undeliverable" for event in events)
 
 
 # Questions
@@ -226,7 +141,7 @@ def answer_question(history: TraceHistory, subject: Subject, step: int | None) -
     # Whoever asks wants to see the responsible line even if it came with the exercise.
     graph = _build_graph(history, [subject], is_provided=lambda statement: False)
     criterion = find_criterion(graph, subject, [subject], step)
-    answers = _find_answering_executions(criterion)
+    answers = _find_answering_executions(history, criterion)
     receipt = criterion.cause if subject.kind == subjects.IGNORED else None
     if receipt is not None and graph.has_had_effect(receipt):
         # The message was not ignored after all, so show what it did instead.
@@ -234,45 +149,26 @@ def answer_question(history: TraceHistory, subject: Subject, step: int | None) -
         if actions := [other for other in graph.get_executions(receipt) if may_have_effect(other)]:
             answers = actions
 
-    restart = find_loss_in_restart(graph, [criterion], entries=())
-    parts = ExplanationParts(
-        criteria=[criterion],
-        selection=select_executions(graph, _slice_within_steps(graph, answers), answers),
-        omission_steps=[restart] if restart else [],
-        marked_execution=criterion.decisive_execution,
-        clock=_find_answer_clock(history, criterion, answers),
-        sentence=compose_answer_sentence(graph, criterion),
-    )
-    return assemble_explanation(graph, parts)
+    distances = compute_slice(graph, answers)
+    selection = Selection(graph, distances, answers, marked=criterion.decisive_execution)
+    selection.expand_focus()
+    restart = find_loss_in_restart(graph, [criterion], distances={})
+    timeline = Timeline(selection, [criterion], [restart] if restart else [])
+    timeline.add_relevant_faults(_find_answer_clock(history, criterion, answers))
+    sentence = replace_unprintable(compose_answer_sentence(graph, criterion))
+    return _add_cause_and_names(replace(timeline.build(), sentence=sentence), history, criterion)
 
 
-def _find_answering_executions(criterion: SlicingCriterion) -> list[Execution]:
+def _find_answering_executions(
+    history: TraceHistory, criterion: SlicingCriterion
+) -> list[Execution]:
     """Return the executions that answer a question by themselves."""
-    edges = criterion.edges
-    executions = [edge.execution for edge in edges if edge.kind is DependenceKind.WAITS]
-    if criterion.decisive_execution is not None:
-        executions.append(criterion.decisive_execution)
-    # Fall back on the best starting point, unless that is merely something recent.
-    if not executions and edges and edges[0].kind is not DependenceKind.LATELY:
-        executions.append(edges[0].execution)
-    return executions
-
-
-def _slice_within_steps(
-    graph: DependenceGraph, executions: Sequence[Execution]
-) -> list[SliceEntry]:
-    """Return the slice of some executions, restricted to the steps in which they ran.
-
-    Conditions such as ``isinstance(message, Vote)`` are left out, because the step already names
-    its message.
-    """
-    causes = {execution.cause for execution in executions}
-    starts = [SliceEntry(distance=0, execution=execution) for execution in executions]
-    return [
-        entry
-        for entry in compute_slice(graph, starts, measure_within_step)
-        if entry.execution.cause in causes and not entry.execution.statement.is_dispatch
-    ]
+    subject = criterion.subject
+    executions = []
+    if subject.kind == subjects.DEVICE and subject.device in history.waiting:
+        executions.append(history.waiting[subject.device])
+    executions.append(criterion.decisive_execution)
+    return [execution for execution in executions if execution] or criterion.suspects[:1]
 
 
 def _find_answer_clock(
@@ -289,3 +185,44 @@ def _find_answer_clock(
         clock = history.goal_clock
     change_clocks = [change.clock for change in criterion.changes]
     return max([clock, *change_clocks])
+
+
+# Where the stepping views go from an explanation
+
+
+def _add_cause_and_names(why: Why, history: TraceHistory, criterion: SlicingCriterion) -> Why:
+    cause = _find_cause(criterion)
+    message = cause.envelope[SERIAL] if cause and cause.envelope else 0
+    why = replace(why, step=_find_causing_step(history, criterion), message=message)
+    return attach_device_names(why, history.names)
+
+
+def _find_causing_step(history: TraceHistory, criterion: SlicingCriterion) -> int | None:
+    """Return the number of the step that is responsible for a criterion's subject, or None.
+
+    That is the step of a value's last change, of a missed reaction, of an event, or else of the
+    decisive line.
+    """
+    end_step = history.steps + 1  # the stepping views show the end of the run as a step
+    if criterion.changes:
+        return min(criterion.changes[-1].step, end_step)
+    if criterion.cause is not None:
+        return criterion.cause.first_step
+    if criterion.traced_event is not None:
+        return criterion.traced_event.step
+    execution = criterion.decisive_execution
+    if execution is None or execution.cause.kind == OUTSIDE:
+        return None
+    return min(execution.step, end_step)
+
+
+def _find_cause(criterion: SlicingCriterion) -> Cause | None:
+    """Return what a device was handling when it made a subject what it is."""
+    if criterion.changes and criterion.changes[-1].cause is not None:
+        return criterion.changes[-1].cause
+    if criterion.cause is not None:
+        return criterion.cause
+    if criterion.traced_event is not None and criterion.traced_event.cause is not None:
+        return criterion.traced_event.cause
+    execution = criterion.decisive_execution
+    return None if execution is None else execution.cause

@@ -9,7 +9,9 @@ from emulators.events.snapshots import ABSENT, is_whole
 from emulators.events.value_text import format_value
 from emulators.explanation.tracing.watched_values import WatchedValue
 
-_MAX_OLD_VALUE_LENGTH = 36
+_MAX_OLD_VALUE_LENGTH = 48
+_MAX_PAIR_LENGTH = 48
+"""If the two values together are longer, it is easier to read what differs."""
 
 
 def describe_change(watched_value: WatchedValue, old: object, new: object) -> str:
@@ -37,11 +39,11 @@ def format_change(name: str, old: Any, new: Any) -> str:
         # The difference was lost in rounding.
         old_text = repr(old)
         new_text = repr(new)
-    is_abbreviated = "…" in new_text
-    if old_text == new_text or is_abbreviated:
-        difference = _describe_difference(old, new)
-        return f"{name} {difference}" if difference else f"{name} = {new_text}"
-    if old is ABSENT:
+    is_abbreviated = old_text == new_text or "…" in new_text
+    is_long = len(old_text) + len(new_text) > _MAX_PAIR_LENGTH
+    if (is_abbreviated or is_long) and (difference := _describe_difference(old, new)):
+        return f"{name} {difference}"
+    if old is ABSENT or is_abbreviated:
         return f"{name} = {new_text}"
     return f"{name} = {new_text}, was {old_text}"
 

@@ -33,7 +33,13 @@ def describe_condition(values: ExpressionValues, test: ast.expr, outcome: bool) 
             return f"{comparison} is {outcome}"
 
     reasons = _format_reasons(values, test, outcome)
-    if not reasons or not isinstance(test, (ast.BoolOp, ast.UnaryOp, ast.Compare)):
+    subject = test.operand if isinstance(test, ast.UnaryOp) else test
+    if isinstance(subject, ast.Compare) and _is_test_for_none(subject):
+        repeats_code = values.get(subject.left) is None
+    else:
+        is_compound = isinstance(subject, (ast.BoolOp, ast.Compare))
+        repeats_code = not is_compound and isinstance(values.get(subject), bool)
+    if not reasons or repeats_code:
         return str(outcome)
     return f"holds, as {reasons}" if outcome else f"does not hold, as {reasons}"
 

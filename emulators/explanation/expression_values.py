@@ -14,9 +14,9 @@ from emulators.events.value_text import format_value
 from emulators.explanation.tracing.executions import MAX_RECORDED, Execution
 from emulators.inspection.syntax_trees import called_name
 
-MAX_OPERAND_LENGTH = 30
+MAX_OPERAND_LENGTH = 48
 """The limit for a value that shares its line with others, such as an operand or a key."""
-_MAX_VALUE_LENGTH = 40
+_MAX_VALUE_LENGTH = 60
 _MAX_CALL_LENGTH = 30
 _MAX_EXPRESSION_LENGTH = 40
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from emulators.base.device_names import capitalize_first, device_name, list_devices, with_names
+from emulators.base.device_names import list_devices, with_names
 from emulators.events.envelopes import (
     CLASS,
     DESTINATION,
@@ -20,6 +20,7 @@ from emulators.events.envelopes import (
 from emulators.events.text_output import format_fault_reason
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.step_text import shorten_message
 from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
@@ -64,7 +65,7 @@ def draft_fault_steps(
         for fault in relevant_faults
         if locate_event(fault) not in shown_positions
     }
-    drafts = [_draft_fault_step(history, fault) for fault in faults_by_number.values()]
+    drafts = [draft_fault_step(history, fault) for fault in faults_by_number.values()]
 
     # A message to a device that is down says no more than the crash does.
     crashed_devices = {fault.device for fault in relevant_faults if fault.kind == "crash"}
@@ -245,12 +246,12 @@ def _find_peers(
 # The steps
 
 
-def _draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
+def draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
+    """Return the step for a single fault."""
+    if fault.kind == "lose":
+        return _draft_loss_step(history, [fault])
     _, _, device, _ = fault.event
-    if fault.kind == "restart":
-        text = f"{capitalize_first(device_name(device, history.names))} crashes and restarts"
-    else:
-        text = history.describer.sentence(fault.event)
+    text = shorten_message(history.describer.sentence(fault.event), fault.event)
     if fault.kind == "switch" and fault.execution is not None:
         text += f" (line {fault.execution.statement.lines[0]})"
     return StepDraft(locate_event(fault), f"{text}.", device, fault.step, is_fault=True)

@@ -165,11 +165,6 @@ class HistorySearch:
 
     # -- the keys in question
 
-    def _prefer_keys(self, executions: list[Execution]) -> list[Execution]:
-        """Return the executions that have seen the keys in question, or all of them if none has."""
-        matches = [execution for execution in executions if self.has_seen_keys(execution)]
-        return matches or executions
-
     def has_seen_keys(self, execution: Execution) -> bool:
         """Return whether an execution has worked on the keys that the question is about.
 
@@ -250,6 +245,14 @@ def list_preceding(
 def sort_latest_first(executions: Iterable[Execution]) -> list[Execution]:
     """Return executions in reverse order of time."""
     return sorted(executions, key=lambda execution: execution.number, reverse=True)
+
+
+def drop_repeated_statements(executions: Iterable[Execution]) -> list[Execution]:
+    """Keep only the first of these executions for each statement."""
+    by_statement: dict[Statement, Execution] = {}
+    for execution in executions:
+        by_statement.setdefault(execution.statement, execution)
+    return list(by_statement.values())
 
 
 def _index_constants(history: TraceHistory) -> dict[str, dict[str, Execution]]:

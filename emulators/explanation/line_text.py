@@ -37,15 +37,26 @@ _REFERENCES = (ast.Name, ast.Attribute, ast.Subscript)
 _OBVIOUS_ATTRIBUTES = ("index", "_id", "number_of_devices")
 
 
-def describe_execution(execution: Execution, names: Names = NO_NAMES) -> str:
-    """Return the comment for an execution: its result, and as many of its inputs as fit."""
+def describe_execution(
+    execution: Execution, names: Names = NO_NAMES, known: dict[str, str] | None = None
+) -> str:
+    """Return the comment for an execution: its result, and as many of its inputs as fit.
+
+    `known` has the last "name = value" that the lines above give for each name. These are not
+    repeated, and those of this line are added.
+    """
+    known = {} if known is None else known
     describer = _LineDescriber(execution, names)
     result = describer.describe_result()
     inputs: list[str] = []
     for candidate in describer.list_inputs():
         length = len(", ".join([*inputs, candidate])) + len(result)
-        if len(inputs) < _MAX_INPUTS and length < _MAX_COMMENT_LENGTH:
+        has_space = len(inputs) < _MAX_INPUTS and length < _MAX_COMMENT_LENGTH
+        if has_space and candidate not in known.values():
             inputs.append(candidate)
+    for text in [*inputs, *describer.list_new_values()]:
+        name, _, _ = text.partition(" = ")
+        known[name] = text
 
     if not inputs:
         return result
@@ -111,6 +122,12 @@ class _LineDescriber:
                 inputs.append(_format_input(format_expression(node), value))
         return list(dict.fromkeys(inputs))
 
+    def list_new_values(self) -> list[str]:
+        """Return "name = value" for each variable and attribute that the execution assigned."""
+        values = self._list_bindings()
+        values += [(write.key, write.new) for write in self._execution.writes if write.is_attribute]
+        return [_format_input(name, value) for name, value in values]
+
     # Results
 
     def _describe_loop(self) -> str:
@@ -146,16 +163,16 @@ class _LineDescriber:
     def _list_bindings(self) -> list[tuple[str, Any]]:
         """Return the name and new value of each variable that was assigned, if it is known."""
         bindings = zip(self._statement.bound_names, self._execution.bound_values, strict=False)
-        return [(name, value) for name, value in bindings if value is not OPAQUE]
+        return [(name, value) for name, value in bindings if value is not OPAQUE and name != "_"]
 
     def _describe_return(self) -> str:
-        """Give the value that a ``return`` or a lambda has computed, unless it is None."""
+        """Give the value that a ``return`` or a lambda has computed, unless the code shows it."""
         expression = self._node.value if isinstance(self._node, ast.Return) else self._node
         if self._statement.kind is not StatementKind.RETURN or not isinstance(expression, ast.expr):
             return ""
         value = self._values.last_values.get(expression)
         value_text = self._values.format(expression)
-        if value is None or not value_text:
+        if isinstance(expression, ast.Constant) or not value_text:
             return ""
         self._values.mentioned.add(expression)
         return f"returns {value_text}{explain_boolean(self._values, expression, value)}"

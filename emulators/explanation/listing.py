@@ -1,11 +1,12 @@
-"""Builds the listing under a step: its lines of code, each with a comment that gives its values."""
+"""Builds the excerpt under a step: its lines as they stand in the file, with their values."""
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import io
 import tokenize
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from emulators.base.device_names import Names
 from emulators.base.phrases import replace_unprintable
@@ -15,23 +16,73 @@ from emulators.explanation.answer import WhyLine
 from emulators.explanation.line_text import describe_execution, describe_result, summarize_execution
 from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TraceHistory
-from emulators.explanation.tracing.statements import Statement
+from emulators.explanation.tracing.statements import SourceFunction, StatementKind
+from emulators.explanation.tracing.syntax_nodes import get_line_range
 
-MAX_LINES_PER_STEP = 3
+_MAX_LINES_PER_STATEMENT = 10
 _MAX_CODE_LENGTH = 160
 _TAB_SIZE = 4
 
 
-def list_code_lines(statement: Statement) -> list[int]:
-    """Return the numbers of the lines that are shown for a statement.
+def list_lines(
+    history: TraceHistory,
+    executions: Mapping[Execution, str],
+    marked: Execution | None,
+    summarized: Collection[Execution],
+) -> list[WhyLine]:
+    """Return the excerpt for some executions of a step, as `choose_turns` gives them.
 
-    These are its first few lines that have more than brackets, punctuation and comments.
+    Functions come in the order in which they begin to run, and their lines in that of the file.
+    Only the `summarized` executions are described for a reader who sees no code.
     """
-    source = statement.function.source
-    numbers = [number for number in statement.lines if _has_code(source[number - 1])]
-    if not numbers:
-        return [statement.lines[0]]
-    return numbers[:MAX_LINES_PER_STEP]
+    by_function: dict[SourceFunction, list[Execution]] = {}
+    for execution in sorted(executions, key=lambda other: other.number):
+        by_function.setdefault(execution.statement.function.display_function, []).append(execution)
+
+    lines = []
+    for function, function_executions in by_function.items():
+        owners: dict[int, Execution] = {}
+        ending_in: dict[int, list[Execution]] = {}
+        for execution in function_executions:
+            numbers = _list_code_lines(function, execution.statement.lines)
+            for number in [*_find_heads(function, function.node, numbers[0]), *numbers]:
+                owners.setdefault(number, execution)
+            if not _has_pending_write(history, execution):
+                ending_in.setdefault(numbers[-1], []).append(execution)
+
+        marked_line = marked.statement.lines[0] if marked in function_executions else None
+        known: dict[str, str] = {}
+        for number, owner in sorted(owners.items()):
+            # The values of a statement go beside its last line.
+            ending_here = ending_in.get(number, [])
+            # The line that matters most gives all of its values.
+            if marked in ending_here:
+                known.clear()
+            comment = _compose_comment(ending_here, executions, history.names, known)
+            summaries = [
+                summarize_execution(execution, history.names)
+                for execution in reversed(ending_here)
+                if execution in summarized
+            ]
+            line = WhyLine(
+                file=display_path(function.file),
+                line=number,
+                function=function.title,
+                code=_format_code(function.source[number - 1]),
+                values=replace_unprintable(comment),
+                is_marked=number == marked_line,
+                device=owner.cause.device,
+                step=ending_here[0].step if ending_here else owner.step,
+                summary=replace_unprintable("; ".join(text for text in summaries if text)),
+            )
+            lines.append(line)
+    return lines
+
+
+def _list_code_lines(function: SourceFunction, lines: range) -> list[int]:
+    """Return those lines of a statement that have more than brackets, punctuation and comments."""
+    numbers = [number for number in lines[1:] if _has_code(function.source[number - 1])]
+    return [lines[0], *numbers][:_MAX_LINES_PER_STATEMENT]
 
 
 def _has_code(line: str) -> bool:
@@ -39,65 +90,29 @@ def _has_code(line: str) -> bool:
     return bool(code.strip(" \t()[]{}:,"))
 
 
-def list_lines(
-    history: TraceHistory, executions: Sequence[Execution], marked: Collection[Execution]
-) -> list[WhyLine]:
-    """Return the listing for the executions of one step, which must be in order of time.
+def _find_heads(function: SourceFunction, node: ast.AST, line: int) -> Iterator[int]:
+    """Yield the lines in `node`, such as ``def``, ``for`` and ``else``, that a line is under."""
+    for field in ("body", "handlers", "cases", "orelse", "finalbody"):
+        block = getattr(node, field, [])
+        for child in block:
+            if line not in _get_span(child):
+                continue
+            first_line = _get_span(block[0]).start
+            is_elif = function.source[first_line - 1].lstrip().startswith(("elif ", "elif("))
+            if not is_elif and not isinstance(node, ast.Module):
+                yield _get_span(node).start
+            if not is_elif and field in ("orelse", "finalbody"):
+                # The syntax tree does not have the line of these keywords.
+                while not function.source[first_line - 1].lstrip().startswith(("else", "finally")):
+                    first_line -= 1
+                yield first_line
+            yield from _find_heads(function, child, line)
 
-    A line that has several executions, such as a comprehension and its condition, is listed once.
-    The first line of each `marked` execution gets the marker.
-    """
-    executions_by_line: dict[tuple[str, int], list[Execution]] = {}
-    for execution in executions:
-        file = execution.statement.function.file
-        for number in list_code_lines(execution.statement):
-            executions_by_line.setdefault((file, number), []).append(execution)
 
-    return [
-        _build_line(history, number, line_executions, executions, marked)
-        for (_, number), line_executions in executions_by_line.items()
-    ]
-
-
-def _build_line(
-    history: TraceHistory,
-    number: int,
-    executions: Sequence[Execution],
-    step_executions: Sequence[Execution],
-    marked: Collection[Execution],
-) -> WhyLine:
-    """Build the listing's entry for the source line with this `number`, including its comment.
-
-    `executions` are those whose statements cover the line, and `step_executions` are all executions
-    of the step. The line gets the marker if a `marked` execution begins in it.
-    """
-    # The values of a statement go beside its last line.
-    ending_here = [other for other in executions if list_code_lines(other.statement)[-1] == number]
-    completed_executions = [
-        other for other in ending_here if not _has_pending_write(history, other)
-    ]
-    comment = _compose_comment(completed_executions, history.names)
-    if any(_is_followed_by_else(other, step_executions) for other in ending_here):
-        comment += ", so the else branch runs"
-    summaries = [
-        summarize_execution(other, history.names) for other in reversed(completed_executions)
-    ]
-    summary = "; ".join(text for text in summaries if text)
-
-    first_execution = executions[0]
-    function = first_execution.statement.function.display_function
-    starting_here = [other for other in executions if other.statement.lines[0] == number]
-    return WhyLine(
-        file=display_path(first_execution.statement.function.file),
-        line=number,
-        function=function.title,
-        code=_format_code(function.source[number - 1]),
-        values=replace_unprintable(comment),
-        is_marked=any(other in marked for other in starting_here),
-        device=first_execution.cause.device,
-        step=first_execution.step,
-        summary=replace_unprintable(summary),
-    )
+def _get_span(node: ast.AST) -> range:
+    if isinstance(node, ast.match_case):
+        return get_line_range(node.pattern, node.body[-1])
+    return get_line_range(node)
 
 
 def _has_pending_write(history: TraceHistory, execution: Execution) -> bool:
@@ -110,36 +125,49 @@ def _has_pending_write(history: TraceHistory, execution: Execution) -> bool:
     )
 
 
-def _compose_comment(executions: Sequence[Execution], names: Names) -> str:
+def _compose_comment(
+    executions: Sequence[Execution],
+    shown: Mapping[Execution, str],
+    names: Names,
+    known: dict[str, str],
+) -> str:
     """Describe a line's innermost execution in full, and only the results of those around it."""
     if not executions:
         return ""
     *outer_executions, innermost = executions
-    texts = [describe_execution(innermost, names)]
+    statement = innermost.statement
+    texts = [describe_execution(innermost, names, known)]
     texts += [describe_result(execution, names) for execution in reversed(outer_executions)]
-    return "; ".join(text for text in texts if text)
+    if (
+        statement.kind is StatementKind.ITEM
+        and not statement.nodes
+        and outer_executions
+        and all(texts)
+    ):
+        comment = f"{texts[-1]}, here {texts[0]}"
+    else:
+        comment = "; ".join(text for text in texts if text)
+
+    turn = shown[innermost]
+    code = _format_code(statement.function.source[statement.lines[0] - 1])
+    is_plain_true = comment == "True" and (statement.is_while or not turn)
+    if is_plain_true and _has_body_below(innermost, shown):
+        return ""  # the body below it says so
+    if comment == code.strip().removeprefix("self."):
+        comment = ""  # as for ``votes = set()``
+    if not turn or statement.is_endless:
+        return comment
+    return f"{turn}: {comment}" if comment else turn
 
 
-def _is_followed_by_else(condition: Execution, executions: Sequence[Execution]) -> bool:
-    """Return whether a condition was false, and the next of the `executions` is in its ``else``.
-
-    The listing omits the ``else:`` itself, so it would look as if the condition had been true.
-    """
+def _has_body_below(condition: Execution, shown: Mapping[Execution, str]) -> bool:
     statement = condition.statement
-    next_index = executions.index(condition) + 1
-    if next_index == len(executions) or condition.outcome is not False or statement.is_while:
-        return False
-    successor = executions[next_index]
-    return (
-        successor.call is condition.call
-        and successor.statement.lines[0] in statement.block
-        and _measure_indentation(successor.statement) > _measure_indentation(statement)
+    return any(
+        other.call is condition.call
+        and not turn
+        and statement.lines[-1] < other.statement.lines[0] < statement.block.stop
+        for other, turn in shown.items()
     )
-
-
-def _measure_indentation(statement: Statement) -> int:
-    line = statement.function.source[statement.lines[0] - 1]
-    return len(line) - len(line.lstrip())
 
 
 def _format_code(line: str) -> str:

@@ -1,241 +1,189 @@
-"""Selects the few executions of a slice whose lines an explanation shows.
+"""Selects the few steps that an explanation expands into code.
 
-Each execution gets a score, which is its distance plus penalties for lines that tell a reader
-little. A lower score is better. The best executions are added greedily until there is no more room.
+The steps that are nearest in the slice come first. A step counts only if it runs a statement of the
+student's that no other expanded step shows, so heartbeats and repetitions take no space.
 """
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
-from emulators.explanation.dependence_kinds import DependenceKind
-from emulators.explanation.dependences import FRAMEWORK_ATTRIBUTES, DependenceGraph
-from emulators.explanation.line_roles import LineRole, classify_execution
-from emulators.explanation.listing import MAX_LINES_PER_STEP, list_code_lines
-from emulators.explanation.same_iteration import add_consistently
-from emulators.explanation.slicing import PROXIMITY_KINDS, SliceEntry
-from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
-from emulators.explanation.tracing.statements import Statement, StatementKind
+from emulators.explanation.answer import Why, WhyLine
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import is_idle, is_in_constructor
+from emulators.explanation.history_search import list_preceding
+from emulators.explanation.listing import list_lines
+from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
+from emulators.explanation.steps import StepIndex, TracedStep
+from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.statements import SourceFunction, Statement
+from emulators.explanation.turns import choose_turns
 
-_TARGET_LINES = 6
-_MAX_LINES = 8
-"""A statement of several lines is shown whole, even if that exceeds `_TARGET_LINES`."""
-_MAX_CAUSES = 4
+_MIN_EXPANDED_STEPS = 2
+_MAX_EXPANDED_STEPS = 3
+_MAX_ROWS = 26
+"""Beyond this many rows of code, functions that have less to do with the question are left out."""
 
-DEFAULT_MAX_SCORE = 7.5
-_MAX_ROUTINE_SCORE = 4.5
-"""The limit for a line that only passes something on, such as a plain call or a wait."""
-_ROUTINE_ROLES = frozenset(
-    {LineRole.COPY, LineRole.DISPATCH, LineRole.WAIT, LineRole.OUTPUT, LineRole.POLL}
-)
-_CONSTANT_ATTRIBUTES = FRAMEWORK_ATTRIBUTES - {"medium"}
-
-_AFTER_VIOLATION_PENALTY = 2.5
-_NEW_STEP_PENALTY = 0.6
-_LONE_CONSTANT_TEST_PENALTY = 4.0
-"""For a condition such as ``if self.index == 0``, if it would be the only line of its step."""
-_SIMILAR_LINE_PENALTY = 0.4
-_UNUSED_INITIALIZATION_PENALTY = 2.5
-_CENTRAL_LINE_BONUS = 0.6
-_CENTRAL_EVENT_BONUS = 2.5
+Excerpt = dict[Execution, str]
+"""The executions that are shown, as `choose_turns` gives them."""
 
 
-def select_executions(
-    graph: DependenceGraph,
-    entries: Sequence[SliceEntry],
-    required: Sequence[Execution],
-    central_causes: Sequence[Cause] = (),
-    max_score: float = DEFAULT_MAX_SCORE,
-) -> list[Execution]:
-    """Return the executions to show, the most important first, and each statement only once.
+class Selection:
+    """The expanded steps of a run.
 
-    The `required` executions come first. The rest are the best `entries` of the slice, up to
-    `max_score`. Lines that ran for one of the `central_causes`, the messages that the violation
-    names, are preferred. Provided code is shown only if the slice has none of the student's.
+    The executions in `focus` have to be shown, and the `marked` one is highlighted.
     """
-    student_entries = [
-        entry for entry in entries if not graph.is_provided(entry.execution.statement)
-    ]
-    # A constant alone does not count as the student's code.
-    if any(not entry.execution.statement.function.is_body for entry in student_entries):
-        entries = student_entries
-        required = [other for other in required if not graph.is_provided(other.statement)]
 
-    selection: list[Execution] = []
-    for execution in required:
-        if _can_add(execution, selection) and _count_lines(selection) < _TARGET_LINES:
-            selection.append(execution)
+    def __init__(
+        self,
+        graph: DependenceGraph,
+        distances: Slice,
+        focus: Sequence[Execution],
+        marked: Execution | None,
+    ) -> None:
+        self.graph = graph
+        self.steps = StepIndex(graph.history)
+        self.excerpts: dict[TracedStep, Excerpt] = {}
+        self.definitions = [other for other in focus if other not in self.steps.by_execution]
+        """The constants in the focus, which are shown above the steps."""
+        self._distances = distances
+        self._focus = dict.fromkeys(focus)
+        self._marked = marked
+        self._near_executions = set(list_near_executions(distances))
+        self._ranks = {other: rank for rank, other in enumerate(self._focus | distances)}
+        self._shown_statements: set[Statement] = set()
+        self._tried_steps: set[TracedStep] = set()
+        self._rows = 0
 
-    scores = _score_candidates(graph, entries, central_causes)
-    while scores and _count_lines(selection) < _TARGET_LINES:
-        best, score = _find_best_candidate(scores, selection)
-        if score > max_score and selection:
-            break
-        del scores[best]
-        if _can_add(best, selection):
-            new_selection = add_consistently(graph, best, selection, required, central_causes)
-            if _is_within_limits(new_selection):
-                selection = new_selection
-    return selection
+    def expand_focus(self) -> None:
+        """Expand the steps that have to be shown."""
+        for execution in self._focus:
+            self._expand(execution, is_required=True)
+
+    def expand_causes(self) -> None:
+        """Expand further steps, until there are two, or three if they fit."""
+        # What has led to the focus comes before the other subjects.
+        starts = list(self._focus) or list(self._distances)[:1]
+        candidates = list_near_executions(compute_slice(self.graph, starts))
+        candidates += self._distances
+        for execution in self._iter_unshown(candidates):
+            if not is_in_constructor(execution):
+                self._expand(execution, is_required=len(self.excerpts) < _MIN_EXPANDED_STEPS)
+
+        # If that is little, the fault may be an initial value, or a line that is missing.
+        history = self.graph.history
+        recent = [] if self._marked else list_preceding(history.executions, history.goal_clock)
+        candidates += [other for other in recent if not is_in_constructor(other)]
+        for execution in self._iter_unshown(candidates):
+            if len(self.excerpts) < _MIN_EXPANDED_STEPS:
+                self._expand(execution, is_required=not self.excerpts)
+
+        if not self.excerpts:  # provided code is then the best that there is
+            self._focus = dict.fromkeys(candidates[:1])
+            self.expand_focus()
+
+    def list_lines(self, excerpt: Excerpt) -> list[WhyLine]:
+        """Return the lines of an excerpt, with their values."""
+        return list_lines(self.graph.history, excerpt, self._marked, self._near_executions)
+
+    def is_relevant_change(self, execution: Execution) -> bool:
+        """Return whether an execution changes a value in a line that the question depends on."""
+        if execution.events or is_in_constructor(execution) or not self._is_worth_a_line(execution):
+            return False
+        has_changed = any(write.has_changed for write in execution.writes)
+        return has_changed and any(
+            other.statement is execution.statement for other in self._near_executions
+        )
+
+    def _expand(self, lead: Execution, is_required: bool) -> None:
+        """Expand the step of an execution, if at least the function that it is in fits."""
+        step = self.steps.by_execution.get(lead)
+        if step is None or step in self._tried_steps or len(self.excerpts) == _MAX_EXPANDED_STEPS:
+            return
+        self._tried_steps.add(step)
+        parts = self._split_by_function(step, lead)
+        if not is_required and self._rows + self._count_rows(parts[0]) > _MAX_ROWS:
+            return
+
+        excerpt: Excerpt = {}
+        for part in parts:
+            rows = self._count_rows(part)
+            has_focus = any(execution in self._focus for execution in part)
+            is_new = any(self._is_new(execution) for execution in part)
+            if not excerpt or has_focus or (is_new and self._rows + rows <= _MAX_ROWS):
+                excerpt |= part
+                self._rows += rows
+        self.excerpts[step] = excerpt
+        self._shown_statements.update(execution.statement for execution in excerpt)
+
+    def _count_rows(self, excerpt: Excerpt) -> int:
+        return len(Why(lines=tuple(self.list_lines(excerpt))).text()) - 1  # without the heading
+
+    def _iter_unshown(self, executions: Iterable[Execution]) -> Iterator[Execution]:
+        return (
+            other for other in executions if self._is_new(other) and self._is_worth_a_line(other)
+        )
+
+    def _is_new(self, execution: Execution) -> bool:
+        statement = execution.statement
+        return not (
+            statement in self._shown_statements or statement.is_dispatch or is_idle(execution)
+        )
+
+    def _split_by_function(self, step: TracedStep, lead: Execution) -> list[Excerpt]:
+        """Return what each function would show of a step. That of `lead` comes first."""
+        executions = [other for other in step.executions if self._is_worth_a_line(other)]
+        # Going back to wait for the next cause is not worth a line.
+        while len(executions) > 1 and is_idle(executions[-1]) and executions[-1] not in self._focus:
+            executions.pop()
+        executions.sort(key=self._order_by_relevance)
+        turns = choose_turns(step.executions, executions, self._focus)
+
+        by_function: dict[SourceFunction, Excerpt] = {}
+        for execution, turn in turns.items():
+            function = execution.statement.function.display_function
+            by_function.setdefault(function, {})[execution] = turn
+        first_part = by_function.pop(lead.statement.function.display_function)
+        return [first_part, *by_function.values()]
+
+    def _order_by_relevance(self, execution: Execution) -> tuple[int, ...]:
+        """The focus sorts first, then the key in question, the slice, and the last effects."""
+        return (
+            execution not in self._focus,
+            not self.graph.has_seen_keys(execution),
+            execution not in self._ranks,
+            not (execution.writes or execution.events),
+            self._ranks.get(execution, 0),
+            -execution.number,
+        )
+
+    def _is_worth_a_line(self, execution: Execution) -> bool:
+        statement = execution.statement
+        function = statement.function
+        if execution in self._focus:
+            return True
+        if self.graph.is_provided(statement) or function.name in ("__str__", "__repr__"):
+            return False
+        if isinstance(function.node, ast.Lambda):
+            return execution.call.caller is None  # a callback, and not a sort key or the like
+        if statement.is_dispatch and execution.outcome is False:
+            return not self.graph.has_had_effect(execution.cause)
+        return not _is_boilerplate(statement)
 
 
-# Scores
-
-
-def _score_candidates(
-    graph: DependenceGraph, entries: Sequence[SliceEntry], central_causes: Sequence[Cause]
-) -> dict[Execution, float]:
-    """Return the score of each execution in a slice that is worth showing at all."""
-    scores = {}
-    for entry in entries:
-        score = _compute_score(graph, entry, central_causes)
-        is_padding = score > _MAX_ROUTINE_SCORE and _is_routine(graph, entry.execution)
-        if _is_informative(entry.execution) and not is_padding:
-            scores[entry.execution] = score
-    return scores
-
-
-def _compute_score(
-    graph: DependenceGraph, entry: SliceEntry, central_causes: Sequence[Cause]
-) -> float:
-    """Return the score of an execution by itself. The lower it is, the more the line explains."""
-    execution = entry.execution
-    role = classify_execution(graph, execution)
-    is_value_used = entry.kind is DependenceKind.VARIABLE
-    score = entry.distance
-    # A line that takes a message tells a lot if its result, such as None, is the value in question.
-    if not (role is LineRole.WAIT and is_value_used):
-        score += role.penalty
-    if execution.cause in central_causes:
-        score -= _CENTRAL_EVENT_BONUS if execution.events else _CENTRAL_LINE_BONUS
-    if _is_initialization(execution) and not is_value_used:
-        score += _UNUSED_INITIALIZATION_PENALTY
-    is_late = execution.number >= graph.history.goal_clock and execution.cause.kind != OUTSIDE
-    if is_late and entry.kind in PROXIMITY_KINDS:
-        score += _AFTER_VIOLATION_PENALTY
-    return score
-
-
-def _find_best_candidate(
-    scores: dict[Execution, float], selection: Sequence[Execution]
-) -> tuple[Execution, float]:
-    """Return the best execution to add to a selection, and its score plus the cost of adding it."""
-    totals = {
-        execution: score + _compute_cost_of_adding(execution, selection)
-        for execution, score in scores.items()
-    }
-    best = min(totals, key=lambda execution: totals[execution])
-    return best, totals[best]
-
-
-def _compute_cost_of_adding(execution: Execution, selection: Sequence[Execution]) -> float:
-    """Return the penalty for adding an execution, given the executions that are selected.
-
-    A line costs more if it needs a step of its own, or if its step already has lines of the same
-    kind from the same call.
-    """
-    kind = execution.statement.kind
-    neighbors = [other for other in selection if other.cause is execution.cause]
-    needs_new_step = _count_lines(neighbors) % MAX_LINES_PER_STEP == 0
-    cost = _NEW_STEP_PENALTY if needs_new_step else 0.0
-    if not neighbors and kind is StatementKind.TEST and _uses_only_constants(execution):
-        cost += _LONE_CONSTANT_TEST_PENALTY
-    similar_lines = [
-        other
-        for other in neighbors
-        if other.call is execution.call and other.statement.kind is kind
-    ]
-    return cost + _SIMILAR_LINE_PENALTY * len(similar_lines)
-
-
-# Lines that tell little
-
-
-def _is_routine(graph: DependenceGraph, execution: Execution) -> bool:
-    """Return whether a line is worth showing only if it is very close to the violation."""
-    statement = execution.statement
-    if statement.function.name in ("__new__", "create_device"):
-        return True  # it only chooses the class of a device
-    match statement.nodes:
-        case [ast.Expr(value=ast.Call(args=[], keywords=[]))] if execution.children:
-            return True  # the lines of the method that it calls say more
-    return classify_execution(graph, execution) in _ROUTINE_ROLES or _uses_only_constants(execution)
-
-
-def _is_initialization(execution: Execution) -> bool:
-    """Return whether a statement gives a local variable a value that no message can affect."""
-    statement = execution.statement
-    assigns_local = bool(statement.bound_names) and not statement.function.is_body
-    is_simple = statement.kind is StatementKind.PLAIN
-    return assigns_local and is_simple and _uses_only_constants(execution)
-
-
-def _uses_only_constants(execution: Execution) -> bool:
-    """Return whether a statement uses nothing but literals and attributes such as ``index``."""
-    if execution.children:
-        return False
-    attributes = {name.lstrip("_") for name, _ in execution.reads}
-    variables = set(execution.statement.read_names)
-    return attributes.issubset(_CONSTANT_ATTRIBUTES) and variables.issubset({"self"})
-
-
-def _is_informative(execution: Execution) -> bool:
-    """Return False for a line that is never worth showing, however close it is."""
-    statement = execution.statement
+def _is_boilerplate(statement: Statement) -> bool:
+    """Return whether a statement only prints, stores a parameter, or returns a field."""
     function = statement.function
-    if isinstance(function.node, ast.Lambda):
-        # A lambda that its own statement calls is a sort key or the like. One call says nothing.
-        caller = execution.call.caller
-        return caller is None or statement.lines[0] not in caller.statement.lines
-    if not statement.nodes or statement.is_endless or _is_constructor_boilerplate(statement):
-        return False
-    return not function.is_enumeration and function.name not in ("__str__", "__repr__")
-
-
-def _is_constructor_boilerplate(statement: Statement) -> bool:
-    """Return whether a statement is like ``self.number = number``, or ``super().__init__(…)``."""
-    if statement.function.name != "__init__":
-        return False
-    match statement.nodes[0]:
-        case ast.Assign(targets=[ast.Attribute(attr=attribute)], value=ast.Name(id=variable)):
-            return attribute.lstrip("_") == variable
-        case ast.Expr(value=ast.Call(func=ast.Attribute(attr="__init__"), args=arguments)):
+    match statement.nodes:
+        case [ast.Expr(value=ast.Call(func=ast.Name(id="print")))]:
+            return True  # its output stands below the step
+        case [ast.Return(value=ast.Attribute(attr=attribute))]:
+            return attribute.lstrip("_") == function.name
+        case [ast.Assign(targets=[ast.Attribute(attr=attribute)], value=ast.Name(id=variable))]:
+            return function.name == "__init__" and attribute.lstrip("_") == variable
+        case [ast.Expr(value=ast.Call(func=ast.Attribute(attr="__init__"), args=arguments))]:
             # It is boilerplate if it passes on the first parameters after `self`, in order.
             names = tuple(getattr(argument, "id", "") for argument in arguments)
-            return names == statement.function.parameters[1 : len(names) + 1]
+            return names == function.parameters[1 : len(names) + 1]
     return False
-
-
-# Limits
-
-
-def _can_add(execution: Execution, selection: Sequence[Execution]) -> bool:
-    """Return whether an execution can join a selection, in which each line appears only once.
-
-    A comprehension and its condition may share a line, but must fit under one step together.
-    """
-    for other in selection:
-        if other.parent is execution or execution.parent is other:
-            if _count_lines([other, execution]) > MAX_LINES_PER_STEP:
-                return False
-        elif _is_on_same_line(other.statement, execution.statement):
-            return False
-    return True
-
-
-def _is_on_same_line(first: Statement, second: Statement) -> bool:
-    return first.function.file == second.function.file and first.lines[0] == second.lines[0]
-
-
-def _is_within_limits(selection: Sequence[Execution]) -> bool:
-    causes = {execution.cause for execution in selection}
-    return _count_lines(selection) <= _MAX_LINES and len(causes) <= _MAX_CAUSES
-
-
-def _count_lines(executions: Sequence[Execution]) -> int:
-    """Count the lines that some executions take. Those with the same cause can share a line."""
-    lines: set[tuple[Cause, int]] = set()
-    for execution in executions:
-        lines.update((execution.cause, line) for line in list_code_lines(execution.statement))
-    return len(lines)

@@ -1,4 +1,4 @@
-"""A step of an explanation that is still being put together, and has no lines yet."""
+"""What an explanation says about a fault, or about something that did not happen."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from emulators.explanation.tracing.positions import TracePosition
 
 @dataclass(eq=False)
 class StepDraft:
-    """What a step says, when it happens, and which executions belong under it."""
+    """A step of its own or, if it has a `cause`, an addition to the step for that cause."""
 
     position: TracePosition
     text: str
-    """One or two whole sentences."""
+    """Whole sentences. In an addition, they follow the sentence of the step."""
     device: int | None
     step: int
     """The number of the step in the stepping views."""
     cause: Cause | None = None
-    """If it is set, everything that the device does for this cause belongs to the step."""
+    action: str = ""
+    """For an addition, a part of the step's sentence, such as "returns from run()"."""
     evidence: list[Execution] = field(default_factory=list)
-    """Executions that belong to the step, along with the calls that they make. The first one is
-    always shown."""
+    """The executions that show it, the most telling first."""
     effect: str = ""
     """How the step changes the values in question."""
     is_fault: bool = False

@@ -10,11 +10,7 @@ from emulators.explanation.change_text import describe_change
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import is_in_constructor
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
-from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import prepare_describer, shorten_message
-from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
-from emulators.explanation.tracing.history import TracedEvent, TraceHistory
-from emulators.explanation.tracing.positions import locate_event
+from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.watched_values import WatchedValue
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
@@ -22,54 +18,30 @@ _MAX_CHANGES_PER_VALUE = 2
 
 
 class StepEffect(NamedTuple):
-    """A change of a value, or an event. Its `text` does not name the device."""
+    """What a step has done to a value. Its `text` does not name the device."""
 
     text: str
     clock: int
     execution: Execution | None = None
-    traced_event: TracedEvent | None = None
-    """The event, or None for a change of a value."""
 
 
 def collect_step_effects(
-    graph: DependenceGraph, criteria: Sequence[SlicingCriterion], other_steps: Sequence[StepDraft]
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
 ) -> dict[Cause, list[StepEffect]]:
-    """Return how each relevant cause, such as a received message, has affected the subjects.
+    """Return the causes that concern the subjects, each with what it has done to their values.
 
-    The most important cause comes first, and its effects are in order of time. A cause may have no
-    effects, as for an ignored message. A subject is left out if its event is already one of the
-    `other_steps`.
+    The most important cause comes first. A cause may have no effects, as for an ignored message.
     """
-    shown_positions = {step.position for step in other_steps if step.cause is None}
-    unshown_criteria = [
-        criterion
-        for criterion in criteria
-        if criterion.traced_event is None
-        or locate_event(criterion.traced_event) not in shown_positions
-    ]
     all_values = graph.history.values
-    unshown_subjects = [criterion.subject for criterion in unshown_criteria]
-    values = [all_values[subject] for subject in unshown_subjects if subject in all_values]
-
+    all_subjects = [criterion.subject for criterion in criteria]
+    values = [all_values[subject] for subject in all_subjects if subject in all_values]
     effects_by_cause: dict[Cause, list[StepEffect]] = {}
-    for criterion in unshown_criteria:
+    for criterion in criteria:
         for cause, effects in _find_effects(graph, criterion, values):
-            # A cause has the number 0 while its thread is waiting.
-            if cause is not None and cause.kind != OUTSIDE and cause.number != 0:
+            is_first_subject = criterion is criteria[0]
+            if cause is not None and (effects or is_first_subject or criterion.traced_event):
                 effects_by_cause.setdefault(cause, []).extend(effects)
-    return {cause: _sort_and_deduplicate(effects) for cause, effects in effects_by_cause.items()}
-
-
-def _sort_and_deduplicate(effects: Sequence[StepEffect]) -> list[StepEffect]:
-    by_text = {effect.text: effect for effect in effects}
-    return sorted(by_text.values(), key=lambda effect: effect.clock)
-
-
-def describe_event_effect(history: TraceHistory, event: TracedEvent) -> StepEffect:
-    """Return the effect for an event, with a text such as "enters the critical section"."""
-    predicate = prepare_describer(history, event).predicate(event.event)
-    text = shorten_message(predicate, event.event)
-    return StepEffect(text, event.clock, event.execution, event)
+    return effects_by_cause
 
 
 def _find_effects(
@@ -96,7 +68,7 @@ def _find_effects(
 
     event = criterion.traced_event
     if event is not None and event.kind not in FAULT_BY_EVENT and criterion.cause is None:
-        yield event.cause, [describe_event_effect(history, event)]
+        yield event.cause, []
 
 
 def _describe_effects_on_values(

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from emulators.base.device_names import Names, capitalize_first, device_name
+from collections.abc import Sequence
+
+from emulators.base.device_names import Names, device_name, list_devices
 from emulators.base.time_units import seconds
+from emulators.events.envelopes import DESTINATION
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.events.value_text import format_message
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.tracing.executions import BATCH, MESSAGE, START, TIMER, Cause, Execution
+from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.mailboxes import find_events
 from emulators.explanation.tracing.positions import locate_execution
 
+RETURNS = "returns from run()"
 MAX_MESSAGE_LENGTH = 48
 """The limit for a message in the sentence of a step. The lines below it have the key values."""
 
@@ -33,32 +37,22 @@ def describe_time(history: TraceHistory, time: int, number: int) -> str:
     return "In round 1"
 
 
-def describe_cause(history: TraceHistory, cause: Cause) -> str:
-    """Say why a device runs, in a sentence without its final period."""
-    if cause.kind == MESSAGE and cause.event is not None:
-        return shorten_message(history.describer.sentence(cause.event), cause.event)
-    name = format_actor(cause.device, history.names)
-    if cause.kind == START:
-        return f"{capitalize_first(name)} starts"
-    if cause.kind == BATCH:
-        return f"{capitalize_first(name)} receives {len(cause.batch)} messages together"
-    when = describe_time(history, cause.time, cause.number)
-    if cause.kind == TIMER:
-        return f"{when}, a timer of {name} fires"
-    return f"{when}, {name} continues"
+def describe_sends(history: TraceHistory, sends: Sequence[TracedEvent]) -> str:
+    """Return a phrase such as "sends Ping to devices 1 and 2" for the sends of equal messages."""
+    message = format_message(sends[0].envelope, MAX_MESSAGE_LENGTH)
+    receivers = sorted({int(send.envelope[DESTINATION]) for send in sends})
+    target = "itself" if receivers == [sends[0].device] else list_devices(receivers, history.names)
+    count = f" ({len(sends):,} messages)" if len(sends) > len(receivers) else ""
+    return f"sends {message} to {target}{count}"
 
 
-def draft_action_step(history: TraceHistory, execution: Execution, action: str) -> StepDraft:
-    """Return a step for one execution, which reads like "In round 2, device 1 <action>."."""
+def draft_action_step(
+    history: TraceHistory, execution: Execution, action: str, text: str = ""
+) -> StepDraft:
+    """Return an addition to the step of an execution, which says what its device does there."""
     cause = execution.cause
-    when = describe_time(history, cause.time, cause.number)
-    return StepDraft(
-        position=locate_execution(history, execution),
-        text=f"{when}, {format_actor(cause.device, history.names)} {action}.",
-        device=cause.device,
-        step=execution.step,
-        evidence=[execution],
-    )
+    position = locate_execution(history, execution)
+    return StepDraft(position, text, cause.device, execution.step, cause, action, [execution])
 
 
 def shorten_message(description: str, event: RawEvent) -> str:

@@ -10,8 +10,8 @@ from emulators.base.phrases import replace_unprintable
 from emulators.explanation.answer import Why
 
 _MAX_TEXT_LENGTH = 500
-_MAX_ITEMS = 20
-"""The length of each list. No release has shown more steps, lines, notes or lines of output."""
+_MAX_ITEMS = 200
+"""The length of each list. It leaves space for three steps through long functions."""
 _MAX_NAMES = 1000
 
 

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import describe_cause
 from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.mailboxes import find_events
@@ -33,7 +32,8 @@ def find_dropped_message(
             evidence = []
         return StepDraft(
             position=locate_cause(history, receipt),
-            text=f"{describe_cause(history, receipt)}, and does nothing with it.",
+            text="",
+            action="does nothing with it",
             device=receipt.device,
             step=receipt.first_step,
             cause=receipt,

@@ -13,7 +13,7 @@ from emulators.base.device_names import device_name
 from emulators.events.envelopes import ARRIVES, SENDER, SENT, SERIAL
 from emulators.events.value_text import format_message
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.slicing import SliceEntry
+from emulators.explanation.slicing import Slice, list_near_executions
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, draft_action_step
@@ -27,30 +27,22 @@ from emulators.explanation.tracing.mailboxes import (
 from emulators.explanation.tracing.statements import Statement, find_effects
 from emulators.properties import subjects
 
-_MAX_DISTANCE = 6.0
-"""A read that is farther from the violation has too little to do with it."""
-_DISTANCE_TOLERANCE = 1.0
-"""Two lines whose distances differ by no more than this matter equally."""
 
-
-def find_early_read(graph: DependenceGraph, entries: Sequence[SliceEntry]) -> StepDraft | None:
+def find_early_read(graph: DependenceGraph, distances: Slice) -> StepDraft | None:
     """Return the step in which a device found no message, although some were on their way.
 
-    The read must be near the violation in its slice. The `entries` must be sorted by distance.
+    The read must be near the violation in its slice.
     """
     history = graph.history
     if history.gaps:
         return None
-    for entry in entries:
-        if entry.distance > _MAX_DISTANCE:
-            break
-        read = entry.execution
+    for read in list_near_executions(distances):
         if not _is_empty_read(read) or graph.is_provided(read.statement):
             continue
         sends = _find_sends_in_transit(history, read)
         if not sends or _is_end_of_batch(history, read) or _is_retried(history, read):
             continue
-        if not _is_made_up_for(history, sends, entry, entries):
+        if not _is_made_up_for(history, sends, read, distances):
             return _draft_read_step(history, read, sends)
     return None
 
@@ -158,20 +150,15 @@ def _is_same_poll(read: Execution, taker: Execution) -> bool:
 
 
 def _is_made_up_for(
-    history: TraceHistory,
-    missed_sends: Sequence[TracedEvent],
-    read: SliceEntry,
-    entries: Sequence[SliceEntry],
+    history: TraceHistory, missed_sends: Sequence[TracedEvent], read: Execution, distances: Slice
 ) -> bool:
     """Return whether an empty read did no harm, because another line got a missed message later.
 
-    That line counts only if it is among the `entries` of the slice, and about as close to the
-    violation as the `read`.
+    That line counts only if the slice has it about as close to the violation as the `read`.
     """
     receipts = [history.find_receipt(send.envelope[SERIAL]) for send in missed_sends]
     takers = {receipt.taken_by for receipt in receipts if receipt is not None}
-    max_distance = read.distance + _DISTANCE_TOLERANCE
-    return any(entry.execution in takers and entry.distance <= max_distance for entry in entries)
+    return any(taker in distances and distances[taker] <= distances[read] + 1 for taker in takers)
 
 
 def _draft_read_step(
@@ -189,4 +176,4 @@ def _draft_read_step(
         reason = "can be read only in the next round"
     else:
         reason = "cannot have arrived yet"
-    return draft_action_step(history, read, f"reads its mail, and finds none. {mail} {reason}")
+    return draft_action_step(history, read, "reads its mail, and finds none", f"{mail} {reason}.")

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from emulators.base.device_names import device_name
-from emulators.events.envelopes import DESTINATION, SENDER
+from emulators.events.envelopes import DESTINATION, SENDER, SERIAL
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.history_search import BEFORE_RUN
 from emulators.explanation.omissions.return_reasons import find_return_reasons
@@ -14,7 +13,7 @@ from emulators.explanation.omissions.unfinished_work import describe_unfinished_
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.status_text import is_stopped_early
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import describe_time
+from emulators.explanation.step_text import RETURNS
 from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.mailboxes import find_events, find_unread_sends
@@ -37,7 +36,7 @@ def find_early_return(
     history = graph.history
     for candidate in _find_returns(graph, _list_suspects(history, criteria)):
         if unfinished_work := describe_unfinished_work(history, candidate.device, criteria):
-            return _draft_return_step(history, candidate, unfinished_work)
+            return _draft_return_step(candidate, unfinished_work)
     return None
 
 
@@ -58,7 +57,7 @@ def find_return_of_partner(
             history, candidate.device, criteria, stuck_devices
         )
         if stuck_devices or unfinished_work or not names_all_devices:
-            return _draft_return_step(history, candidate, unfinished_work)
+            return _draft_return_step(candidate, unfinished_work)
     return None
 
 
@@ -75,14 +74,11 @@ def _find_returns(graph: DependenceGraph, devices: Iterable[int]) -> Iterator[_R
             yield _Return(device, ends[-1], reasons)
 
 
-def _draft_return_step(
-    history: TraceHistory, early_return: _Return, unfinished_work: Sequence[str]
-) -> StepDraft:
+def _draft_return_step(early_return: _Return, unfinished_work: Sequence[str]) -> StepDraft:
     device, end, reasons = early_return
-    when = describe_time(history, end.time, end.number)
-    sentence = f"{when}, {device_name(device, history.names)} returns from run()."
-    text = " ".join([sentence, *unfinished_work])
-    return StepDraft(locate_event(end), text, device, end.step, evidence=reasons)
+    text = " ".join(unfinished_work)
+    cause = end.cause or reasons[0].cause
+    return StepDraft(locate_event(end), text, device, end.step, cause, RETURNS, reasons)
 
 
 def _list_suspects(history: TraceHistory, criteria: Sequence[SlicingCriterion]) -> list[int]:
@@ -94,10 +90,12 @@ def _list_suspects(history: TraceHistory, criteria: Sequence[SlicingCriterion]) 
     suspects = []
     for criterion in criteria:
         send = criterion.traced_event
-        is_unreceived = criterion.subject.kind == subjects.IGNORED and criterion.cause is None
-        if is_unreceived and send is not None and send.kind == "send":
+        is_message = criterion.subject.kind in (subjects.IGNORED, subjects.MESSAGE)
+        if is_message and send is not None and send.kind == "send":
             destination = send.envelope[DESTINATION]
-            if send in find_unread_sends(history, destination):
+            # If that message was lost, its sender may have tried again.
+            senders = {unread.device for unread in find_unread_sends(history, destination)}
+            if send.device in senders and not history.find_receipt(send.envelope[SERIAL]):
                 suspects.append(destination)
     for criterion in criteria:
         subject = criterion.subject

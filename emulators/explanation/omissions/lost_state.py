@@ -17,9 +17,8 @@ from emulators.explanation.change_text import describe_change, format_change
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import find_restart_write
 from emulators.explanation.history_search import STABLE
-from emulators.explanation.slicing import SliceEntry
+from emulators.explanation.slicing import Slice, list_near_executions
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
-from emulators.explanation.slicing_criteria.values import MAX_CHANGES_TO_RESTART
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import draft_action_step
 from emulators.explanation.tracing.executions import Execution, Write
@@ -27,16 +26,12 @@ from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.mailboxes import find_events
 from emulators.explanation.tracing.positions import locate_event
 
-_MAX_DISTANCE = 5.0
-"""State that is read farther from the violation has too little to do with it."""
+_MAX_CHANGES_TO_RESTART = 2
+"""A restart matters only if it is among this many last changes of the value."""
 _MAX_COPIES = 6
 """How many copies of a value are followed back to the statement that built it."""
 _MAX_LOOK_BACK = 200
 """How many of the last executions of a call are searched for an assignment."""
-
-
-def _list_near_executions(entries: Sequence[SliceEntry]) -> list[Execution]:
-    return [entry.execution for entry in entries if entry.distance <= _MAX_DISTANCE]
 
 
 # Restarts
@@ -52,14 +47,14 @@ class _RestartLoss(NamedTuple):
 
 
 def find_loss_in_restart(
-    graph: DependenceGraph, criteria: Sequence[SlicingCriterion], entries: Sequence[SliceEntry]
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion], distances: Slice
 ) -> StepDraft | None:
     """Return the step in which a device restarted and lost a value that the failure depends on.
 
-    That value is either a subject, or is read by one of the near `entries` of the slice.
+    That value is either a subject, or is read by a near execution of the slice.
     """
     history = graph.history
-    loss = _find_lost_subject(history, criteria) or _find_lost_input(history, entries)
+    loss = _find_lost_subject(history, criteria) or _find_lost_input(history, distances)
     if loss is None:
         return None
     _, _, device, _ = loss.restart.event
@@ -67,7 +62,7 @@ def find_loss_in_restart(
     stable_declaration = graph.find_constant(STABLE, device)
     return StepDraft(
         position=locate_event(loss.restart),
-        text=f"{name} crashes and restarts.",
+        text=f"{name} restarts.",
         device=device,
         step=loss.restart.step,
         evidence=[line for line in (stable_declaration, loss.reset_by) if line is not None],
@@ -81,7 +76,7 @@ def _find_lost_subject(
 ) -> _RestartLoss | None:
     """Find a value among the subjects that a restart has lately reset."""
     for criterion in criteria:
-        for change in reversed(criterion.changes[-MAX_CHANGES_TO_RESTART:]):
+        for change in reversed(criterion.changes[-_MAX_CHANGES_TO_RESTART:]):
             if not change.is_restart:
                 continue
             restarts = find_events(history, criterion.subject.device, "restart")
@@ -92,9 +87,9 @@ def _find_lost_subject(
     return None
 
 
-def _find_lost_input(history: TraceHistory, entries: Sequence[SliceEntry]) -> _RestartLoss | None:
+def _find_lost_input(history: TraceHistory, distances: Slice) -> _RestartLoss | None:
     """Find an attribute that a restart has reset, and that a line near the violation reads."""
-    for execution in _list_near_executions(entries):
+    for execution in list_near_executions(distances):
         for _, write in execution.reads:
             reset = find_restart_write(write)
             if reset is None:
@@ -116,7 +111,7 @@ class _Transfer(NamedTuple):
     installer: Execution
 
 
-def find_loss_in_transfer(graph: DependenceGraph, entries: Sequence[SliceEntry]) -> list[StepDraft]:
+def find_loss_in_transfer(graph: DependenceGraph, distances: Slice) -> list[StepDraft]:
     """Return the two steps of a transfer that lost a collection which the slice reads, if any.
 
     A collection is lost if it had entries when the state was saved, and is empty after the step
@@ -125,7 +120,7 @@ def find_loss_in_transfer(graph: DependenceGraph, entries: Sequence[SliceEntry])
     history = graph.history
     if history.gaps:
         return []
-    for device, names in _list_collections_read(entries).items():
+    for device, names in _list_collections_read(distances).items():
         for transfer in _find_transfers(graph, device, names):
             saver, installer = transfer
             end_of_step = graph.get_executions(installer.cause)[-1].number + 1
@@ -136,10 +131,10 @@ def find_loss_in_transfer(graph: DependenceGraph, entries: Sequence[SliceEntry])
     return []
 
 
-def _list_collections_read(entries: Sequence[SliceEntry]) -> dict[int, list[str]]:
+def _list_collections_read(distances: Slice) -> dict[int, list[str]]:
     """Return, by device, the attributes with collections that the lines near a violation read."""
     names_by_device: dict[int, list[str]] = {}
-    for execution in _list_near_executions(entries):
+    for execution in list_near_executions(distances):
         device = execution.cause.device
         if device is None:
             continue

@@ -5,20 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from emulators.events.envelopes import CLASS, SENDER
-from emulators.explanation.dependence_kinds import DependenceKind
 from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.slicing_criteria.calls import find_callers
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import (
-    describe_time,
+    describe_sends,
     draft_action_step,
-    prepare_describer,
-    shorten_message,
 )
 from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.mailboxes import find_unread_sends
-from emulators.explanation.tracing.positions import locate_event
 from emulators.properties import subjects
 
 
@@ -62,15 +59,12 @@ def find_unsent_message(
 def _find_creator(
     graph: DependenceGraph, criterion: SlicingCriterion, class_name: str
 ) -> Execution | None:
-    """Return the execution in which a device constructed `class_name` to no effect, or None.
-
-    Only the starting points of the `criterion` are searched.
-    """
-    for execution, kind, _ in criterion.edges:
+    """Return the execution in which a device constructed `class_name` to no effect, or None."""
+    for execution in find_callers(graph, criterion.subject):
         if graph.is_provided(execution.statement):  # provided code may keep a message on purpose
             continue
         is_in_device = execution.cause.device is not None
-        if kind is DependenceKind.LEAVES and is_in_device and _constructs(execution, class_name):
+        if is_in_device and _constructs(execution, class_name):
             return execution
     return None
 
@@ -102,8 +96,4 @@ def find_message_to_itself(graph: DependenceGraph, device: int | None) -> StepDr
         is_same_line = other.execution is not None and other.execution.statement is statement
         if is_same_line and other.device == device and other not in unread_sends:
             return None
-
-    when = describe_time(history, send.time, send.number)
-    clause = prepare_describer(history, send).clause(send.event)
-    text = f"{when}, {shorten_message(clause, send.event)}."
-    return StepDraft(locate_event(send), text, device, send.step, evidence=[send.execution])
+    return draft_action_step(history, send.execution, describe_sends(history, [send]))

@@ -5,27 +5,17 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 
 from emulators.events.snapshots import scalars_in, snapshot
-from emulators.explanation.dependence_kinds import DependenceKind, Edge, rank_edges
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import has_iterated
-from emulators.explanation.history_search import BEFORE_RUN
+from emulators.explanation.history_search import BEFORE_RUN, drop_repeated_statements
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
-from emulators.explanation.slicing_criteria.searches import (
-    MAX_ALTERNATIVES,
-    MAX_HANDLER_LINES,
-    drop_repeated_statements,
-    find_recent_action_edges,
-    rank_blocking_conditions,
-)
 from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.properties.subjects import Subject
 
 _MAX_ARGUMENT_ITEMS = 64
-
-# For a subject that names no device, only the first few devices are searched.
 _MAX_DEVICES_FOR_CALLERS = 8
-_MAX_DEVICES_FOR_RECENT_ACTIONS = 2
+"""For a subject that names no device, only the first few devices are searched."""
 
 
 def find_call_criterion(
@@ -35,16 +25,14 @@ def find_call_criterion(
     name, *arguments = subject.path
     calls = _find_calls(graph.history, subject.device, str(name), step)
     if not calls:  # the function is not traced, or was never called
-        if callers := _find_callers(graph, subject):
-            return SlicingCriterion(subject, [Edge(callers[0], DependenceKind.DECIDES)])
+        if callers := find_callers(graph, subject):
+            return SlicingCriterion(subject, origin=callers[0])
         return find_missing_call_criterion(graph, subject)
 
     call = _choose_call(calls, arguments)
-    criterion = SlicingCriterion(subject, call=call)
-    criterion.edges.append(Edge(_find_deciding_execution(call, arguments), DependenceKind.DECIDES))
-    last_executions = drop_repeated_statements(reversed(call.executions))
-    criterion.edges += rank_edges(last_executions[:MAX_HANDLER_LINES], DependenceKind.HANDLES)
-    return criterion
+    origin = _find_deciding_execution(call, arguments)
+    suspects = drop_repeated_statements(reversed(call.executions))
+    return SlicingCriterion(subject, origin, suspects, call=call)
 
 
 def _find_calls(
@@ -113,8 +101,8 @@ def find_variable_criterion(
     if not calls:
         return SlicingCriterion(subject)
     criterion = SlicingCriterion(subject, call=calls[0])
-    if len(subject.path) > 1 and (assignment := _find_assignment(calls[0], subject.path[1], step)):
-        criterion.edges.append(Edge(assignment, DependenceKind.DECIDES))
+    if len(subject.path) > 1:
+        criterion.origin = _find_assignment(calls[0], subject.path[1], step)
     return criterion
 
 
@@ -148,19 +136,14 @@ def find_missing_call_criterion(graph: DependenceGraph, subject: Subject) -> Sli
     conditions.sort(key=lambda condition: (has_iterated(condition), -condition.number))
     conditions = drop_repeated_statements(conditions)
 
-    criterion = SlicingCriterion(subject)
+    criterion = SlicingCriterion(subject, suspects=conditions + find_callers(graph, subject))
     if conditions:
         criterion.blocking_condition = conditions[0]
         criterion.cause = conditions[0].cause
-    criterion.edges += rank_blocking_conditions(conditions)
-    callers = _find_callers(graph, subject)
-    criterion.edges += rank_edges(callers[:MAX_ALTERNATIVES], DependenceKind.LEAVES)
-    for device in devices[:_MAX_DEVICES_FOR_RECENT_ACTIONS]:
-        criterion.edges += find_recent_action_edges(graph, device, clock)
     return criterion
 
 
-def _find_callers(graph: DependenceGraph, subject: Subject) -> list[Execution]:
+def find_callers(graph: DependenceGraph, subject: Subject) -> list[Execution]:
     """Return the last executions that call the subject's function or class, the latest first."""
     history = graph.history
     effect = f"{subject.path[0]}()"

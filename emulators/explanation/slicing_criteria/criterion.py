@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from emulators.explanation.dependence_kinds import DependenceKind, Edge
 from emulators.explanation.execution_traits import has_iterated
 from emulators.explanation.tracing.executions import CallRecord, Cause, Execution
 from emulators.explanation.tracing.history import TracedEvent
@@ -18,8 +17,10 @@ class SlicingCriterion:
     """Where the slice for one subject starts, and what the history says about that subject."""
 
     subject: Subject
-    edges: list[Edge] = field(default_factory=list)
-    """The executions at which the slice starts."""
+    origin: Execution | None = None
+    """The execution that made the subject what it is."""
+    suspects: list[Execution] = field(default_factory=list)
+    """Other executions that had a part in it, or could have made it different."""
     changes: Sequence[ValueChange] = ()
     """For a value, its changes in order of time."""
     traced_event: TracedEvent | None = None
@@ -34,9 +35,8 @@ class SlicingCriterion:
     @property
     def decisive_execution(self) -> Execution | None:
         """The execution that made the subject what it is, or that kept it from changing."""
-        for edge in self.edges:
-            if edge.kind is DependenceKind.DECIDES:
-                return edge.execution
+        if self.origin is not None:
+            return self.origin
         condition = self.blocking_condition
         # A loop that ran its body may or may not have left out an iteration.
         if condition is None or has_iterated(condition):

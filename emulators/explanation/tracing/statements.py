@@ -51,17 +51,6 @@ MUTATING_FUNCTIONS = frozenset(
 )
 """Functions of the standard library that change their first argument."""
 _PURE_FUNCTIONS = frozenset({"isinstance", "len", "max", "min", "range", "sorted", "sum", "type"})
-_COMPUTING_NODES = (
-    ast.AugAssign,
-    ast.BinOp,
-    ast.BoolOp,
-    ast.Compare,
-    ast.IfExp,
-    ast.Lambda,
-    ast.Subscript,
-    ast.UnaryOp,
-    ast.comprehension,
-)
 
 
 class StatementKind(Enum):
@@ -123,11 +112,6 @@ class SourceFunction:
             return []
         dotted_names = [ast.unparse(base) for base in self.node.bases]
         return [name.split(".")[-1] for name in dotted_names]
-
-    @property
-    def is_enumeration(self) -> bool:
-        """Whether this is the body of an enumeration, to judge by the names of its bases."""
-        return any(base.endswith(("Enum", "Flag")) for base in self.bases)
 
     @cached_property
     def variables(self) -> frozenset[str]:
@@ -212,11 +196,6 @@ class Statement:
     def is_endless(self) -> bool:
         """Whether this is the head of a ``while True`` loop."""
         return self.is_while and isinstance(self.nodes[0], ast.Constant)
-
-    @cached_property
-    def computes(self) -> bool:
-        """Whether the statement contains an operator, an index, a lambda or a comprehension."""
-        return any(isinstance(node, _COMPUTING_NODES) for node in _walk_all(self.nodes))
 
     @cached_property
     def uses_result(self) -> bool:

@@ -40,3 +40,8 @@ def line_with(why, code):
     """The only shown line that has some code in it."""
     [line] = [line for line in why.lines if code in line.code]
     return line
+
+
+def values_of(why, code):
+    """The comments of all shown lines that have some code in them."""
+    return [line.values for line in why.lines if code in line.code]

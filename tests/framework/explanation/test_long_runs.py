@@ -13,7 +13,7 @@ from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import prepared
 from emulators.scenarios.faults import Crash
 from emulators.scenarios.network import Network
-from tests.framework.explanation.programs import config_of, explained, line_with
+from tests.framework.explanation.programs import config_of, explained, line_with, values_of
 
 TURNS = 600
 FAILURE = Violation("no_failure", "", "")
@@ -77,7 +77,7 @@ def test_a_rare_update_is_found_behind_many_usual_ones(tmp_path, name):
 def test_the_write_of_the_item_that_is_read_is_found(tmp_path):
     turn = "self.table[turn] = turn - 250"
     why = explain(ping_pong(tmp_path, turn, "assert self.table[250]"), FAILURE)
-    assert "table[250] = 0" in line_with(why, "turn - 250").values
+    assert "table[250] = 0" in values_of(why, "turn - 250")[0]
 
 
 def test_a_statement_that_writes_after_it_has_waited_keeps_its_value(tmp_path):
@@ -91,7 +91,7 @@ def test_a_statement_that_writes_after_it_has_waited_keeps_its_value(tmp_path):
 def test_a_failure_in_the_middle_of_a_run_is_traced_there(tmp_path):
     turn = "self.x += 1\nassert turn < 400 or self.index"
     why = explain(ping_pong(tmp_path, turn), FAILURE)
-    assert "turn = 400" in line_with(why, "assert").values
+    assert "turn = 400" in values_of(why, "assert")[-1]
 
 
 @pytest.mark.parametrize("name", ["self.x", "local"])
@@ -127,7 +127,7 @@ def test_the_message_that_a_violation_names_is_traced(tmp_path):
         return Violation("p", "", "", (sends[700], sends[-1]), about=(about.message(sends[700]),))
 
     why = explained(ping_pong(tmp_path), violation)
-    assert "Note(number=350)" in line_with(why, "medium.send").values
+    assert "Note(number=350)" in values_of(why, "medium.send")[-1]
 
 
 RELAY = """
@@ -146,7 +146,7 @@ class Node(Device):
 
 def test_a_late_deadlock_says_where_each_device_waits(tmp_path):
     why = explain(config_of(tmp_path, RELAY, devices=4, type="async"), DEADLOCK)
-    line = line_with(why, "wait_for_message").line
+    [line] = {line.line for line in why.lines if "wait_for_message" in line.code}
     assert why.steps[-1].text.startswith(f"At the end, device 0 waits in line {line}.")
     assert why.steps[-1].text.endswith("Devices 1, 2 and 3 wait there too.")
     assert "receives Note(number=900)" in " ".join(step.text for step in why.steps)
@@ -242,5 +242,5 @@ def test_a_flood_is_explained_without_a_word_about_tracing(tmp_path):
     with prepared(config, quiet=True) as run:
         [violation] = [checker.violation for checker in run.go().properties]
     why = explain(config, violation)
-    assert line_with(why, "medium.send")
+    assert values_of(why, "medium.send")
     assert "traced" not in " ".join(why.text())

@@ -1,5 +1,8 @@
 """An explanation says what did not happen, and names only the faults that had a part in it."""
 
+import pytest
+
+from emulators.explanation import timeline
 from emulators.explanation.queries import explain
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
@@ -9,6 +12,12 @@ from tests.framework.explanation.programs import config_of, line_with
 
 DEADLOCK = Violation("deadlock", "", "", at_end=True)
 FAILURE = Violation("no_failure", "", "")
+
+
+@pytest.fixture
+def long_run(monkeypatch):
+    """Let a run of a few events count as long, so that not all of them are listed."""
+    monkeypatch.setattr(timeline, "_MAX_STEPS_IN_SHORT_RUN", 0)
 
 
 def wrong(*subjects):
@@ -41,8 +50,8 @@ class Node(Device):
 
 def test_a_device_that_returns_early_is_shown_with_the_condition_that_let_it(tmp_path):
     why = explain(config_of(tmp_path, LEAVES_AFTER_ONE), DEADLOCK)
-    _, code = step_with(why, "device 0 returns from run()")
-    assert code == ["while count < 1:"]
+    step, code = step_with(why, "returns from run()")
+    assert (step.device, code[:2]) == (0, ["def run(self):", "while count < 1:"])
 
 
 def test_an_early_return_says_what_was_never_sent_and_who_still_waits(tmp_path):
@@ -56,7 +65,7 @@ def test_an_early_return_names_the_message_that_stayed_unread(tmp_path):
     assert "It never reads Note(number=2) from device 1." in story(why)
 
 
-def test_a_return_that_the_failure_does_not_depend_on_is_not_mentioned(tmp_path):
+def test_a_return_that_the_failure_does_not_depend_on_is_not_blamed(tmp_path):
     text = """
     class Node(Device):
         def run(self):
@@ -64,7 +73,7 @@ def test_a_return_that_the_failure_does_not_depend_on_is_not_mentioned(tmp_path)
             self.x = 5
     """
     why = explain(config_of(tmp_path, text), wrong(about.value(0, "x")))
-    assert "returns" not in story(why)
+    assert "never" not in story(why)
 
 
 def test_a_message_that_is_thrown_away_unopened_is_shown_with_the_line_that_took_it(tmp_path):
@@ -76,7 +85,7 @@ def test_a_message_that_is_thrown_away_unopened_is_shown_with_the_line_that_took
                 self.medium.wait_for_message()
     """
     _, code = step_with(explain(config_of(tmp_path, text), DEADLOCK), "does nothing with it")
-    assert code == ["self.medium.wait_for_message()"]
+    assert code == ["def run(self):", "while True:", "self.medium.wait_for_message()"]
 
 
 READS = """
@@ -94,7 +103,7 @@ def test_mail_that_is_read_in_the_round_of_sending_cannot_be_there(tmp_path):
     why = explain(config_of(tmp_path, READS.format(READ, WAIT)), FAILURE)
     step, code = step_with(why, "reads its mail, and finds none")
     assert step.text.endswith("can be read only in the next round.")
-    assert code == [READ]
+    assert code[-1] == READ
 
 
 def test_polling_until_a_message_arrives_is_not_reading_too_early(tmp_path):
@@ -124,9 +133,9 @@ class Node(Device):
 
 def test_state_that_is_left_out_of_a_transfer_leads_to_the_line_that_copied_it(tmp_path):
     why = explain(config_of(tmp_path, TRANSFER.format("{}")), FAILURE)
-    _, code = step_with(why, "device 0 copies its state, while seen has 1 entry")
-    assert code[0] == "state = (dict(self.data), {})"
-    assert "device 1 takes over that copy, but seen is empty afterward" in story(why)
+    _, code = step_with(why, "Device 0 starts, copies its state, while seen has 1 entry")
+    assert "state = (dict(self.data), {})" in code
+    assert step_with(why, "takes over that copy, but seen is empty afterward")[0].device == 1
 
 
 def test_a_complete_transfer_is_not_said_to_lose_anything(tmp_path):
@@ -154,7 +163,7 @@ def test_state_that_is_lost_in_a_restart_stands_with_the_declaration_of_what_sur
     why = explain(config_of(tmp_path, text, network=network), FAILURE)
     step, code = step_with(why, "Device 0 crashes and restarts")
     assert step.effect == "vote = 0, was 5: lost in the restart"
-    assert code == ['stable = ("lives",)', "self.lives = self.vote = 0"]
+    assert code[1::2] == ['stable = ("lives",)', "self.lives = self.vote = 0"]
 
 
 ASKS_THRICE = """
@@ -167,12 +176,12 @@ class Node(Device):
 """
 
 
-def test_lost_messages_are_counted_in_one_step(tmp_path):
+def test_lost_messages_are_counted_in_one_step(tmp_path, long_run):
     why = explain(config_of(tmp_path, ASKS_THRICE, network=Network(loss=1.0)), DEADLOCK)
     assert "3 Note messages from device 1 to device 0 are lost" in story(why)
 
 
-def test_the_crash_of_a_device_that_had_no_part_is_not_mentioned(tmp_path):
+def test_the_crash_of_a_device_that_had_no_part_is_not_mentioned(tmp_path, long_run):
     network = Network(crashes=(Crash(2, "1r"),))
     config = config_of(tmp_path, ASKS_THRICE, devices=3, network=network)
     why = explain(config, wrong(about.device(0)))
@@ -180,7 +189,7 @@ def test_the_crash_of_a_device_that_had_no_part_is_not_mentioned(tmp_path):
     assert "crashes" not in story(why)
 
 
-def test_losses_are_not_blamed_for_an_exception_that_needs_no_message(tmp_path):
+def test_losses_are_not_blamed_for_an_exception_that_needs_no_message(tmp_path, long_run):
     text = """
     class Node(Device):
         def run(self):
@@ -220,7 +229,8 @@ def test_a_return_after_a_deep_recursion_is_explained(tmp_path):
                 self.medium.wait_for_message()
             self.count(400)
     """
-    assert "device 0 returns from run()" in story(explain(config_of(tmp_path, text), DEADLOCK))
+    why = explain(config_of(tmp_path, text), DEADLOCK)
+    assert "Device 0 starts, and returns from run(). It never sent" in story(why)
 
 
 def test_a_destination_of_the_students_own_class_is_never_compared(tmp_path):
@@ -254,8 +264,8 @@ def test_a_message_that_is_built_but_never_sent_is_shown_where_it_is_built(tmp_p
             note = Note(self.index, 1 - self.index)
     """
     why = explain(config_of(tmp_path, text), wrong(about.missing(0, "Note")))
-    _, code = step_with(why, "device 0 creates a Note, but never sends it")
-    assert code == ["note = Note(self.index, 1 - self.index)"]
+    _, code = step_with(why, "Device 0 starts, creates a Note, but never sends it")
+    assert code == ["def run(self):", "note = Note(self.index, 1 - self.index)"]
 
 
 def test_an_answer_that_goes_to_its_own_sender_leads_to_its_address(tmp_path):
@@ -269,7 +279,7 @@ def test_an_answer_that_goes_to_its_own_sender_leads_to_its_address(tmp_path):
             self.medium.send(answer)
     """
     why = explain(config_of(tmp_path, text), DEADLOCK)
-    assert "device 0 sends Note(number=0) to itself" in story(why)
+    assert step_with(why, "sends Note(number=0) to itself")[0].device == 0
     assert line_with(why, "answer = ")
 
 
@@ -296,4 +306,4 @@ def test_the_own_copy_of_a_broadcast_is_not_a_wrong_address(tmp_path):
                 self.number = self.medium.wait_for_message().number
     """
     why = explain(config_of(tmp_path, text), DEADLOCK)
-    assert step_with(why, "returns from run()")[1] == ["return"]
+    assert step_with(why, "returns from run()")[1][-1] == "return"

@@ -6,7 +6,6 @@ import pytest
 
 from emulators.base.errors import Unresponsive
 from emulators.explanation.answer import Why
-from emulators.explanation.assembly import MAX_ROWS
 from emulators.explanation.queries import ask, explain
 from emulators.explanation.tracing import tracer
 from emulators.properties import subjects as about
@@ -119,7 +118,7 @@ def test_a_timer_leads_to_the_line_that_has_set_it(tmp_path):
     """
     violation = Violation("p", "", "", at_end=True, about=(about.value(0, "rung"),))
     why = explain(config_of(tmp_path, text), violation)
-    assert "a timer of device 0 fires" in why.steps[-1].text
+    assert "a timer of device 0 fires" in " ".join(step.text for step in why.steps)
     assert line_with(why, "set_timer")
 
 
@@ -269,7 +268,7 @@ def test_a_file_that_was_edited_since_the_run_is_not_traced(largest):
     assert "has been edited" in ask(largest, about.device(0), program=program).problem
 
 
-def test_a_long_chain_is_cut_to_a_few_lines_on_one_screen(tmp_path):
+def test_a_long_step_loses_whole_functions_to_fit_on_a_screen(tmp_path):
     methods = "".join(
         f"""
         def step{number}(self, first):
@@ -292,9 +291,8 @@ def test_a_long_chain_is_cut_to_a_few_lines_on_one_screen(tmp_path):
     """
     violation = Violation("p", "", "", at_end=True, about=(about.value(0, "total"),))
     why = explain(config_of(tmp_path, text), violation)
-    assert 3 <= len(why.lines) <= 6
-    assert len({line.function for line in why.lines}) <= 3
-    assert len(why.text()) <= MAX_ROWS
+    assert len([line for line in why.lines if line.function == "Node.step0"]) == 7
+    assert len(why.text()) <= 30
 
 
 def test_an_answer_survives_json(largest):
@@ -316,7 +314,7 @@ def test_all_is_shown_with_the_turn_that_has_ended_it_and_under_its_else(tmp_pat
     """
     why = ask(config_of(tmp_path, text), about.value(0, "near"))
     assert line_with(why, "all(").values.endswith("returns False; in the last iteration 5 >= 3")
-    assert line_with(why, "if not distances").values.endswith("so the else branch runs")
+    assert line_with(why, "else:").line == line_with(why, "all(").line - 1
 
 
 def test_a_generator_leaves_no_values_in_the_line_that_consumes_it(tmp_path):
@@ -390,7 +388,7 @@ def test_a_message_that_may_have_had_an_effect_is_not_turned_away(effect, tmp_pa
 def test_work_after_several_messages_belongs_to_none_of_them(lines, tmp_path):
     config = receiver(tmp_path, *lines, "self.x = numbers[0]", numbers=(5, 6, 7))
     step, lines = ask(config, about.value(1, "x")).timeline()[-1]
-    assert step.text == "Device 1 receives 3 messages together."
+    assert step.text.endswith(" 3 messages together, and returns from run().")
     assert lines[-1].values.endswith("x = 5, was 0")
 
 
@@ -418,5 +416,5 @@ def test_an_earlier_message_stands_for_one_that_is_late_in_a_flood(tmp_path, mon
     """
     violation = Violation("effort", "", "", about=(about.message(5000),))
     why = explain(config_of(tmp_path, text), violation)
-    assert line_with(why, "medium.send").values.startswith("sends Note")
+    assert line_with(why, "medium.send").values.startswith("afterward: sends Note")
     assert "traced" not in " ".join(why.text())

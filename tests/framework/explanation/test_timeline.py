@@ -47,7 +47,7 @@ def test_only_the_line_that_raised_is_marked(wrong_literal):
 
 def test_lines_that_add_nothing_are_left_out(wrong_literal):
     code = " ".join(line.code for line in wrong_literal.lines)
-    assert [word for word in ("self.first", "unrelated", "print") if word in code] == []
+    assert [word for word in ("self.first", "print") if word in code] == []
 
 
 def test_what_a_step_has_printed_stands_under_it(wrong_literal):
@@ -79,7 +79,7 @@ def test_a_condition_is_shown_in_the_turn_in_which_its_body_ran(tmp_path):
     assert line_with(why, "if number").values == "7 > 5 is True"
 
 
-def test_no_step_has_more_than_three_lines(tmp_path):
+def test_a_step_is_shown_whole_under_its_def(tmp_path):
     sums = "".join(f"\n            n{index + 1} = n{index} + {index}" for index in range(5))
     text = f"""
     class Node(Device):
@@ -88,8 +88,95 @@ def test_no_step_has_more_than_three_lines(tmp_path):
             assert n5 == 0
     """
     why = explain(config_of(tmp_path, text), FAILURE)
-    assert len(why.lines) > 3
-    assert max(len(lines) for _, lines in why.timeline()) == 3
+    [(_, lines)] = why.timeline()
+    assert [line.code.split()[0] for line in lines] == [
+        "def",
+        *(f"n{n}" for n in range(6)),
+        "assert",
+    ]
+
+
+def test_a_misindented_return_keeps_its_indentation(tmp_path):
+    text = """
+    class Node(Device):
+        def are_small(self, numbers):
+            for number in numbers:
+                if number > 5:
+                    return False
+                return True
+
+        def run(self):
+            assert not self.are_small([1, 7])
+    """
+    condition, result = explain(config_of(tmp_path, text), FAILURE).text()[-2:]
+    assert condition.index("if number") == result.index("return True")
+
+
+def test_a_short_run_lists_the_delivery_that_is_overwritten(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.medium.send(Note(0, 0, 12))
+            self.medium.send(Note(0, 0, 10))
+            for _ in range(2):
+                self.price = self.medium.wait_for_message().number
+            assert self.price == 12
+    """
+    step = explain(config_of(tmp_path, text, devices=1), FAILURE).steps[1]
+    assert (step.text, step.effect) == (
+        "Device 0 receives Note(number=12) from itself.",
+        "price = 12",
+    )
+
+
+def test_a_line_that_ran_only_in_another_turn_says_so(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            for number in (1, 7):
+                if number < 5:
+                    continue
+                assert number < 7
+    """
+    why = explain(config_of(tmp_path, text), FAILURE)
+    assert line_with(why, "continue").values == "in an earlier turn"
+
+
+@pytest.mark.parametrize(
+    ("value", "test", "comment"),
+    [
+        ("None", "x is None", ""),
+        ("False", "not x", ""),
+        ("'abort'", "x", "holds, as x is 'abort'"),
+        (
+            "{1: (1, 1), 2: (1, 2), 3: (4, 2)}",
+            "3 in x",
+            "holds, as 3 in {1: (1, 1), 2: (1, 2), 3: (4, 2)}",
+        ),
+    ],
+)
+def test_a_comment_says_all_and_only_what_its_line_does_not(tmp_path, value, test, comment):
+    text = f"""
+    class Node(Device):
+        def run(self):
+            x = {value}
+            if {test}:
+                raise ValueError
+    """
+    assert line_with(explain(config_of(tmp_path, text), FAILURE), "if ").values == comment
+
+
+def test_reading_the_clock_does_not_cut_a_step(tmp_path):
+    text = """
+    import time
+
+    class Node(Device):
+        def run(self):
+            start = time.time()
+            end = time.time()
+            assert time.time() < end - start
+    """
+    assert len(explain(config_of(tmp_path, text, devices=1, type="async"), FAILURE).steps) == 1
 
 
 def test_the_lines_of_an_explanation_that_was_stored_without_their_steps_follow_the_steps():
