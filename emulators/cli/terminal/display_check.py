@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from importlib.util import find_spec
 
 from emulators.base.clock import run_up_to
-from emulators.bootstrap.required_packages import requirement_for
+from emulators.bootstrap.required_packages import is_installed, requirement_for
 
 _QT_PROBE = (
     "import sys; del sys.path[0]; from PyQt6.QtWidgets import QApplication; QApplication([])"
@@ -21,11 +21,11 @@ _MAX_PROBLEM_LENGTH = 200
 def can_open_window(is_wanted: bool, doing: str) -> bool:
     """Return whether a window can be opened. If not, print why the terminal is used instead.
 
-    `is_wanted` means that the user has asked for a window, so Qt is tried even if there seems to be
-    no display. `doing` names the activity in the message, as in "stepping".
+    `is_wanted` means that the user has asked for a window. Qt is then tried even if there seems to
+    be no display, but not downloaded. `doing` names the activity in the message, as in "stepping".
     """
-    problem = "" if is_wanted else find_display_problem()
-    if not problem:
+    problem = find_display_problem()
+    if not problem or (is_wanted and is_installed("PyQt6")):
         problem = find_qt_problem()
     if problem:
         print(f"No window, {doing} in the terminal: {problem}", file=sys.stderr)

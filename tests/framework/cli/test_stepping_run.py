@@ -179,6 +179,14 @@ def test_when_there_is_a_display(platform, environment, there):
     assert (display_check.find_display_problem(platform, environment) == "") is there
 
 
+def test_qt_is_not_downloaded_without_a_display(monkeypatch, capsys):
+    monkeypatch.setattr(display_check, "find_display_problem", lambda: "there is no display")
+    monkeypatch.setattr(display_check, "is_installed", lambda _: False)
+    monkeypatch.setattr(display_check, "find_spec", pytest.fail)  # this would install it
+    assert not display_check.can_open_window(is_wanted=True, doing="stepping")
+    assert "there is no display" in capsys.readouterr().err
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="Windows and macOS have no X display")
 def test_a_display_that_does_not_exist_ends_no_run(monkeypatch):
     monkeypatch.setenv("DISPLAY", "nowhere")
