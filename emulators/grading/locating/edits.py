@@ -83,3 +83,13 @@ class Edit(NamedTuple):
         if self.moved:
             return [statement.lineno for statement in self.moved]
         return [self.first_line]
+
+    @property
+    def inserts_after(self) -> int | None:
+        """The line after which the edit adds a statement, or None if it does something else."""
+        match self.old, self.new:
+            case [statement], [first, _] if first is statement:
+                return statement.end_lineno
+            case [statement], [_, second] if second is statement:
+                return statement.lineno - 1
+        return None

@@ -27,12 +27,15 @@ class LocatedLine:
     """The names of the cases that pass only with the change."""
     unimplemented_count: int = 0
     """The number of cases that are not implemented yet, with or without the change."""
+    adds_statement: bool = False
+    """Whether the change is a new statement after the line, which itself stays as it is."""
 
     @property
     def sentence(self) -> str:
         """The text that tells the student what the experiment has shown."""
+        change = "one more statement after" if self.adds_statement else "one small change to"
         return (
-            f"With one small change to line {self.line}, and nothing else, {self.scope} pass. "
+            f"With {change} line {self.line}, and nothing else, {self.scope} pass. "
             "Look there first, although the mistake may be elsewhere."
         )
 
@@ -121,8 +124,14 @@ class Findings:
 
     def as_dict(self) -> dict[str, Any]:
         """Return the entries that the findings add to a JSON report."""
+        entries = []
+        for located_line in self.located:
+            entry = {"file": located_line.file, "line": located_line.line}
+            if located_line.adds_statement:
+                entry["after"] = True
+            entries.append(entry)
         return {
-            "located": [{"file": item.file, "line": item.line} for item in self.located],
+            "located": entries,
             "locating": {
                 "ended": self.status,
                 "changes": self.edit_count,

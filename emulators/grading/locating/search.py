@@ -154,7 +154,7 @@ class _LineSearch:
             self._grader, self._runner, case, original_trial.run, self._extend_deadline
         )
         for candidate, success in self._find_repairs(candidates, checker):
-            located_line = self._build_located_line(candidate.line, case, success)
+            located_line = self._build_located_line(candidate, case, success)
             self._lines_by_algorithm[case.algorithm] = located_line
             if not success.misses_bonus:
                 return
@@ -211,12 +211,17 @@ class _LineSearch:
         finally:
             self._meter.deadline -= overtime
 
-    def _build_located_line(self, line: int, case: Case, success: EditSuccess) -> LocatedLine:
+    def _build_located_line(
+        self, candidate: EditCandidate, case: Case, success: EditSuccess
+    ) -> LocatedLine:
         """Describe the line of an edit that has repaired `case`, without revealing the edit."""
         scope = "all required cases" if success.misses_bonus else "all cases"
         if success.misses_other_algorithm:
             scope += f" of {self._grader.submission.name_of(case.algorithm)}"
         source_lines = decode_source_leniently(self._program.source).split("\n")
+        line = candidate.edit.inserts_after or candidate.line
+        while source_lines[line - 1].strip()[:1] in ("", "#"):  # Name a line that has code.
+            line -= 1
         return LocatedLine(
             file=display_path(str(self._program.path)),
             line=line,
@@ -224,4 +229,5 @@ class _LineSearch:
             scope=scope,
             repaired_cases=frozenset(success.repaired_cases),
             unimplemented_count=success.unimplemented_count,
+            adds_statement=candidate.edit.inserts_after is not None,
         )

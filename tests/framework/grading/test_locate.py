@@ -123,6 +123,32 @@ def test_the_report_names_the_line_but_not_the_edit(program):
         assert repaired not in report + json.dumps(result.as_dict())
 
 
+def test_a_missing_statement_is_located_after_a_line(program):
+    loop = """while True:
+            self.medium.wait_for_message()
+            self.heard += 1
+            if self.heard == self.number_of_devices - 1:
+                self.is_done = True"""
+    result = graded(program, RIGHT.replace(COUNTING[COUNTING.index(LOOP) :], loop))
+    assert "With one more statement after line 16, and" in "\n".join(result.report)
+    assert result.as_dict()["located"] == [
+        {"file": "mine/exercise42.py", "line": 16, "after": True}
+    ]
+
+
+def test_only_an_edit_that_adds_a_statement_says_after_which_line():
+    (loop,) = ast.parse("while a:\n    b = medium.receive()\n    send(\n        b)").body
+    insertions = {
+        (edit.kind, edit.inserts_after) for edit in generate_edits(loop) if edit.inserts_after
+    }
+    assert insertions == {
+        ("missing-wait", 1),
+        ("missing-wait", 4),
+        ("missing-exit", 4),
+        ("repeat", 4),
+    }
+
+
 def test_the_grade_the_file_and_the_recordings_stay_as_they_are(program, tmp_path):
     def state(locate):
         result = graded(program, TOO_FEW, locate)
