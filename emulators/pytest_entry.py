@@ -7,9 +7,13 @@ it anywhere.
 
 from __future__ import annotations
 
+from typing import NoReturn
+
 import pytest
 
-from emulators.bootstrap.required_packages import missing_requirements, requirement_for
+from emulators.bootstrap.file_locations import IS_INSTALLED
+from emulators.bootstrap.required_packages import SetupError, missing_requirements, requirement_for
+from emulators.bootstrap.restart import is_pytest_command
 
 _MIN_PYTEST_VERSION = (8, 3)
 
@@ -18,19 +22,36 @@ def register(plugins: pytest.PytestPluginManager) -> None:
     """Add the options and hooks for grading to pytest.
 
     Call it in the `conftest.py` of a course, with pytest's plugin manager. If a required package is
-    missing, the error message explains how to install it.
+    missing, pytest continues in `.venv`, or else says how to install it.
     """
     missing_packages = missing_requirements("run")
     pytest_version = getattr(pytest, "version_tuple", ())  # an old pytest lacks this attribute
     if pytest_version < _MIN_PYTEST_VERSION:
         missing_packages.append(requirement_for("pytest"))
     if missing_packages:
-        from emulators.bootstrap.virtualenv import advice_for_pytest
-
-        raise pytest.UsageError(advice_for_pytest(missing_packages))
+        _restart_or_advise(plugins, missing_packages)
     from emulators.grading import pytest_plugin
 
     pytest_plugin.pytest_addoption(plugins)  # this hook registers all the others
+
+
+def _restart_or_advise(
+    plugins: pytest.PytestPluginManager, missing_packages: list[str]
+) -> NoReturn:
+    from emulators.bootstrap import virtualenv
+
+    config = plugins.get_plugin("pytestconfig")
+    can_restart = config is not None and is_pytest_command(config.invocation_params.args)
+    if IS_INSTALLED or virtualenv.is_in_venv() or not can_restart:
+        raise pytest.UsageError(virtualenv.advice_for_pytest(missing_packages))
+
+    # The new process has to inherit the real streams, not those that capture the output.
+    if capture_manager := plugins.get_plugin("capturemanager"):
+        capture_manager.suspend_global_capture(in_=True)
+    try:
+        virtualenv.restart_pytest_in_venv()
+    except SetupError as error:
+        raise pytest.UsageError(str(error)) from None
 
 
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:

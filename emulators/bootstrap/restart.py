@@ -11,6 +11,7 @@ import contextlib
 import os
 import subprocess
 import sys
+from pathlib import Path
 from typing import NoReturn
 
 from emulators.bootstrap.status_line import hide_status_line
@@ -39,6 +40,19 @@ def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
             with contextlib.suppress(KeyboardInterrupt):  # the command receives Ctrl-C too
                 process.wait()
     sys.exit(process.returncode)
+
+
+def is_pytest_command(arguments: tuple[str, ...]) -> bool:
+    """Return whether this process was started as pytest with these arguments.
+
+    A script or an editor that calls `pytest.main()` must not be restarted.
+    """
+    program = Path(sys.argv[0])
+    if program.stem == "__main__":  # as with `python -m pytest`
+        program_name = program.parent.name
+    else:
+        program_name = program.name.removesuffix(".exe")
+    return program_name in ("pytest", "py.test", "pytest-3") and arguments == tuple(sys.argv[1:])
 
 
 def _start_in_job(command: list[str], environment: dict[str, str]) -> subprocess.Popen[bytes]:

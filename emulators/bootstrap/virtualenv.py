@@ -19,6 +19,7 @@ import sysconfig
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from typing import NoReturn
 
 from emulators.bootstrap import install_problems
 from emulators.bootstrap.file_locations import (
@@ -109,7 +110,7 @@ def _install_here(requirements: list[str], purpose: str) -> None:
 
 def _can_install_here() -> bool:
     """Return whether packages should be installed into the running Python."""
-    if os.path.realpath(sys.prefix) == os.path.realpath(VENV):
+    if is_in_venv():
         return True
     if not _is_environment_writable():
         return False
@@ -136,6 +137,27 @@ def _is_interactive() -> bool:
 
 
 # -- the virtual environment
+
+
+def is_in_venv() -> bool:
+    """Return whether the running Python is that of `.venv`."""
+    return os.path.realpath(sys.prefix) == os.path.realpath(VENV)
+
+
+def restart_pytest_in_venv() -> NoReturn:
+    """Replace this pytest with that of `.venv`, which is set up first. Raises `SetupError`."""
+    if not _is_venv_usable():
+        _create_venv([*missing_requirements("run"), requirement_for("pytest")], "grading")
+    # Only the Python of `.venv` can tell what it lacks. Looking for pytest installs it.
+    script = (
+        "import sys; from importlib.util import find_spec; "
+        "from emulators.bootstrap.dependencies import ensure, library_first; "
+        "library_first(); ensure(); sys.exit(find_spec('pytest') is None)"
+    )
+    preparation = subprocess.run([VENV_PYTHON, "-c", script], cwd=FRAMEWORK_ROOT, check=False)
+    if preparation.returncode != 0:
+        raise SetupError(f"{relative_to_cwd(VENV)} could not be set up for pytest")
+    restart([str(VENV_PYTHON), "-m", "pytest", *sys.argv[1:]], {})
 
 
 def _is_venv_usable() -> bool:

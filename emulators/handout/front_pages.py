@@ -103,7 +103,7 @@ def _list_example_commands(course: Course, numbers: Sequence[int]) -> Iterator[t
     for number in numbers:
         if course.suite_path(number).is_file():
             yield f"{program} grade --lecture {number}", "check your work"
-            yield f"pytest --lecture {number}", "do the same with pytest (see the manual)"
+            yield f"pytest --lecture {number}", "do the same with pytest, if you have it"
             break
     yield "python3 exercise_runner_overlay.py", "open the tasks in a window"
 

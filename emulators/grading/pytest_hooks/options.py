@@ -12,6 +12,7 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.bootstrap.hashing import fix_hashes
+from emulators.bootstrap.restart import is_pytest_command
 from emulators.course.catalog import current_course, using_course
 from emulators.course.earlier_templates import TEMPLATE_KINDS
 
@@ -66,7 +67,8 @@ def is_xdist_worker(config: pytest.Config) -> bool:
 @pytest.hookimpl(tryfirst=True)
 def pytest_cmdline_main(config: pytest.Config) -> None:
     """Restart pytest with the fixed hashes of `grade`, so that sets have the same order."""
-    if sys.flags.hash_randomization and _can_restart(config):
+    can_restart = is_pytest_command(config.invocation_params.args) and not is_xdist_worker(config)
+    if sys.flags.hash_randomization and can_restart:
         # The new process has to inherit the real streams, not those that capture the output.
         capture_manager = config.pluginmanager.getplugin("capturemanager")
         if capture_manager:
@@ -77,18 +79,6 @@ def pytest_cmdline_main(config: pytest.Config) -> None:
             capture_manager.suspend_global_capture()
     if sys.platform != "win32":
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})  # A restart blocks it.
-
-
-def _can_restart(config: pytest.Config) -> bool:
-    """Return whether this process was started as pytest, and not as a script that calls it."""
-    program = Path(sys.argv[0])
-    if program.stem == "__main__":  # as with `python -m pytest`
-        program_name = program.parent.name
-    else:
-        program_name = program.name.removesuffix(".exe")
-    is_pytest = program_name in ("pytest", "py.test")
-    has_original_arguments = config.invocation_params.args == tuple(sys.argv[1:])
-    return is_pytest and has_original_arguments and not is_xdist_worker(config)
 
 
 def pytest_configure(config: pytest.Config) -> None:

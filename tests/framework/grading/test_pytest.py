@@ -253,19 +253,36 @@ def test_a_course_with_the_settings_of_an_earlier_release_is_graded(tmp_path):
     assert (status, "1 passed, 1 of 1 points" in lines[-1]) == (0, True)
 
 
-@slow
-def test_a_missing_package_is_one_line_with_the_command_that_installs_it(untouched, tmp_path):
+@pytest.fixture
+def bare_python(tmp_path):
+    """A Python that has pytest, but none of our packages."""
     venv.create(tmp_path / "bare")
     executable = "python.exe" if os.name == "nt" else "python"
     python = next((tmp_path / "bare").glob(f"*/{executable}"))
     site = os.path.dirname(os.path.dirname(pytest.__file__))
-    (packages := tmp_path / "packages").mkdir()
+    packages = next((tmp_path / "bare").rglob("site-packages"))
     for name in ("pytest", "_pytest", "pluggy", "iniconfig", "packaging", "pygments", "py.py"):
         (shutil.copy if name == "py.py" else shutil.copytree)(f"{site}/{name}", packages / name)
     for name in {"exceptiongroup", "tomli", "colorama", "typing_extensions.py"} & {
         *os.listdir(site)
     }:
         (shutil.copy if ".py" in name else shutil.copytree)(f"{site}/{name}", packages / name)
-    status, (line,) = typed(untouched, "--lecture", 1, python=python, PYTHONPATH=str(packages))
-    assert status == 4
+    return python
+
+
+@slow
+def test_a_pytest_without_our_packages_continues_in_the_venv(handout, bare_python):
+    venv.create(handout / ".venv")
+    packages = next((handout / ".venv").rglob("site-packages"))
+    (packages / "ours.pth").write_text(os.path.dirname(os.path.dirname(pytest.__file__)))
+    status, lines = typed(handout, "--lecture", 2, python=bare_python, PIP_NO_INDEX="1")
+    assert (status, "0 of 8 points" in lines[-1]) == (0, True)
+
+
+@slow
+def test_a_missing_package_is_one_line_with_the_command_that_installs_it(untouched, bare_python):
+    editor = [bare_python, "-E", "-c", "import pytest; raise SystemExit(pytest.main([]))"]
+    result = subprocess.run(editor, cwd=untouched, capture_output=True, text=True)
+    (line,) = result.stderr.strip().splitlines()
+    assert result.returncode == 4
     assert words_of(line)[-6:] == ["-m", "pip", "install", "--upgrade", "greenlet", "msgspec"]
