@@ -53,7 +53,8 @@ def _build_blocked_result(verdict: Verdict, grader: Grader) -> CaseResult:
     """Return the result of a case whose prerequisite, `verdict.blocker`, has not passed."""
     blocker_title = grader.cases[verdict.blocker].sentence
     if verdict.outcome is Outcome.FAILED:
-        summary = f"This fails too. Fix “{blocker_title}” first."
+        headline, _, _ = (verdict.gist or verdict.happened).partition("\n")
+        summary = f"{to_sentence(headline)} Fix “{blocker_title}” first."
     else:
         summary = f"“{blocker_title}” has to pass first."
     return CaseResult("blocked", verdict.points, summary, blocker=verdict.blocker)

@@ -90,7 +90,7 @@ class GradeResult(CommandResult):
 
     @property
     def report(self) -> Sequence[str]:
-        """A line for each case, and what went wrong."""
+        """What went wrong, or else a line for each case."""
         return [line for line in self._lines if line != self.summary]
 
     def as_dict(self) -> dict[str, Any]:
@@ -166,7 +166,7 @@ def _grade_without_sandbox(request: GradeRequest, program: Path, listener: Grade
         from emulators.grading.locating.located_report import add_located_lines
 
         return add_located_lines(report, grader)
-    return report
+    return replace(report, can_locate=True)
 
 
 def _open_submission(
@@ -297,7 +297,7 @@ def _format_case_names(names: Iterable[str]) -> str:
 def _format_report(report: Report, note: str) -> list[str]:
     """Return the lines that a terminal shows for a report, without colors."""
     plain_stream = io.StringIO()  # the formatters use color only if the stream is a terminal
-    lines = [text_report.format_case_line(verdict, plain_stream) for verdict in report.verdicts]
+    lines = terminal_layout.format_case_list(report, plain_stream)
     if note:
         lines.append(note)
     lines += terminal_layout.format_failures_and_total(report, plain_stream)

@@ -6,7 +6,7 @@ import argparse
 import contextlib
 import sys
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 
 from emulators.base.output_checks import check_output_file
@@ -79,7 +79,7 @@ def build_parser() -> CommandParser:
     solution_group.add_argument(
         "--show-all",
         action="store_true",
-        help="show what each passing case checked, and report every failed case in full",
+        help="list all cases with what they checked, and report every failed case in full",
     )
     parser.add_help_option(solution_group)
     add_json_option(reports_group, "the results")
@@ -211,27 +211,21 @@ def _write_reports(result: GradeResult, options: argparse.Namespace) -> None:
 
 
 class _GradePrinter(TerminalListener, GradeListener):
-    """Prints a line for each test case, and then the failures and the points.
+    """Prints the failures, or else a line for each test case, and then the points.
 
-    A terminal gets each line as soon as the case is graded, and a file gets them in the order of
-    the suite. With ``--algorithm``, the whole output should fit on one screen, so the lines are
-    held back until it is known how much space the failures need.
+    With ``--show-all`` or ``--json``, all cases are listed as they are graded.
     """
 
     def __init__(self, options: argparse.Namespace) -> None:
         super().__init__(options)
         self._grader: Grader | None = None
         self._unprinted_names: deque[str] = deque()
-        self._is_one_screen_mode = bool(options.algorithm) and not (
-            options.show_all or options.json
-        )
         self._held_back_verdicts: deque[Verdict] = deque()
-        self._printed_line_count = 0
 
     def announce(self, line: str) -> None:
         """Print a line, unless the user has passed ``--quiet``."""
         if not self.options.quiet:
-            self._print_and_count(line)
+            print(line, flush=True)
 
     def on_begin(self, grader: Grader, cases: Sequence[Case]) -> None:
         """Remember the order of the cases, and print how the student's file is interpreted."""
@@ -239,7 +233,7 @@ class _GradePrinter(TerminalListener, GradeListener):
         self._unprinted_names = deque(case.name for case in cases)
         self._print_template(grader.template)
         if note := grader.submission.stand_in_note:
-            self._print_and_count(note)
+            print(note, flush=True)
 
     def on_verdict(self, verdict: Verdict) -> None:
         """Print the line for a case that has just been graded.
@@ -264,19 +258,14 @@ class _GradePrinter(TerminalListener, GradeListener):
     def print_summary(self, result: GradeResult) -> None:
         """Print the result's note, and then the failures and the points unless JSON is wanted."""
         if result.note:
-            self._print_and_count(f"\n{result.note}")
+            print(f"\n{result.note}", flush=True)
         if self.options.json:
             return
         report = result.grading_report
-        lines: Iterable[str]
-        if self._is_one_screen_mode:
-            lines = terminal_layout.fit_to_screen(
-                report, sys.stdout, self._printed_line_count, with_list=not self.options.quiet
-            )
-        else:
-            lines = terminal_layout.format_failures_and_total(
-                report, sys.stdout, self.options.show_all
-            )
+        if not self.options.show_all:
+            for line in terminal_layout.format_case_list(report, sys.stdout):
+                self.announce(line)
+        lines = terminal_layout.format_failures_and_total(report, sys.stdout, self.options.show_all)
         print(*lines, sep="\n")
 
     def _print_template(self, template: str) -> None:
@@ -292,16 +281,10 @@ class _GradePrinter(TerminalListener, GradeListener):
         if not self.options.template:  # it was detected rather than chosen, so it may be wrong
             alternative = CURRENT_TEMPLATE if is_original else ORIGINAL
             line += f" (if not: --template {alternative})"
-        self._print_and_count(line)
+        print(line, flush=True)
 
     def _print_or_hold_back(self, verdict: Verdict) -> None:
-        """Print the line for a verdict, unless it has to wait for the layout of the screen."""
-        if self._is_one_screen_mode:
-            self._held_back_verdicts.append(verdict)
-        else:
+        if self.options.show_all or self.options.json:
             self.announce(text_report.format_case_line(verdict, sys.stdout, self.options.show_all))
-
-    def _print_and_count(self, text: str) -> None:
-        """Print a text, and keep track of how many lines of the screen have been used."""
-        self._printed_line_count += len(text.splitlines())
-        print(text, flush=True)
+        else:
+            self._held_back_verdicts.append(verdict)

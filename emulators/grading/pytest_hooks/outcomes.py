@@ -22,8 +22,13 @@ from emulators.grading.parallel.case_worker import CaseWorkerInitializer
 from emulators.grading.parallel.parallel_grader import ParallelGrader
 from emulators.grading.pytest_hooks.collection import get_case, get_lecture_number, using_course_of
 from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
-from emulators.grading.reports.causes import compute_mistake_key
-from emulators.grading.reports.text_report import format_verdict
+from emulators.grading.reports.causes import compute_mistake_key, compute_symptom
+from emulators.grading.reports.text_report import (
+    describe_further_failure,
+    format_locate_offer,
+    format_verdict,
+    get_headline,
+)
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code, print_stuck_code
@@ -42,6 +47,9 @@ class CaseGrade(TypedDict):
     """A key that is equal for failures which show the same mistake."""
     follows: bool
     """Whether the case is skipped because another test already reports its cause."""
+    further_failures: dict[str, str]
+    """The case's line for the summary, by its symptom, if that differs from its cause's."""
+    locate_offer: str | None
     notes: list[str]
     only_rule: bool
 
@@ -105,6 +113,8 @@ def _create_empty_grade(suite_file: Path, case: Case) -> CaseGrade:
         happened="",
         cause="",
         follows=False,
+        further_failures={},
+        locate_offer=None,
         notes=[],
         only_rule=False,
     )
@@ -163,6 +173,11 @@ def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> 
     grade = item.stash[_GRADE_KEY]
     grade["cause"] = repr(compute_mistake_key(cause))
     grade["follows"] = cause is not verdict and _fails_own_test(cause, grader, item)
+    if verdict.outcome is Outcome.FAILED:
+        grade["locate_offer"] = format_locate_offer(grader.submission)
+        symptom = compute_symptom(verdict)
+        if symptom != compute_symptom(cause):
+            grade["further_failures"] = {symptom: describe_further_failure(verdict)}
     if grade["follows"]:
         _skip_with_verdict(verdict)
     return cause
@@ -185,7 +200,7 @@ def _fails_own_test(verdict: Verdict, grader: Grader, item: pytest.Item) -> bool
 
 def _summarize_failure(verdict: Verdict) -> str:
     """Return in one line why a case did not pass."""
-    first_line, _, _ = verdict.happened_with_names.partition("\n")
+    first_line = get_headline(verdict)
     if verdict.outcome is Outcome.FAILED:
         return first_line
     return f"{verdict.outcome.label}: {first_line}"

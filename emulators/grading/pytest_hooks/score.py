@@ -72,6 +72,8 @@ class ScorePlugin:
         category = outcome_name(grade["outcome"]) or "not graded"
         if category == NOT_IMPLEMENTED:
             return category, "t", category.upper()
+        if grade["further_failures"]:
+            return "also failed", "f", "ALSO FAILED"
         if grade["follows"]:
             return SAME_CAUSE, "f", SAME_CAUSE.upper()
         return category, "s", category.upper()
@@ -86,6 +88,7 @@ class ScorePlugin:
                 report, missing_count = self._build_report(file)
                 if report.verdicts:
                     self._summary_lines.extend(self._summarize_lecture(report, missing_count))
+                    self._summary_lines.extend(self._summarize_failures(file))
             all_verdicts += report.verdicts
         if all_verdicts:
             # The total depends only on the verdicts, so the submission of any lecture will do.
@@ -126,16 +129,22 @@ class ScorePlugin:
         yield headline
 
         if len(self._grades_by_suite) == 1:
-            yield from text_report.format_reasons(
-                verdict
-                for verdict in report.verdicts
-                if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
-            )
+            yield from text_report.format_unimplemented(report)
         yield from text_report.format_notes(report)
         if hidden_note := text_report.describe_hidden_cases(report):
             yield f"  {hidden_note}"
         if changes_note := describe_provided_changes(report.submission, load_cases(lecture)):
             yield f"  {changes_note}"
+
+    def _summarize_failures(self, suite_file: Path) -> Iterator[str]:
+        """Yield the headlines that no failed test has shown, and the offer to find the line."""
+        grades = self._grades_by_suite[str(suite_file)].values()
+        lines_by_symptom: dict[str, str] = {}
+        for grade in grades:
+            for symptom, line in grade["further_failures"].items():
+                lines_by_symptom.setdefault(symptom, line)
+        yield from lines_by_symptom.values()
+        yield from {grade["locate_offer"] for grade in grades if grade["locate_offer"]}
 
     def _add_total_to_junit(self, total: Report) -> None:
         """Add the points and the number of unimplemented cases to the JUnit file, if any."""

@@ -1,7 +1,7 @@
 """Groups the cases that did not pass by their cause, so that a report explains each mistake once.
 
 A case belongs to an earlier cause if it builds on a case that did not pass, or if it fails in the
-same way.
+same way. The former may still show a second mistake, so reports keep its headline if that differs.
 """
 
 from __future__ import annotations
@@ -48,6 +48,14 @@ class Cause:
     def is_about_bonus(self) -> bool:
         """Whether the mistake costs only bonus points."""
         return all(verdict.case.bonus for verdict in self.verdicts)
+
+    def group_failures(self) -> list[list[Verdict]]:
+        """Group the failed verdicts by their symptom. That of the first verdict comes first."""
+        groups: dict[str, list[Verdict]] = {}
+        for verdict in self.verdicts:
+            if verdict.outcome is Outcome.FAILED:
+                groups.setdefault(compute_symptom(verdict), []).append(verdict)
+        return list(groups.values())
 
 
 def group_by_cause(verdicts: Iterable[Verdict]) -> list[Cause]:
@@ -102,15 +110,21 @@ def compute_mistake_key(verdict: Verdict) -> tuple[object, ...]:
     """Return a key that is equal for two verdicts on a submission if they show the same mistake."""
     if verdict.outcome is not Outcome.FAILED:
         return verdict.outcome, verdict.happened
-    if verdict.shortcut:
-        return (verdict.shortcut,)
-    if is_exception(verdict):
-        location = _TRAILING_LOCATION.findall(verdict.happened)[-1]
-        return normalize_reason(verdict.happened), location
-    # Different mistakes often pass through the same lines, so the sentences must agree too.
+    if verdict.shortcut or is_exception(verdict):
+        return (compute_symptom(verdict),)
+    # Different mistakes often pass through the same steps, so the checks must agree too.
     if source_lines := list_shown_lines(verdict.why):
-        return verdict.only_rule, normalize_reason(verdict.happened), source_lines
+        check = "" if verdict.expected == verdict.case.sentence else verdict.expected
+        return verdict.only_rule, normalize_reason(check), compute_symptom(verdict), source_lines
     return verdict.only_rule, verdict.expected, verdict.happened
+
+
+def compute_symptom(verdict: Verdict) -> str:
+    """Return a key that is equal for two failures whose headlines differ only in their values."""
+    if verdict.shortcut:
+        return verdict.shortcut
+    location = _TRAILING_LOCATION.search(verdict.happened)
+    return normalize_reason(verdict.happened) + (location[0] if location else "")
 
 
 def is_exception(verdict: Verdict) -> bool:

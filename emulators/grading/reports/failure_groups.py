@@ -26,6 +26,8 @@ MAX_EXAMPLES = 40
 """Only this many of the largest groups keep an example run, which limits the size of the page."""
 
 _MAX_REASON_LENGTH = 300
+_MAX_LISTED_LINES = 6
+"""If a report shows more lines than this, their functions are named instead."""
 _MISSING_CLASS = re.compile(r"(?<=has no class )(\w+)[;.] .*")
 """The name of a missing class, and the rest of the text, which depends on the student's classes."""
 
@@ -207,6 +209,9 @@ def _describe_location(verdict: Verdict) -> str:
     numbers = sorted({line.line for line in source_lines if line.is_marked})
     if not numbers:
         numbers = [number for _, number in list_shown_lines(explanation)]
+    if len(numbers) > _MAX_LISTED_LINES:
+        functions = dict.fromkeys(line.function for line in source_lines)
+        return f"in {listed(list(functions))}"
     if not numbers:
         return ""
     return f"line {numbers[0]}" if len(numbers) == 1 else f"lines {listed(numbers)}"

@@ -23,6 +23,7 @@ from emulators.grading.reports.text_report import (
     EXPECTED_LABEL,
     HINT_LABEL,
     RUN_LABEL,
+    describe_further_failure,
     describe_hidden_cases,
     describe_template,
     format_case_points,
@@ -162,8 +163,10 @@ def _render_cause(cause: Cause, preparation: str, is_player_open: bool) -> Itera
         yield from _render_folded_cases(cause.verdicts, summary, preparation)
     else:
         yield _render_case_fields(verdict)
+        for first_verdict, *_ in cause.group_failures()[1:]:
+            yield f"<p>{escape_text(describe_further_failure(first_verdict))}</p>"
         more_cases = format_quantity(len(cause.consequences), "more case")
-        summary = f"The same failure, or a consequence of it, in {more_cases}"
+        summary = f"The same failure, or a possible consequence of it, in {more_cases}"
         yield from _render_folded_cases(cause.consequences, summary, preparation)
 
     yield from _render_evidence(verdict, preparation, is_player_open)

@@ -13,13 +13,18 @@ from collections.abc import Iterable, Iterator
 from typing import TextIO
 
 from emulators.base.outcomes import TERMINAL_COLORS
+from emulators.bootstrap.file_locations import command
+from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.events.text_output import colorize
 from emulators.explanation.report_helpers import has_chain, indent_chain
 from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.outcome import Outcome
+from emulators.grading.reports.causes import get_task
+from emulators.grading.submission import Submission
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
+from emulators.runs.config import exercise_arguments
 from emulators.runs.replay_hint import format_stepping_hint
 
 WIDTH = 96
@@ -31,7 +36,6 @@ HINT_LABEL = "look at"
 RUN_LABEL = "in"
 EXEMPT_LABEL = "exempt"
 
-_MAX_BRIEF_LINES = 2
 _FIELD_INDENT = " " * 12
 """The indentation of the text after a label such as ``expected:``."""
 _RESULT_WIDTH = max(len(outcome.label) for outcome in Outcome) + len(" +0/10")
@@ -48,7 +52,7 @@ _TEMPLATE_SENTENCES = {
 # -- helpers for wording
 
 
-def wrap_text(text: str, first: str, others: str, max_lines: int | None = None) -> list[str]:
+def wrap_text(text: str, first: str, others: str) -> list[str]:
     """Wrap a text to `WIDTH`. `first` is put before the first line, and `others` before the rest.
 
     An empty text gives no lines at all.
@@ -60,8 +64,6 @@ def wrap_text(text: str, first: str, others: str, max_lines: int | None = None) 
         subsequent_indent=others,
         break_long_words=False,
         break_on_hyphens=False,
-        max_lines=max_lines,
-        placeholder=" …",
     )
 
 
@@ -119,26 +121,28 @@ def _shorten_for_terminal(sentence: str, stream: TextIO) -> str:
     return textwrap.shorten(sentence, max(free_columns, indent), placeholder=" …")
 
 
-def format_failure(
-    verdict: Verdict, stream: TextIO | None = None, is_brief: bool = False
-) -> Iterator[str]:
+def format_failure(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
     """Yield the lines about a case that did not pass: a heading, and the explanation.
 
-    The outcome is colored if `stream` supports that. `is_brief` leaves out tables and details, and
-    shortens the rest.
+    The outcome is colored if `stream` supports that.
     """
     label = verdict.outcome.label.upper()
-    prefix = f"{label} {format_case_points(verdict)}  "
-    max_lines = 1 if is_brief else None
-    heading = wrap_text(verdict.case.sentence, prefix, " " * len(prefix), max_lines)
-    if not heading:
-        heading = [prefix]
     if stream is not None:
-        # The color is added after wrapping, because its escape codes take up no columns.
-        colored_label = colorize(label, TERMINAL_COLORS[verdict.outcome.tone], stream)
-        heading[0] = heading[0].replace(label, colored_label, 1)
-    yield from heading
-    yield from _format_explanation(verdict, is_brief)
+        label = colorize(label, TERMINAL_COLORS[verdict.outcome.tone], stream)
+    sentence = " ".join(verdict.case.sentence.split())
+    yield f"{label} {format_case_points(verdict)}  {sentence}"
+    yield from _format_explanation(verdict)
+
+
+def get_headline(verdict: Verdict) -> str:
+    """Return the first line of what has happened in a case."""
+    headline, _, _ = verdict.happened_with_names.partition("\n")
+    return headline
+
+
+def describe_further_failure(verdict: Verdict) -> str:
+    """Return the line for a case that builds on a failed one, but fails in another way."""
+    return f"Also failed in task {get_task(verdict)}: {get_headline(verdict)}"
 
 
 def format_verdict(verdict: Verdict) -> str:
@@ -150,27 +154,28 @@ def format_verdict(verdict: Verdict) -> str:
     return "\n".join(lines)
 
 
-def _format_explanation(verdict: Verdict, is_brief: bool = False) -> Iterator[str]:
+def _format_explanation(verdict: Verdict) -> Iterator[str]:
     """Yield what has happened, the steps that led to it, a hint, and the run that shows it."""
-    max_lines = _MAX_BRIEF_LINES if is_brief else None
     sentence, *table_rows = verdict.happened_with_names.splitlines() or [""]
-    yield from wrap_text(sentence, "  ", "  ", max_lines)
-    # A single row continues the sentence, for example with the rule that is broken.
-    if not is_brief or len(table_rows) == 1:
-        for row in table_rows:
-            yield f"    {row}"
+    yield from wrap_text(sentence, "  ", "  ")
+    for row in table_rows:
+        yield f"    {row}"
 
-    if verdict.evidence is not None:
-        yield from indent_chain(verdict.evidence.lines)
+    evidence = verdict.evidence
+    if evidence is not None:
+        yield from indent_chain(evidence.lines)
     if not _is_expectation_evident(verdict):
         yield from _format_field(EXPECTED_LABEL, verdict.expected)
-    yield from _format_field(HINT_LABEL, verdict.name_devices_in(verdict.hint), max_lines)
-    yield from _format_failed_run(verdict, is_brief)
+    yield from _format_field(HINT_LABEL, verdict.name_devices_in(verdict.hint))
+    if evidence is not None:
+        yield from _format_field(RUN_LABEL, evidence.run)
+        yield from _format_field(EXEMPT_LABEL, verdict.name_devices_in(evidence.exempt))
+        if evidence.replay:
+            yield f"  {format_stepping_hint(evidence.replay)}"
 
-    if not is_brief:
-        for detail in verdict.details:
-            for line in detail.splitlines():
-                yield f"    {line}"
+    for detail in verdict.details:
+        for line in detail.splitlines():
+            yield f"    {line}"
 
 
 def _is_expectation_evident(verdict: Verdict) -> bool:
@@ -180,26 +185,10 @@ def _is_expectation_evident(verdict: Verdict) -> bool:
     return verdict.evidence is not None and has_chain(verdict.evidence.why)
 
 
-def _format_failed_run(verdict: Verdict, is_brief: bool) -> Iterator[str]:
-    """Yield which run shows a failure, and the command to step through it."""
-    evidence = verdict.evidence
-    if evidence is None:
-        return
-    if is_brief:
-        # After the name of the run comes how the other runs went, which says more.
-        _, _, other_runs = evidence.run.partition("; ")
-        yield from wrap_text(other_runs or evidence.run, "  ", "  ", max_lines=1)
-    else:
-        yield from _format_field(RUN_LABEL, evidence.run)
-        yield from _format_field(EXEMPT_LABEL, verdict.name_devices_in(evidence.exempt))
-    if evidence.replay:
-        yield f"  {format_stepping_hint(evidence.replay)}"
-
-
-def _format_field(label: str, text: str, max_lines: int | None = None) -> list[str]:
+def _format_field(label: str, text: str) -> list[str]:
     """Return the lines of a text with a label in front, or no lines if the text is empty."""
     prefix = f"  {label}:".ljust(len(_FIELD_INDENT))
-    return wrap_text(text, prefix, _FIELD_INDENT, max_lines)
+    return wrap_text(text, prefix, _FIELD_INDENT)
 
 
 # -- the whole report
@@ -250,3 +239,43 @@ def format_reasons(verdicts: Iterable[Verdict]) -> Iterator[str]:
     for reason, count in reason_counts.items():
         item = f"{reason} ({format_quantity(count, 'case')})"
         yield from wrap_text(item, first="  - ", others="    ")
+
+
+def format_unimplemented(report: Report) -> Iterator[str]:
+    """Yield one line with all unfinished tasks, and then what is missing in the current ones.
+
+    These are the tasks that are begun, and the next one if there is no failure to work on.
+    """
+    unimplemented = []
+    current_tasks = set()
+    for verdict in report.verdicts:
+        if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
+            unimplemented.append(verdict)
+        else:
+            current_tasks.add(get_task(verdict))
+    if not unimplemented:
+        return
+    if not report.counts[Outcome.FAILED]:
+        next_verdict = min(unimplemented, key=lambda verdict: verdict.case.bonus)
+        current_tasks.add(get_task(next_verdict))
+
+    tasks = list(dict.fromkeys(get_task(verdict) for verdict in unimplemented))
+    noun = "task" if len(tasks) == 1 else "tasks"
+    yield f"Not implemented yet: {noun} {', '.join(tasks)} (see grade --show-all)"
+    reasons = {verdict.happened for verdict in unimplemented if get_task(verdict) in current_tasks}
+    yield from format_reasons(verdict for verdict in unimplemented if verdict.happened in reasons)
+
+
+def format_locate_offer(submission: Submission) -> str | None:
+    """Return the line with the command that looks for the faulty line, if the course allows it."""
+    if not current_course().allows_locate:
+        return None
+    arguments = ["--lecture", str(submission.lecture), *exercise_arguments(submission.folder)]
+    for algorithm, class_name in submission.names:
+        value = algorithm if class_name == algorithm else f"{algorithm}={class_name}"
+        arguments += ["--algorithm", value]
+    if submission.rests_on:
+        arguments += ["--template", submission.rests_on]
+    if submission.seeds:
+        arguments += ["--seeds", str(submission.seeds)]
+    return f"Find the line: {command('grade', *arguments, '--locate')}"

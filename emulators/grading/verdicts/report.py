@@ -29,6 +29,8 @@ class Report:
     """Which provided code the submission has changed, if any."""
     findings: Findings | None = None
     """The result of ``--locate``, if that was asked for."""
+    can_locate: bool = False
+    """Whether ``--locate`` is still worth offering. It is not for a grade from a sandbox."""
 
     @property
     def points(self) -> float:

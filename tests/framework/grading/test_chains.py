@@ -81,18 +81,50 @@ def test_a_broken_rule_comes_before_a_run_without_end_of_the_same_task(task, is_
     assert (text.index("second is wrong") < text.index(endless.happened)) == is_second_first
 
 
-def test_the_report_on_one_algorithm_fits_on_a_screen_however_many_cases_it_has():
-    first = failed(FIRST, 5)
-    rows = tuple(f"row {number}" for number in range(16))
-    evidence = replace(first.evidence, lines=rows, exempt="device 0 (it lies)")
-    first = replace(first, happened="word " * 60, hint="word " * 60, evidence=evidence)
-    others = [failed(replace(FIRST, name=f"case_{letter}"), 9) for letter in "abcdef"]
-    undone = Verdict(replace(FIRST, name="undone"), Outcome.NOT_YET_IMPLEMENTED, "write it")
-    many = report_of(first, *others, *[PASSED] * 10, undone)
-    lines = terminal_layout.fit_to_screen(many, io.StringIO(), used=3, with_list=True)
-    assert 3 + len(lines) <= terminal_layout.SCREEN_HEIGHT
-    assert {f"  {row}" for row in rows} <= set(lines)
-    assert "7 failed" in lines[-1]
+def test_failures_of_different_checks_in_the_same_lines_are_not_merged():
+    first = replace(failed(FIRST, 5), happened="it has 3", expected="All agree.")
+    second = replace(failed(SECOND, 5), happened="it has 4", expected="The value was proposed.")
+    assert "it has 4" in ending(first, second)
+
+
+def test_a_case_that_builds_on_a_failed_one_keeps_a_different_headline():
+    floods = [
+        Verdict(SECOND, Outcome.FAILED, f"device {index} floods", blocker=FIRST.name)
+        for index in (1, 2)
+    ]
+    text = ending(failed(FIRST, 5), *floods)
+    assert "device 1 floods (2 cases)" in text
+    assert "device 2 floods" not in text
+    assert "device 1 floods" in REPORT_FORMATS["html"](report_of(failed(FIRST, 5), *floods))
+
+
+def undone(task):
+    case = replace(FIRST, name=f"undone_{task}", task=task)
+    return Verdict(case, Outcome.NOT_YET_IMPLEMENTED, f"write part {task}")
+
+
+def test_tasks_that_are_not_begun_share_one_line():
+    text = ending(failed(FIRST, 5), undone("7"), undone("8"))
+    assert "Not implemented yet: tasks 7, 8" in text
+    assert "write part" not in text
+
+
+def test_without_a_failure_the_next_task_says_what_to_write():
+    text = ending(PASSED, undone("7"), undone("8"))
+    assert ("write part 7" in text, "write part 8" in text) == (True, False)
+
+
+def test_a_task_that_is_begun_says_what_it_lacks():
+    assert "write part 7" in ending(failed(replace(FIRST, task="7"), 5), undone("7"))
+
+
+def test_in_full_every_missing_part_is_named():
+    assert "write part 8" in ending(undone("7"), undone("8"), in_full=True)
+
+
+@pytest.mark.parametrize(("other", "count"), [(undone("7"), 1), (failed(FIRST, 5), 0)])
+def test_implemented_cases_are_listed_unless_one_has_failed(other, count):
+    assert len(terminal_layout.format_case_list(report_of(PASSED, other), io.StringIO())) == count
 
 
 def test_the_consequences_of_a_cause_are_only_counted():

@@ -123,6 +123,16 @@ def test_the_report_names_the_line_but_not_the_edit(program):
         assert repaired not in report + json.dumps(result.as_dict())
 
 
+@pytest.mark.parametrize(
+    ("source", "locate", "count"),
+    [(TOO_FEW, False, 1), (TOO_FEW, True, 0), (RIGHT, False, 0)],
+    ids=["wrong", "searched", "right"],
+)
+def test_one_line_offers_the_search_after_a_failure(program, source, locate, count):
+    report = "\n".join(graded(program, source, locate).report)
+    assert report.count("--lecture 42 --exercises mine --locate") == count
+
+
 def test_a_missing_statement_is_located_after_a_line(program):
     loop = """while True:
             self.medium.wait_for_message()

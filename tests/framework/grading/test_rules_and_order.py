@@ -139,7 +139,7 @@ def test_cases_that_fail_after_a_failed_one_are_reported_as_one_failure(tmp_path
     text = "\n".join(format_failures_and_total(found, io.StringIO()))
     assert found.verdicts[2].outcome is Outcome.FAILED
     assert text.count("FAILED") == 1
-    assert "1 more case builds on this one and failed too." in text
+    assert "Also failed in task PingPong: the rule is not followed" in text
 
 
 def test_a_stored_result_keeps_the_points_and_the_cause_of_each_case(tmp_path):
