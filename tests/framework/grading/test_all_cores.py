@@ -133,7 +133,7 @@ def test_what_a_suite_prints_is_shown_once(tmp_path):
 @on_linux
 @pytest.mark.slow
 def test_a_terminal_gets_a_case_before_a_slower_one_and_sees_which_is_at_work(tmp_path):
-    with in_terminal(*grade(tmp_path, first=until_go(tmp_path))[1:]) as terminal:
+    with in_terminal(*grade(tmp_path, first=until_go(tmp_path))[1:], "--show-all") as terminal:
         terminal.until(r"4 of 5 cases, first \(")
         (tmp_path / "go").touch()
         order = [line.split()[-1] for line in terminal.screen()[1:6]]
@@ -154,7 +154,7 @@ def test_a_terminal_sees_which_case_is_at_work_for_a_platform(tmp_path):
 def at_work(folder):
     """The command after its fourth line, while the last case waits; and its workers."""
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
-    command = [sys.executable, *grade(folder, last=until_go(folder))]
+    command = [sys.executable, *grade(folder, last=until_go(folder)), "--show-all"]
     environment = {**os.environ, "PYTHONUNBUFFERED": ""}
     # A job of a shell is a process group. In a session of its own, it would ignore Ctrl-Z.
     with subprocess.Popen(

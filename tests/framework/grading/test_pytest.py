@@ -128,7 +128,9 @@ def test_one_mistake_is_one_failure_with_its_reason_and_the_points_of_grade(wron
     assert (status, failure.partition(" - ")[2]) == (1, first["happened"])
     required = sum(case["points"] for case in graded["cases"] if not case["bonus"])
     points = f"{required:g} of 8 points, {graded['points'] - required:g} of 6 bonus points"
-    assert f" with the same cause, {points} in " in lines[-1]
+    assert f" also failed, {points} in " in lines[-1]
+    assert lines[-3].startswith("Also failed in task ")
+    assert lines[-2].endswith("grade --lecture 2 --seeds 2 --locate")
 
 
 @slow
