@@ -195,5 +195,5 @@ def test_the_page_is_whole_and_asks_for_nothing_from_elsewhere(failed):
 
 def test_the_list_of_cases_has_a_long_sentence_whole(tmp_path):
     (tmp_path / "exercise12.py").write_text("")
-    listed = command("grade", "--lecture", 12, "--exercises", tmp_path).out
+    listed = command("grade", "--lecture", 12, "--exercises", tmp_path, "--show-all").out
     assert "until it reaches its destination." in " ".join(listed.split())
