@@ -14,7 +14,7 @@ from emulators.base.source_locations import display_path
 from emulators.events.scalar_text import cut_text
 from emulators.explanation.answer import WhyLine
 from emulators.explanation.line_text import describe_execution, describe_result, summarize_execution
-from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.statements import SourceFunction, StatementKind
 from emulators.explanation.tracing.syntax_nodes import get_line_range
@@ -136,7 +136,10 @@ def _compose_comment(
         return ""
     *outer_executions, innermost = executions
     statement = innermost.statement
-    texts = [describe_execution(innermost, names, known)]
+    if _has_waited_in_call(innermost):  # what it read before is out of date
+        texts = [describe_result(innermost, names)]
+    else:
+        texts = [describe_execution(innermost, names, known)]
     texts += [describe_result(execution, names) for execution in reversed(outer_executions)]
     if (
         statement.kind is StatementKind.ITEM
@@ -158,6 +161,12 @@ def _compose_comment(
     if not turn or statement.is_endless:
         return comment
     return f"{turn}: {comment}" if comment else turn
+
+
+def _has_waited_in_call(execution: Execution) -> bool:
+    calls = [child for child in execution.children or () if isinstance(child, CallRecord)]
+    starts = [call.executions[0].cause for call in calls if call.executions]
+    return any(cause.time < execution.cause.time for cause in starts)
 
 
 def _has_body_below(condition: Execution, shown: Mapping[Execution, str]) -> bool:

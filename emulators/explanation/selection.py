@@ -64,7 +64,7 @@ class Selection:
     def expand_causes(self) -> None:
         """Expand further steps, until there are two, or three if they fit."""
         # What has led to the focus comes before the other subjects.
-        starts = list(self._focus) or list(self._distances)[:1]
+        starts = [*list(self._distances)[:1], *self._focus]
         candidates = list_near_executions(compute_slice(self.graph, starts))
         candidates += self._distances
         for execution in self._iter_unshown(candidates):

@@ -10,8 +10,8 @@ from collections import Counter
 from dataclasses import dataclass, field
 from itertools import groupby
 
-from emulators.base.time_units import ticks
 from emulators.explanation.tracing.executions import (
+    MESSAGE,
     OUTSIDE,
     RESUME,
     START,
@@ -22,11 +22,10 @@ from emulators.explanation.tracing.executions import (
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.positions import TracePosition, locate_event, locate_execution
 from emulators.explanation.tracing.statements import StatementKind
+from emulators.kernel.scheduler import Scheduler
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
 _CONSTRUCTOR_NAMES = ("__init__", "__new__", "create_device")
-_MAX_PAUSE = ticks(0.0005)
-"""Reading the clock lets a little time pass. Such a pause does not end a step."""
 
 
 @dataclass(eq=False)
@@ -84,42 +83,64 @@ class StepIndex:
                 call = root.call
 
         step = self._steps.get(call or cause)
-        previous_step = self.by_execution.get(previous) if previous else None
-        if step is None and previous_step and self._is_pause(previous_step, cause):
-            step = previous_step
-            self._first_causes[cause] = step.cause
-        elif step is None:
-            step = TracedStep(cause, locate_execution(self._history, execution), call)
-            self._steps[call or cause] = step
-
-        # A line such as `message = wait_for_message(1)` has its result only when the wait is over.
-        has_waited = previous_step is not None and previous_step.cause.time < step.cause.time
-        if previous and has_waited and self._has_late_result(previous, execution):
-            self.by_execution[previous].executions.remove(previous)
-            self.by_execution[previous] = step
-            step.executions.append(previous)
-        step.executions.append(execution)
-        self.by_execution[execution] = step
+        if step is None:
+            step = self._begin_step(
+                cause, locate_execution(self._history, execution), call, previous
+            )
+        elif cause.kind == MESSAGE and step.executions == [cause.taken_by]:
+            # The other messages that the same line has taken may have been handled first.
+            step.position = locate_execution(self._history, execution)
+        if previous and self._gets_result_in(step, previous, execution):
+            self._assign(previous, step)
+        self._assign(execution, step)
         self._last_steps[cause.device] = step
 
-    def _is_pause(self, step: TracedStep, next_cause: Cause) -> bool:
-        is_soon = 0 < next_cause.time - step.cause.time <= _MAX_PAUSE
-        is_next = self._last_steps.get(next_cause.device) is step
-        return next_cause.kind == RESUME and is_soon and is_next
+    def _begin_step(
+        self, cause: Cause, position: TracePosition, call: CallRecord | None, wait: Execution | None
+    ) -> TracedStep:
+        """Return a new step, or that of `wait` if it has only paused to read the clock."""
+        step = self._last_steps.get(cause.device)
+        if step and wait and cause.kind == RESUME and self.by_execution.get(wait) is step:
+            is_pause = cause.time - wait.cause.time == Scheduler.clock_read_duration
+            is_polling = sum(other.statement is wait.statement for other in step.executions) > 1
+            if is_pause and not is_polling:
+                self._first_causes[cause] = step.cause
+                return step
+        step = TracedStep(cause, position, call)
+        self._steps[call or cause] = step
+        return step
 
-    def _has_late_result(self, wait: Execution, successor: Execution) -> bool:
-        statement = wait.statement
-        if wait.events or wait.parent or statement.kind is StatementKind.RETURN:
+    def _gets_result_in(self, step: TracedStep, wait: Execution, successor: Execution) -> bool:
+        """Return whether a line like ``message = wait_for_message(1)`` ends only in a new step."""
+        if self.by_execution.get(wait, step) is step or wait.events or wait.parent:
             return False
-        return statement.uses_result and not self._history.gaps.is_superseded(wait, successor)
+        statement = wait.statement
+        if statement.has_comprehension:
+            return any(self.find(message) is step for message in wait.messages)
+        if step.cause.kind != RESUME or self._history.gaps.is_superseded(wait, successor):
+            return False
+        # At a ``yield``, and between the turns of a ``for``, it is other code that has waited.
+        if statement.kind is StatementKind.RETURN or successor.statement.kind is StatementKind.ITEM:
+            return False
+        return statement.uses_result and any(effect.endswith("()") for effect in statement.effects)
+
+    def _assign(self, execution: Execution, step: TracedStep) -> None:
+        if execution in self.by_execution:
+            self.by_execution[execution].executions.remove(execution)
+        self.by_execution[execution] = step
+        step.executions.append(execution)
 
     def _add_event(self, event: TracedEvent) -> None:
         if event.cause is None or event.kind in FAULT_BY_EVENT:
             return
         step = self.by_execution.get(event.execution) if event.execution else None
         if step is None or step.call is None:
+            step = self.find(event.cause)
+        if step is None:  # No line begins in it.
+            last_step = self._last_steps.get(event.device)
+            wait = last_step.executions[-1] if last_step and last_step.executions else None
             cause = self._first_causes.get(event.cause, event.cause)
-            step = self._steps.setdefault(cause, TracedStep(cause, locate_event(event)))
+            step = self._begin_step(cause, locate_event(event), None, wait)
         step.events.append(event)
 
 

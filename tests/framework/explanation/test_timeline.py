@@ -116,13 +116,15 @@ def test_a_short_run_lists_the_delivery_that_is_overwritten(tmp_path):
     text = """
     class Node(Device):
         def run(self):
+            if self.index:
+                return
             self.medium.send(Note(0, 0, 12))
             self.medium.send(Note(0, 0, 10))
             for _ in range(2):
                 self.price = self.medium.wait_for_message().number
             assert self.price == 12
     """
-    step = explain(config_of(tmp_path, text, devices=1), FAILURE).steps[1]
+    step = explain(config_of(tmp_path, text), FAILURE).steps[2]
     assert (step.text, step.effect) == (
         "Device 0 receives Note(number=12) from itself.",
         "price = 12",
@@ -172,11 +174,13 @@ def test_reading_the_clock_does_not_cut_a_step(tmp_path):
 
     class Node(Device):
         def run(self):
+            if self.index:
+                self.medium.wait_for_message()
             start = time.time()
             end = time.time()
             assert time.time() < end - start
     """
-    assert len(explain(config_of(tmp_path, text, devices=1, type="async"), FAILURE).steps) == 1
+    assert len(explain(config_of(tmp_path, text, type="async"), FAILURE).steps) == 1
 
 
 def test_the_lines_of_an_explanation_that_was_stored_without_their_steps_follow_the_steps():
