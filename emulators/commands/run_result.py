@@ -21,6 +21,7 @@ from emulators.runs.device_results import capture_results, mark_byzantine_lines
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict, is_deadlock, judgements_of, verdict_of
 from emulators.simulation.deadlock import explain_standstill
+from emulators.simulation.hints.uncalled_methods import find_stored_methods
 
 if TYPE_CHECKING:  # a run that passes needs neither
     from emulators.commands.run_causes import FailureCause
@@ -118,13 +119,20 @@ class RunResult(CommandResult):
                 lines.append(title)
                 lines += body
         lines += self.format_divergence()
-        lines += format_grouped_failures(self.run.emulator.warnings)
+        lines += format_grouped_failures(self.list_warnings())
         lines += self.explain_endless_run()
         lines += self.format_limit_hint()
         lines += self.format_causes()
         lines += self.format_failures()
         lines += self.format_repeat_hint()
         return lines
+
+    def list_warnings(self) -> list[Failure]:
+        """Return the likely mistakes in the code, except a slip that the explanation names."""
+        stored_methods = find_stored_methods(self.devices)
+        if stored_methods and self.why and self.why.sentence:
+            stored_methods = []
+        return [*self.run.emulator.warnings, *stored_methods]
 
     def format_results(self) -> list[str]:
         """Return the lines that the devices printed, with a label on those of Byzantine devices."""

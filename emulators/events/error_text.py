@@ -17,6 +17,8 @@ def format_error(error: BaseException) -> str:
     """
     if isinstance(error, UnexpectedValue):
         return error.template.format(format_value(error.value, _MAX_VALUE_LENGTH, exact=True))
+    if report_text := vars(error).get("report_text"):  # from the constructor of a message
+        return str(report_text)
 
     cls = type(error)
     arguments = error.args

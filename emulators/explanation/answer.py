@@ -62,7 +62,7 @@ class Why(msgspec.Struct, frozen=True):
     """An explanation that leads from a failure or a question back to the lines of the program."""
 
     sentence: str = ""
-    """The answer to a question. It is empty for a failure, which has its own sentence."""
+    """The answer to a question. For a failure, the plain slip that the run has met, if any."""
     steps: tuple[WhyStep, ...] = ()
     """The steps that matter, in order of time. Each has a `text`, an `effect`, its `device`, its
     number as `step`, the indices of its `lines`, and what it has `printed`.

@@ -30,6 +30,7 @@ from emulators.explanation.replay import (
     make_repetition,
     trace,
 )
+from emulators.explanation.slips import describe_slip
 from emulators.explanation.tracing.planning import plan_stretches
 from emulators.explanation.tracing.sparse_tracer import NamedEvents, SparseTracer
 from emulators.explanation.tracing.statements import Statement
@@ -193,7 +194,8 @@ class _ViolationQuestion(_Question):
         else:
             traced_subjects = find_subjects_in_run(tracer, self.violation, self.about)
         is_provided = _make_provided_code_test(self.config)
-        return build_chain(tracer, traced_subjects, is_provided, self.violation.about)
+        why = build_chain(tracer, traced_subjects, is_provided, self.violation.about)
+        return structs.replace(why, sentence=describe_slip(tracer))
 
 
 @dataclass

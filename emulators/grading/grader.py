@@ -21,6 +21,7 @@ from emulators.grading.classes.given_classes import BriefTest, find_unchanged_cl
 from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.outcome import NotPassed, Outcome
 from emulators.grading.submission import Submission
+from emulators.grading.verdicts.leftover_todos import name_leftover_todos
 from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
@@ -64,6 +65,8 @@ class Grader:
         """The final verdicts so far, by the names of their cases."""
         self._early_verdicts: dict[str, Verdict] = {}
         """The results of `grade_ahead`, which become final if the earlier cases allow it."""
+        self._trial_results: dict[str, bool] = {}
+        """Whether each case passes once the `todo`s in edited functions are ignored."""
         self.unchanged_classes: list[str] = []
         """The provided classes for which a brief test is enough."""
         if not full and not submission.seeds:
@@ -183,6 +186,10 @@ class Grader:
             verdict = self._test(case)
             if verdict.only_rule and failures:
                 verdict = _mark_as_consequence(verdict, cause=failures[0])
+        if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED and self.submission.evidence:
+            verdict = name_leftover_todos(
+                verdict, self.submission, partial(self._passes_task, case)
+            )
 
         blocker = _find_cause_of_untested_case(verdict, losses)
         return verdict if blocker is None else _build_blocked_verdict(case, blocker)
@@ -226,6 +233,19 @@ class Grader:
         if early_verdict is not None and early_verdict.outcome is not Outcome.FAILED:
             return early_verdict
         return self._grade_case(case, replace(self.submission, evidence=False, until_failure=True))
+
+    def _passes_task(self, case: Case) -> bool:
+        """Return whether a case and the required cases of its task pass in a test of their own."""
+        trial = replace(self.submission, evidence=False, out=None, on_run=None, until_failure=True)
+        for other in self.cases.values():
+            is_same_task = other.task == case.task and other.algorithm == case.algorithm
+            if not is_same_task or (other.bonus and not case.bonus):
+                continue
+            if other.name not in self._trial_results:
+                self._trial_results[other.name] = self._grade_case(other, trial).has_full_points
+            if not self._trial_results[other.name]:
+                return False
+        return True
 
     def _add_evidence(self, verdict: Verdict) -> Verdict:
         """Test a case again that has failed without evidence. Its points never change."""

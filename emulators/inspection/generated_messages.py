@@ -192,7 +192,11 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_post_init: bool) -> C
             stored["_source"] = args[0]
             stored["_destination"] = args[1]
             args = args[2:]
-        generated_init(self, *args, **kwargs)
+        try:
+            generated_init(self, *args, **kwargs)
+        except TypeError as error:
+            _explain_extra_arguments(error, cls, list(fields), len(args), list(kwargs))
+            raise
         if not is_plain_dataclass:
             # pydantic replaces the dictionary, and a frozen class writes straight into it.
             current = self.__dict__
@@ -206,6 +210,29 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_post_init: bool) -> C
 
     init.generated = generated_init  # type: ignore[attr-defined]
     return init
+
+
+def _explain_extra_arguments(
+    error: Any, cls: type, fields: list[str], positional_count: int, keywords: list[str]
+) -> None:
+    """Give an error a `report_text` if a constructor got a value for which there is no field.
+
+    Python's own text counts `self` but not the addresses. It stays, because recordings have it.
+    """
+    if error.__traceback__.tb_next is not None:
+        return  # The constructor has accepted the arguments.
+    addresses = [] if "destination" in fields else ["sender", "destination"]
+    signature = ", ".join([*addresses, *fields])
+    unknown = [name for name in keywords if name not in fields and f"'{name}'" in str(error)]
+    if unknown:
+        problem = f"has no field {unknown[0]}: it takes ({signature})"
+    elif positional_count > len(fields):
+        count = len(addresses) + positional_count + len(keywords)
+        problem = f"takes ({signature}), but the call has {count} arguments"
+    else:
+        return
+    error.report_text = f"TypeError: {cls.__name__} {problem}"
+    error.hint = f"declare each value that the message carries as a field of {cls.__name__}"
 
 
 def _make_address_property(*keys: str) -> property:

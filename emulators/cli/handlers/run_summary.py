@@ -59,7 +59,7 @@ def print_report(result: RunResult, show_all: bool = False, *, with_code: bool =
     sys.stdout.flush()
     for line in result.format_divergence():
         print(colorize(line, "red", sys.stderr), file=sys.stderr)
-    warnings = result.run.emulator.warnings
+    warnings = result.list_warnings()
     warning_texts = format_grouped_failures(warnings) if with_code else _list_headlines(warnings)
     for text in warning_texts:
         print(f"\n{text}", file=sys.stderr)

@@ -13,6 +13,7 @@ A message is recognized by the identity of its object. All of this is the tracer
 from __future__ import annotations
 
 from collections.abc import Callable
+from types import BuiltinMethodType, MethodType
 from typing import Any, Protocol
 
 from emulators.events.snapshots import CONTAINERS, OPAQUE, snapshot
@@ -37,6 +38,7 @@ from emulators.Medium import Timer
 
 _MUTABLE_TYPES = (*CONTAINERS, Timer)
 """The types for which writes to their contents are recorded."""
+_METHOD_TYPES = (MethodType, BuiltinMethodType)
 _SNAPSHOT_WIDTH = 6
 _SNAPSHOT_DEPTH = 1
 _MAX_WRITES_SEARCHED = 40
@@ -48,6 +50,7 @@ class TracerInterface(Protocol):
     executions: list[Execution]
     attributes: dict[tuple[int, str], Write]
     collections: dict[int, Write]
+    method_values: dict[tuple[Statement, int], Any]
     receipts_by_object: dict[int, Cause]
     last_gap_end: int
     is_awake: bool
@@ -355,6 +358,8 @@ class TracedCall(CallRecord):
                 values.append((part, value))
             else:
                 values.append((part, self._take_snapshot(value)))
+                if type(value) in _METHOD_TYPES:
+                    self._tracer.method_values[self.current_execution.statement, part] = value
         return value
 
     def _take_snapshot(self, value: Any) -> Any:

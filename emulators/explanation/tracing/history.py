@@ -99,6 +99,8 @@ class TraceHistory:
         """The last write to each attribute, by the `id` of its object and its name."""
         self.collections: dict[int, Write] = {}
         """The last write to each collection, by its `id`."""
+        self.method_values: dict[tuple[Statement, int], Any] = {}
+        """The bound methods that were read but not called, by statement and key in its `parts`."""
         self._pinned_objects: list[object] = []  # kept alive, so that their `id` is not reused
         self.values = {
             subject: WatchedValue(subject) for subject in about if subject.kind == subjects.VALUE

@@ -8,10 +8,12 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Protocol
 
+from emulators.base.errors import Failure
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.outcome import Failed
 from emulators.properties.assertions import build_violation, get_assertion, is_failed_check
 from emulators.properties.violation import Violation
+from emulators.simulation.hints.uncalled_methods import find_stored_methods
 
 
 class _Series(Protocol):
@@ -41,6 +43,8 @@ class CaseActivity:
 
         A `Warning` among them only becomes a note.
         """
+        self.stored_methods: list[Failure] = []
+        """The warnings of the first run that has left an uncalled method in a device."""
         self.begin_part()
 
     def begin_part(self) -> None:
@@ -60,6 +64,8 @@ class CaseActivity:
         """Record that a run was performed."""
         self.has_performed = True
         self.has_sent |= run.statistics.sent > 0
+        if not self.stored_methods:
+            self.stored_methods = find_stored_methods(run.devices)
         self.possible_slips += run.possible_slips
         run.possible_slips = self.possible_slips  # The case may look at the run later.
 

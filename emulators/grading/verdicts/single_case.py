@@ -132,6 +132,10 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
     if verdict.outcome is Outcome.PASSED:
         sentence = verdict.case.sentence.strip().rstrip(".")
         notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]
+        for warning in submission.coverage.activity.stored_methods:
+            assert warning.place is not None
+            file_name = Path(warning.place.file).name
+            notes.append(f"in line {warning.place.line} of {file_name}, {warning.problem}")
         verdict = replace(verdict, notes=tuple(notes))
     if verdict.outcome in (Outcome.PASSED, Outcome.FAILED):
         verdict = replace(verdict, looked_at=str(submission.coverage))

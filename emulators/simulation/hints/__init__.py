@@ -8,5 +8,5 @@ statement through `failing_line`.
 
 The other modules report mistakes that raise no exception: `address_checker` finds messages with a
 wrong address, `shared_variables` finds state that devices share, and `suspicious_lines` finds
-statements that do not do what they seem to do.
+statements that do not do what they seem to do. `uncalled_methods` finds a forgotten ``()``.
 """

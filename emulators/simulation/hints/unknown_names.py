@@ -15,6 +15,7 @@ from emulators.base.phrases import describe_type, listed
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device
 from emulators.inspection.attributes import UNKNOWN, has_static_attribute
+from emulators.inspection.generated_messages import is_pydantic_model
 from emulators.inspection.syntax_trees import (
     called_name,
     definition_of,
@@ -260,7 +261,11 @@ def _hint_for_message_attribute(line: FailingLine, message: MessageStub, name: s
                 f"test its class with isinstance first: {other_class.__name__} has {name}, but "
                 f"this message has the class {class_name}"
             )
-    return _suggest_spelling(name, _suggestible_attributes(message))
+    names = _suggestible_attributes(message)
+    public_names = [other for other in names if not other.startswith("_")]
+    if is_pydantic_model(message_class):  # It inherits dozens of methods.
+        public_names = [other for other in public_names if other in vars(message)]
+    return _suggest_spelling(name, names) or f"{class_name} has {listed(public_names)}"
 
 
 def _defines_attribute(cls: type, name: str) -> bool:

@@ -1,0 +1,48 @@
+"""Recognizes a call of `todo` that was left in finished work: its task passes without it."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable
+from dataclasses import replace
+
+from emulators.base.phrases import listed
+from emulators.course.unchanged_code import UnchangedCode
+from emulators.grading.outcome import NotPassed
+from emulators.grading.submission import Submission
+from emulators.grading.verdicts.verdict import Verdict
+from emulators.inspection.syntax_trees import find_nodes, parse_file
+from emulators.todo import ignoring_todos
+
+LEFTOVER_HINT = "a case earns no points while its runs call todo"
+
+
+def name_leftover_todos(
+    verdict: Verdict, submission: Submission, passes_task: Callable[[], bool]
+) -> Verdict:
+    """Reword a verdict of *not implemented yet* if only `todo` stands in the way of its task.
+
+    `passes_task` tests the task anew. It is called only if the student has edited a function whose
+    `todo` has stopped the case, so an untouched task costs no time.
+    """
+    try:
+        file = submission.file
+    except NotPassed:
+        return verdict
+    template = UnchangedCode(submission.lecture)
+    text_by_line = {}
+    for call in find_nodes(ast.Call, parse_file(str(file)).tree):
+        match call:
+            case ast.Call(ast.Name("todo"), [ast.Constant(str(text))]):
+                if not template.is_provided_line(str(file), call.lineno):
+                    text_by_line[call.lineno] = text
+
+    lines = sorted(line for line, text in text_by_line.items() if text in verdict.happened)
+    if not lines:
+        return verdict
+    with ignoring_todos(text_by_line.values()):
+        if not passes_task():
+            return verdict
+    calls = "call to todo in line" if len(lines) == 1 else "calls to todo in lines"
+    advice = f"delete the {calls} {listed(map(str, lines))} of {file.name}: this part works"
+    return replace(verdict, happened=advice, gist=advice, hint=LEFTOVER_HINT)

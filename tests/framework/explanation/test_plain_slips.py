@@ -1,0 +1,176 @@
+"""A plain slip is named before the steps of a report, and code that is meant as it is, never."""
+
+import pytest
+
+from emulators.api.scripts import run
+from emulators.Device import Device
+from emulators.grading.outcome import Outcome
+from tests.framework.grading.submitting import CASES, handed_in, report, verdicts
+
+PROGRAM = """
+from dataclasses import dataclass
+
+@dataclass
+class Offer(MessageStub):
+    price: int
+
+    def amount(self):
+        return self.price
+
+class PingPong(Device):
+    stable = {stable}
+
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self._best = 0
+        self.rounds = 0
+        self.round = 0
+
+    def is_ready(self):
+        return self._best >= 0
+
+    def rest(self):
+        pass
+
+    def run(self):
+        self.medium.send(Offer(self.index, (self.index + 1) % self.number_of_devices, 5))
+        offer = self.medium.wait_for_message()
+        {code}
+
+    def print_result(self):
+        print("says", {says})
+"""
+
+
+def submit(folder, code, says="self.index", stable="()"):
+    """Hand in a program that fails, unless all of its devices say the same."""
+    return handed_in(folder, source=PROGRAM.format(code=code, says=says, stable=stable))
+
+
+def grade_failing(folder, code):
+    [verdict] = verdicts(submit(folder, code), CASES[:1])
+    assert verdict.outcome is Outcome.FAILED
+    assert not verdict.why.problem
+    return verdict
+
+
+def run_plainly(folder, **options):
+    return run(lecture=0, algorithm="PingPong", exercises=folder, devices=2, seed=1, **options)
+
+
+@pytest.mark.parametrize(
+    ("code", "slip"),
+    [
+        ("if offer.amount: pass", "write offer.amount()"),
+        ("if self.index() >= 0 and not self.is_ready: pass", "write self.is_ready()"),
+        ("if offer.amount == 5: offer.amount()", "write offer.amount()"),
+        ("self._best = offer.amount", "write offer.amount()"),
+        ("prices = [offer.amount]", "write offer.amount()"),
+        ("ready = self.is_ready; assert ready", "write self.is_ready()"),
+        ("self.medium.send(Offer(self.index, 0, offer.amount))", "write offer.amount()"),
+        ("self.medium.send(Offer(self.index, 0, self.is_ready))", "write self.is_ready()"),
+        ("seen = set(); self.medium.send(Offer(self.index, 0, seen.copy))", "write seen.copy()"),
+        ("mail = self.medium.receive; repr(mail)", "write self.medium.receive()"),
+        ("mail = self.medium().receive_all; repr(mail)", "write self.medium().receive_all()"),
+        ("def get(): return self.is_ready\n        assert get()", "write self.is_ready()"),
+        ("self.rest", "write self.rest()"),
+        ("self.best = 5", "best is assigned but never read: did you mean _best?"),
+        ("self._bets = 5", "did you mean _best?"),
+        ("offer.prices = 5", "did you mean price?"),
+        ("offer.cost = 5", "Offer has no such field"),
+    ],
+)
+def test_a_slip_is_named_before_the_steps(tmp_path, code, slip):
+    first_row = grade_failing(tmp_path, code).evidence.lines[0]
+    assert first_row.startswith("In line 34 of demo.py, ")
+    assert slip in first_row
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "self.callback = self.is_ready; self.callback and self.callback()",
+        "self.state = self.is_ready; assert self.state == self.is_ready; self.state()",
+        "self.state = self.rest; assert self.state == self.rest",
+        "handlers = {Offer: self.is_ready}; handlers[type(offer)]()",
+        "self.medium.set_timer(1, self.is_ready)",
+        "self.read = offer.amount; self.read()",
+        "readers = [offer.amount]; readers[0]()",
+        "(lambda read: read())(offer.amount)",
+        "prices = {1: 2}; max(prices, key=prices.get)",
+        "receive = self.medium.receive; receive()",
+        "self.offers_seen = 1",
+        "self.round = 1",
+        "self._best = 5; self.best = 5",
+        "self.best = 5; getattr(self, 'best')",
+        "offer.cost = 5; print(offer.cost)",
+        "if self.index < 0: self.best = offer.amount",
+    ],
+)
+def test_an_innocent_line_of_a_failing_program_is_not_blamed(tmp_path, code):
+    assert grade_failing(tmp_path, code).why.sentence == ""
+
+
+def test_a_stored_method_is_noted_although_all_cases_pass(tmp_path):
+    result = report(submit(tmp_path, "self._best = offer.amount", says="7"))
+    assert result.points == 3
+    [note] = result.notes
+    assert note.startswith("in line 34 of demo.py, amount is a method")
+
+
+def test_a_plain_run_warns_of_a_stored_method(tmp_path):
+    submit(tmp_path, "self._best = offer.amount")
+    assert "Warning: amount is a method" in "\n".join(run_plainly(tmp_path).report)
+
+
+def test_a_stored_callback_is_not_noted(tmp_path):
+    assert report(submit(tmp_path, "self.test = self.is_ready; self.test()", says="7")).notes == []
+
+
+@pytest.mark.parametrize(
+    ("code", "text"),
+    [
+        ("Offer(0, 1, 2, 3)", "takes (sender, destination, price), but the call has 4 arguments"),
+        ("Offer(0, 1, 2, cost=3)", "Offer has no field cost"),
+        ("print(offer.cost)", "Offer has amount, destination, price and source"),
+    ],
+)
+def test_an_unknown_field_is_reported_with_the_known_ones(tmp_path, code, text):
+    verdict = grade_failing(tmp_path, code)
+    assert text in verdict.happened + verdict.hint
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"), [("log", ("log",)), ("log, term", ("log", "term")), ("yes", "yes")]
+)
+def test_stable_may_be_a_string_of_attribute_names(text, expected):
+    class Server(Device):
+        stable = text
+
+        def run(self):
+            self.log = self.term = 0
+
+    assert Server.stable == expected
+
+
+@pytest.mark.parametrize("stable", ["('best',)", "('_bets')"])
+def test_a_misspelled_stable_name_is_named_after_a_restart(tmp_path, stable):
+    submit(tmp_path, "self.medium.wait_for_message(); assert False", stable=stable)
+    result = run_plainly(tmp_path, type="async", crash="0@1s:1s")
+    assert result.why.sentence.endswith('did you mean "_best"?')
+
+
+def test_a_todo_in_finished_work_is_to_be_deleted(tmp_path):
+    verdict, _ = verdicts(submit(tmp_path, "todo('agree')", says="7"))
+    assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
+    assert verdict.happened.startswith("delete the call to todo in line 34")
+
+
+def test_a_todo_in_unfinished_work_keeps_its_text(tmp_path):
+    verdict, _ = verdicts(submit(tmp_path, "todo('agree')"))
+    assert verdict.happened == "agree (demo.py, line 34)"
+
+
+def test_reading_a_field_of_a_method_gets_a_hint(tmp_path):
+    verdict = grade_failing(tmp_path, "self.medium.wait_for_message.price")
+    assert "call the method wait_for_message with ()" in verdict.hint
