@@ -105,6 +105,9 @@ def find_causes(
         violations.sort(key=violation_order)
         if run.failures or is_deadlock(run):
             return _find_causes_of_aborted_run(run, violations, explain)
+        if verdict.flood is not None:
+            # A broken rule may have caused the flood. What is missing at the end follows from it.
+            violations = sorted([verdict.flood, *violations], key=violation_order)
     return [FailureCause(violation, explain(violation)) for violation in violations[:_MAX_CAUSES]]
 
 

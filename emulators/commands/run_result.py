@@ -72,6 +72,8 @@ class RunResult(CommandResult):
         self.todos: Sequence[str] = run.todos
         """The parts of the exercise that are not implemented yet."""
         hint, place = find_hint_and_location(run.emulator)
+        if verdict.flood is not None:
+            hint = verdict.flood.hint
         super().__init__(
             str(verdict), verdict.tone, status=compute_exit_status(run), hint=hint, place=place
         )
@@ -170,6 +172,8 @@ class RunResult(CommandResult):
         if run.emulator.standstill:
             summary, _, _ = explain_standstill(run.emulator)
             return [run.name_devices_in(f"Nothing more can happen: {summary}")]
+        if self._verdict.limit_hint:
+            return []  # The run was meant to go on, as heartbeats do.
         if senders := _find_flooding_devices(self.statistics):
             return [run.name_devices_in(self._describe_flood(senders))]
         return []

@@ -33,6 +33,7 @@ def snapshot(value: Any, width: int = 6, depth: int = 2) -> Any:
     """Return an immutable picture of a value, which later changes to the value do not affect.
 
     It reaches `depth` levels into the value, and keeps the first `width` parts on each level.
+    A list, set or tuple of at most `width` scalars is kept even one level further down.
     Anything that is not data, such as a function or a device, becomes `OPAQUE`.
     """
     if type(value) in IMMUTABLE_TYPES:
@@ -50,7 +51,13 @@ def _capture(value: Any, width: int, depth: int) -> Any:
     kind: Any = type(value)
     if kind is tuple and len(value) <= width and all_immutable(map(type, value)):
         return Collection(tuple, value, len(value))  # even at depth 0, as it needs no copy
-    outline = reader_of(kind)(value, width if depth > 0 else 0)
+    is_tiny = (
+        depth <= 0
+        and kind in (list, set, frozenset)
+        and len(value) <= width
+        and all_immutable(map(type, value))
+    )
+    outline = reader_of(kind)(value, width if depth > 0 or is_tiny else 0)
     depth -= 1
 
     if type(outline) is Collection:

@@ -100,6 +100,7 @@ class ConsolePrinter(Observer):
     ) -> None:
         """Choose what to print. `reports` means the full reports of failures."""
         self._prints_reports = reports
+        self._last_mistake: tuple[str, object] | None = None
         self._nameless_describer: EventDescriber | None = None
         # An observer gets only the events for which it has a method, so the options decide which
         # methods exist.
@@ -195,6 +196,10 @@ class ConsolePrinter(Observer):
             return
         sys.stdout.flush()  # so that the failure appears after the events that led to it
         text = failure.text if self._prints_reports else failure.headline
+        mistake = (failure.problem, failure.place)
+        if mistake == self._last_mistake and not self._prints_reports:
+            text = text.replace(failure.problem, "the same error")
+        self._last_mistake = mistake
         if self.get_describer is not None:
             from emulators.base.device_names import report_with_names
 

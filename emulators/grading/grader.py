@@ -19,6 +19,7 @@ from emulators.course.unchanged_classes import has_provided_mistake, is_unchange
 from emulators.grading.cases.case import Case, FitFunction
 from emulators.grading.classes.given_classes import BriefTest, find_unchanged_classes
 from emulators.grading.classes.stand_ins import assign_stand_ins
+from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.outcome import NotPassed, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
@@ -57,7 +58,8 @@ class Grader:
         judge: Callable[[Case, Submission], Verdict] | None = None,
         full: bool = True,
     ) -> None:
-        self._grade_case = judge or grade_case
+        self._judge = judge or grade_case
+        self._endless_pilots: list[GradedRun] = []
         self.cases = {case.name: case for case in cases}
         self.submission = submission
         self.known_verdicts: dict[str, Verdict] = {}
@@ -186,6 +188,9 @@ class Grader:
 
         blocker = _find_cause_of_untested_case(verdict, losses)
         return verdict if blocker is None else _build_blocked_verdict(case, blocker)
+
+    def _grade_case(self, case: Case, submission: Submission) -> Verdict:
+        return self._judge(case, replace(submission, endless_pilots=self._endless_pilots))
 
     def _test(self, case: Case) -> Verdict:
         """Test a case. A brief test counts only if it passes; otherwise a full one follows."""

@@ -122,6 +122,8 @@ class Submission(StudentProgram):
     """Fields of `RunConfig` that replace those of every run, when a case is tested again."""
     defaults: Mapping[str, Any] = field(default_factory=dict, compare=False)
     """The keyword arguments of `runs` that apply if a call omits them."""
+    endless_pilots: list[GradedRun] | None = field(default=None, compare=False, repr=False)
+    """The pilot runs that have used up their limits, which later cases need not repeat."""
 
     # -- trying the program
 
@@ -227,6 +229,7 @@ class Submission(StudentProgram):
             until_failure=self.until_failure,
             smaller=smaller_runs,
             story=story,
+            endless_pilots=self.endless_pilots,
         )
 
     def _build_smaller_runs(

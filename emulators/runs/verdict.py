@@ -6,8 +6,8 @@ and none of them forms its own. The searches confirm their counterexamples with 
 
 The headline names the problem that is most likely to have caused the others. In order, these are an
 interruption, a diverged replay, a violation other than a deadlock that the recording stores, an
-unfinished part of the exercise, a failure, a deadlock, and a violated property. Everything else
-goes into the notes.
+unfinished part of the exercise, a failure, a deadlock, a flood, and a violated property. Everything
+else goes into the notes.
 """
 
 from __future__ import annotations
@@ -45,6 +45,7 @@ from emulators.properties.property_verdict import (
 )
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
+from emulators.runs.floods import find_flood
 from emulators.runs.untolerated_faults import describe_untolerated_faults, is_run_of_story
 
 if TYPE_CHECKING:
@@ -84,6 +85,8 @@ class RunVerdict:
     """How to change the limit at which the run stopped, if the headline leaves that out."""
     excuse: str = ""
     """The note on what the run did that the algorithm is not meant to survive, if there is one."""
+    flood: Violation | None = None
+    """The flood that the headline reports."""
 
     def __str__(self) -> str:
         if not self.notes:
@@ -199,6 +202,12 @@ def _base_verdict(result: Result) -> RunVerdict:
         )
     elif result.failures or is_deadlock(result):
         verdict = _deadlock_verdict(result, judgements, violation_notes, fault_notes)
+    elif flood := find_flood(result):
+        outcome = _describe_outcome(result)
+        unread = f"{result.statistics.in_flight:,} messages are still unread"
+        notes = [unread, *violation_notes, *fault_notes]
+        headline = f"{outcome}; {flood.reason}"
+        verdict = RunVerdict(BAD, headline, notes, judgements, outcome, flood=flood)
     elif violated:
         verdict = _violation_verdict(result, judgements, fault_notes)
     else:
@@ -261,7 +270,12 @@ def _violation_verdict(
     main_judgement = _recorded_violation(result, judgements) or violated[0]
     reason = main_judgement.detail.splitlines()[0] if main_judgement.detail else ""
     outcome = _describe_outcome(result)
-    conjunction = "and" if outcome.startswith(NOT_FINISHED) else "but"
+    if outcome.startswith(NOT_FINISHED):
+        conjunction = ", and"
+    elif ", but " in reason:
+        conjunction = ". However,"
+    else:
+        conjunction = ", but"
 
     setbacks: list[str] = []
     notes: list[str] = []
@@ -276,7 +290,7 @@ def _violation_verdict(
         notes.append(exemptions)
     notes += fault_notes
 
-    headline = f"{_with_limit_hint(outcome, result)}, {conjunction} {reason}"
+    headline = f"{_with_limit_hint(outcome, result)}{conjunction} {reason}"
     return RunVerdict(BAD, headline, notes, judgements, outcome, setbacks)
 
 

@@ -261,12 +261,12 @@ class ShortestRoutes(Property):
         if get_distance(neighbor_row) != best_offer:
             return None
         if last_message is None:
-            advice = "does it send its table?"
+            advice = f"does device {neighbor} send its table?"
         else:
-            advice = "its table has the route, but has changed since it was last sent"
+            advice = f"device {neighbor} has the route, but has not sent its table since it changed"
         unsent_table = about.missing(neighbor, "RipMessage")
         subjects = [unsent_table, _locate_row(neighbor, destination), wrong_row]
-        return _Diagnosis(f"look at device {neighbor}: {advice}", subjects)
+        return _Diagnosis(advice, subjects)
 
     def _diagnose_next_hop(
         self, neighbors: Collection[int], device: int, destination: int, row: Any

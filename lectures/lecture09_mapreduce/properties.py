@@ -236,15 +236,15 @@ class WordCounts(Property):
         """Return a hint that says at which stage a job without results has stopped."""
         if self.silent_mappers:
             mappers = words.devices(self.silent_mappers)
-            return f"look at the mappers: nothing has arrived from {mappers}"
+            return f"the job stalls at the mappers: nothing has arrived from {mappers}"
         if late_reducers := self.reducers - self.finished_reducers:
             return (
-                "look at the reducers: no ReducingDoneMessage has arrived from "
+                "the job stalls at the reducers: no ReducingDoneMessage has arrived from "
                 f"{words.devices(late_reducers)}"
             )
         if self.reducers:
-            return "look at the master and the client: every reducer has reported"
-        return "look at the master: it has not assigned a task to any reducer"
+            return "the job stalls at the master or the client: every reducer has reported"
+        return "the job stalls at the master: it has not assigned a task to any reducer"
 
     def _locate_stall(self) -> list[about.Subject]:
         """Return the subjects that a report should trace to explain why a job has no results.

@@ -35,7 +35,7 @@ EARLIER = EarlierTemplates(
         "AodvNode.handle_ingoing": "fb0e3e4b",
     },
     sentences={
-        "no_route_leads_in_a_circle": "With slow messages, no data travels in a loop.",
+        "no_route_leads_in_a_circle": "With slow messages, data arrives without going in a loop.",
         "all_data_arrives": "All data that is sent arrives, unless a device goes offline.",
         "every_device_sends_to_its_neighbors_only": (
             "No message but a QuitMessage goes to a device that is out of range."

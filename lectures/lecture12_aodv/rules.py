@@ -59,7 +59,7 @@ class FloodRule(Property):
         if copy_count > MAX_COPIES:
             self.violated(
                 f"device {sender} has sent the request of device {first} for device {last} "
-                f"to its neighbor {receiver} {copy_count} times",
+                f"to its neighbor {receiver} again and again ({copy_count} times)",
                 event,
                 hint="rule 2: a device drops a request that it has seen before",
                 about=about.message(event),

@@ -6,7 +6,7 @@ The checks and the runs that these cases use are in the package `lecture01` besi
 from contextlib import suppress
 
 from emulators.api.lectures import CannotTell, textbook
-from emulators.api.suites import CouldNotRun, case, every_case
+from emulators.api.suites import CouldNotRun, Failed, case, every_case
 from lectures.lecture01_gossip.properties import NothingInvented
 from tests.lectures.lecture01.checks import (
     RING_HINT,
@@ -72,7 +72,12 @@ def test_everybody_knows_everything(submission):
 def test_no_secret_comes_from_nowhere(submission):
     """A device passes on only what it knows."""
     runs = build_overtaking_runs(submission, devices=(3, 6), seeds=5)
-    runs.satisfy(NothingInvented, every_secret_arrives)
+    try:
+        runs.satisfy(NothingInvented, every_secret_arrives)
+    except Failed as failure:
+        if failure.check == NothingInvented.name:
+            raise
+        raise CouldNotRun(f"the secrets have to spread first: {failure.happened}") from None
 
 
 @case(

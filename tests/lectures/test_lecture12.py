@@ -163,7 +163,7 @@ def test_the_run_ends_by_itself(submission):
     hint="when a reply arrives late, is its route newer or shorter than the known one?",
 )
 def test_no_route_leads_in_a_circle(submission):
-    """No route contains a loop, even when replies overtake each other."""
+    """Data arrives on learned routes, without a loop even when replies overtake each other."""
     require_discovered_routes(submission)
     require_no_loops(submission, CROSSING_REPLIES)
     require_no_loops(submission, THREE_REPLIES)

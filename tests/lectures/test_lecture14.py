@@ -89,7 +89,7 @@ def test_a_token_that_is_not_used_is_given_away(submission):
     hint="a device that has sent the token does not have it anymore",
 )
 def test_never_two_are_inside(submission):
-    """{algorithm}: there is one token, and at most one device is inside."""
+    """{algorithm}: one token is passed around, and at most one device is inside."""
     runs = submission.runs(devices=(2, 3, 5), seeds=1, limits=LONG)
     runs.satisfy(textbook.MutualExclusion, "one_token", the_token_is_used)
     submission.stress(runs=5, limits=STRESS_LIMITS).satisfy("mutual_exclusion", "one_token")

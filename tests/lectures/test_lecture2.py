@@ -87,7 +87,7 @@ def test_the_tables_are_right(submission):
     hint="does merge_tables return None when nothing changes, and leave the old table unchanged?",
 )
 def test_no_table_is_sent_without_a_change(submission):
-    """The tables converge, and the network is not flooded once they have stopped changing."""
+    """The tables converge through offers, and the network is not flooded after that."""
     runs = build_ring_runs(submission, devices=(4, 5, 10), seeds=2)
     runs.satisfy(routes_are_learned_and_come_to_rest)
     require_routes_from_messages(submission, SHORT, runs.repair)

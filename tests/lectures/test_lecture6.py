@@ -229,7 +229,7 @@ def test_a_king_without_rounds(submission):
     hint="with k acceptors device i can use the numbers i, k + i, 2k + i, …",
 )
 def test_paxos_numbers_are_unique(submission):
-    """PAXOS: no two proposers use the same number."""
+    """PAXOS: proposals are made, and no two proposers use the same number."""
     runs = build_paxos_runs(submission, devices=(2, 3, 5, 11), seeds=3)
     runs.satisfy("own_numbers", proposals_are_made)
     if not submission.is_original:  # The original course asks for only one attempt.
@@ -273,7 +273,7 @@ def test_paxos_proposers_follow_the_rules(submission):
     hint="follow one attempt: who promises, who proposes, and who accepts?",
 )
 def test_paxos_chooses_one_value(submission):
-    """PAXOS: only one value is ever accepted by a majority, and it was proposed."""
+    """PAXOS: values are accepted, but only one by a majority, and that one was proposed."""
     if submission.is_original:
         delayed_runs = build_delayed_runs(submission, runs=80)
         delayed_runs.satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)

@@ -122,6 +122,10 @@ class GradedRun:
     """The time, in ticks, at which the story last began to wait for something that must happen."""
     possible_slips: list[Exception] = field(default_factory=list)
     """What a check has asked for in vain, which may be misspelled or just not in this program."""
+    flood: Violation | None = None
+    """The flood in which the run has ended. It may explain a violation, but is not one itself."""
+    has_failed_device: bool = False
+    """Whether an error has ended a device, even if the case excuses that."""
 
     # -- for checks: looking at the run
 

@@ -25,6 +25,7 @@ from emulators.properties.factories import reject_misspelled_handlers
 from emulators.properties.mistakes import errors_as_mistakes, mistake_at_definition
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
+from emulators.runs.floods import check_backlog
 from emulators.runs.run import Result, Run, RunConfig, prepared
 from emulators.runs.shared_memory.detection import suspend_variable_watch
 from emulators.simulation.faults.adversary import Adversary
@@ -118,6 +119,8 @@ def graded_run(
         run = _build_graded_run(prepared_run, result, output)
         run.judgements = judgements
         run.hangs = limiter.is_over_limit
+        is_exhausted = run.stopped_by == "messages" or limiter.violation is not None
+        run.flood = check_backlog(result, is_exhausted)
         is_cut_off = limiter.has_stopped_failed_run and result.ended == "interrupted"
         run.violations += _list_property_violations(result, is_cut_off)
         if limiter.violation is not None:
@@ -189,6 +192,9 @@ def _build_graded_run(prepared_run: Run, result: Result, output: BoundedText) ->
 
     Raises `FrameworkFault` if the framework or an observer has failed in the run.
     """
+    has_failed_device = any(
+        failure.fatal and failure.device is not None for failure in result.failures
+    )
     printed_results = _capture_printed_results(result)
     raise_if_framework_fault(result.failures)
     assert prepared_run.trace is not None
@@ -206,6 +212,7 @@ def _build_graded_run(prepared_run: Run, result: Result, output: BoundedText) ->
         liars=result.emulator.liars,
         stopped_by=result.emulator.stopped_by,
         clocks=result.emulator.clocks,
+        has_failed_device=has_failed_device,
     )
 
 

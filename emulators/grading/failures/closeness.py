@@ -39,9 +39,10 @@ class TriedRun(NamedTuple):
 
     @classmethod
     def from_run(cls, run: GradedRun, has_scenario: bool) -> TriedRun:
-        """Return the summary of a finished run."""
+        """Return the summary of a run. An error or a flood is no pass, even if it is excused."""
         config = run.config
-        return cls(config.devices, config.type, config.mix, has_scenario, bool(run.violations))
+        has_failed = bool(run.violations or run.has_failed_device or run.flood)
+        return cls(config.devices, config.type, config.mix, has_scenario, has_failed)
 
 
 class FurtherRuns:
@@ -114,7 +115,7 @@ class FurtherRuns:
             if run is None:
                 return []
             results.append(TriedRun.from_run(run, has_scenario))
-            if run.violations:
+            if results[-1].has_failed:
                 break
         return results
 

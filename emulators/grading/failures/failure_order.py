@@ -57,6 +57,14 @@ def classify_failed_run(run: GradedRun) -> FailureKind:
     return kind
 
 
+def get_flood_to_blame(run: GradedRun) -> Violation | None:
+    """Return the flood of a failed run, unless something else has gone wrong before its end."""
+    violation = run.violations[0]
+    if run.flood is None or classify_failed_run(run) is FailureKind.ERROR:
+        return None
+    return run.flood if is_omission(violation) or violation.property == EFFORT_CHECK else None
+
+
 def add_wrong_address(run: GradedRun) -> Violation:
     """Return the first violation of a run, extended by a wrong address that may explain it.
 

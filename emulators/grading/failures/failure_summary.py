@@ -6,9 +6,9 @@ from emulators.base.errors import Failure
 from emulators.events.model import as_event
 from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
 from emulators.grading.execution.graded_run import GradedRun
-from emulators.grading.failures.failure_order import classify_failed_run
+from emulators.grading.failures.failure_order import classify_failed_run, get_flood_to_blame
 from emulators.grading.failures.run_hints import choose_hint
-from emulators.grading.outcome import Evidence, Failed
+from emulators.grading.outcome import Evidence, Failed, FailureKind
 from emulators.properties.violation import Violation
 
 
@@ -29,6 +29,8 @@ def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
         check=violation.property,
     )
     failure.failure_kind = classify_failed_run(run)
+    if get_flood_to_blame(run):
+        failure.failure_kind = FailureKind.NO_END  # A case about the flood itself says more.
     if device_failure := _find_device_failure(violation):
         failure.gist = _summarize_device_failure(device_failure)
         failure.place = device_failure.place

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from emulators.base.phrases import devices
+from emulators.course.unchanged_code import UnchangedCode
 from emulators.events.model import Event
-from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
+from emulators.grading.execution.builtin_checks import EFFORT_CHECK, NO_FAILURE_CHECK
 from emulators.grading.execution.graded_run import GradedRun
-from emulators.grading.failures.failure_order import is_omission
+from emulators.grading.failures.failure_order import get_flood_to_blame, is_omission
+from emulators.properties import subjects
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.violation import Violation
 
@@ -19,7 +21,11 @@ _EMPTY_INPUT_ERRORS = ("IndexError", "KeyError", "ValueError", "ZeroDivisionErro
 def choose_hint(run: GradedRun) -> str:
     """Return the hint for the first violation of a run, or an empty string if nothing fits."""
     violation = run.violations[0]
-    if violation.hint and violation.property not in _WAITING_PROPERTIES:
+    has_specific_hint = violation.hint and violation.property not in _WAITING_PROPERTIES
+    flood = get_flood_to_blame(run)
+    if flood and (violation.property == EFFORT_CHECK or not has_specific_hint):
+        return flood.hint
+    if has_specific_hint:
         return violation.hint
     if violation.property == NO_FAILURE_CHECK:
         hint = _diagnose_reading_too_early(run, violation)
@@ -48,22 +54,23 @@ def _diagnose_reading_too_early(run: GradedRun, violation: Violation) -> str:
 def _diagnose_omission(run: GradedRun, violation: Violation) -> str:
     """Return a hint on why something is missing at the end of a run, or an empty string.
 
-    The hint is about the first device that the violation names. That device may have returned with
+    The hint is about the device that the report explains first. That device may have returned with
     unread messages, or may wait although all devices that sent to it have returned.
     """
     # In a story, and after a crash, messages are left unread on purpose.
     if run.story or not is_omission(violation) or any(run.trace.of("crash", "undeliverable")):
         return ""
-    first_line, _, _ = violation.reason.partition("\n")
-    named_devices = devices_mentioned_in(first_line)
-    if not named_devices:
+    device = _find_suspect(run, violation)
+    if device is None:
         return ""
-    device = named_devices[0]
     return_times = {event.device: event.time for event in run.trace.of("end")}
     has_unread_messages = bool(_list_unread_messages(device, run))
 
     if device in return_times:
-        if not has_unread_messages:
+        code = getattr(type(run.devices[device]).run, "__code__", None)
+        if not has_unread_messages or code is None:
+            return ""
+        if UnchangedCode(run.config.lecture).is_provided(code):
             return ""
         has_waited = return_times[device] > 0 or _has_received_anything(device, run)
         return _describe_early_return(device, has_waited)
@@ -73,6 +80,19 @@ def _diagnose_omission(run: GradedRun, violation: Violation) -> str:
     if violation.property in _WAITING_PROPERTIES and is_waiting_in_vain:
         return _describe_futile_wait(device, senders)
     return ""
+
+
+def _find_suspect(run: GradedRun, violation: Violation) -> int | None:
+    """Return the device of a violation's first subject, or else the first one that it names."""
+    for subject in violation.about:
+        if subject.device is not None:
+            return subject.device
+        if subject.kind == subjects.IGNORED:
+            for send in run.trace.of("send"):
+                if send.envelope.serial == subject.path[0]:
+                    return int(send.envelope.destination)
+    first_line, _, _ = violation.reason.partition("\n")
+    return next(iter(devices_mentioned_in(first_line)), None)
 
 
 def _describe_early_return(device: int, has_waited: bool) -> str:

@@ -127,6 +127,8 @@ def shorten_run(
         return run, ""
     if best.messages == messages:
         return best.run, "; simplified"
+    if best.messages == 0:
+        return best.run, "; shrunk to a run in which no message has been received yet"
     return best.run, f"; shrunk from {messages:,} messages to {best.messages:,}{best.note}"
 
 

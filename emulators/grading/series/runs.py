@@ -33,7 +33,11 @@ from emulators.grading.failures.closeness import (
     is_due_to_scenario,
 )
 from emulators.grading.failures.evidence import build_evidence, describe_run
-from emulators.grading.failures.failure_order import add_wrong_address, classify_failed_run
+from emulators.grading.failures.failure_order import (
+    add_wrong_address,
+    classify_failed_run,
+    get_flood_to_blame,
+)
 from emulators.grading.failures.failure_summary import build_failure
 from emulators.grading.failures.failure_tracing import prepare_tracing
 from emulators.grading.failures.short_runs import ShrinkFunction, estimate_shown_length, shorten_run
@@ -97,6 +101,8 @@ class Runs:
     """Whether the case passes even if no run sends a message, because a search follows."""
     story: object = None
     """The function that the `adversary` plays, if it is a story."""
+    endless_pilots: list[GradedRun] | None = None
+    """The pilot runs that have used up their limits, which later cases need not repeat."""
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -211,10 +217,24 @@ class Runs:
 
         Returns None if a device fails in it. Leave it to the further runs to report that.
         """
+        known_runs = self.endless_pilots
+        if known_runs is None or self.always or self.repair or self.adversary:
+            known_runs = []  # The configuration does not determine such a run.
+        for known_run in known_runs:
+            if known_run.config == self.configs[0]:
+                run = replace(known_run, violations=[], possible_slips=[])
+                self.coverage.add(run)
+                self.coverage.activity.hand_to_case(run, self)
+                return run
+
         try:
-            return replace(self, shown=False).first_run()
+            run = replace(self, shown=False).first_run()
         except Failed:
             return None
+        # Each case has its own view of failures and unfinished parts.
+        if run.stopped_by and not run.failures and not run.todos:
+            known_runs.append(run)
+        return run
 
     def floods(self, check: Callable[[GradedRun], Answer] | None = None) -> bool:
         """Return whether the `pilot` run shows a program for which full-length runs are too costly.
@@ -290,6 +310,9 @@ class Runs:
             run, shortening_note = self._shorten(run, shrink)
             context += shortening_note
         run.violations[0] = add_wrong_address(run)
+        if flood := get_flood_to_blame(run):
+            reason = f"{flood.reason}; {run.violations[0].reason}"
+            run.violations[0] = replace(run.violations[0], reason=reason)
         return build_failure(run, self._collect_evidence(run, context, share))
 
     # -- single runs, for the framework
@@ -528,9 +551,11 @@ class Runs:
 
         If the student will not be able to replay the run, return `run` itself and an empty note.
         """
-        if self._needs_evidence and not self.repair:
-            return shorten_run(run, self, shrink)
-        return run, ""
+        if not self._needs_evidence or self.repair:
+            return run, ""
+        short_run, note = shorten_run(run, self, shrink)
+        short_run.flood = run.flood  # It may end before the messages have piled up.
+        return short_run, note
 
     def _collect_evidence(
         self, run: GradedRun, context: str, share: tuple[int, int] | None

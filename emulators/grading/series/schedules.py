@@ -346,14 +346,13 @@ def _build_evidence(counterexample: Counterexample, ending: StoryEnding | None) 
     config = counterexample.config
     recording = counterexample.recording
     replay = format_recording_command(recording, config) if recording is not None else ""
-    schedule = "one of all schedules" if ending is None else "one of all schedules after the story"
     story = [] if ending is None else ending.lines
 
     def trace() -> Why:
         return add_story_note(counterexample.trace_causes(), story)
 
     return Evidence(
-        run=f"{config.algorithm}, {schedule}, {config.devices} devices",
+        run=f"{config.algorithm}, {config.devices} devices, in an order of events found by search",
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",

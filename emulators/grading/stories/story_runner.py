@@ -294,7 +294,8 @@ class StoryRunner(Adversary):
         return Violation(
             STORY,
             sentence=f"The devices need at most {self.run.limits.messages:,} messages.",
-            reason=f"they have sent that many after {seconds(self.run.scheduler.now):.2f} s",
+            reason=f"the devices have sent {self.run.sent:,} messages, which is the limit, "
+            f"after {seconds(self.run.scheduler.now):.2f} s",
             about=last_message,
         )
 

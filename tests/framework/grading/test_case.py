@@ -52,7 +52,7 @@ def test_a_schedule_that_violates_a_property_fails_with_a_recording_of_it(tmp_pa
     assert said[0][1]
     assert "critical section" in said[0][0]
     evidence = failed.value.evidence
-    assert evidence.run == "RicartAgrawala, one of all schedules, 2 devices"
+    assert evidence.run == "RicartAgrawala, 2 devices, in an order of events found by search"
     assert f"--replay {evidence.recording.as_posix()}" in evidence.replay.replace("'", "")
     open_recording(evidence.recording, wrong)[1].close()
 

@@ -3,7 +3,7 @@
 All runs are asynchronous, because the tasks are stated for that type of network.
 """
 
-from emulators.api.lectures import Limits, textbook, ticks
+from emulators.api.lectures import Limits, frozen, textbook, ticks
 from tests.lectures.lecture01.checks import (
     NothingKnownInAdvance,
     NothingKnownInAdvanceInOriginal,
@@ -33,6 +33,8 @@ FULL_MESSAGES_PER_PAIR = 4_000
 FLOOD_MESSAGES_PER_PAIR = 300
 """For a program that does not end even with two devices."""
 MAX_MESSAGES = 100_000
+STUCK = Limits(time=10, messages=3_000)
+"""For a program that does not spread the secrets, and only repeats itself after half this time."""
 
 MESSAGE_LIMIT_FOR_LARGE_RUN = 300
 """A program may send this many messages among 10 devices, but is then too slow to run with 50."""
@@ -46,17 +48,21 @@ def limit_floods(submission):
 
     A program that does not end by itself gets lower limits, so that its runs stay cheap.
     """
-    seconds, messages_per_pair = measure_budget(submission)
+    return submission.with_defaults(types=ASYNC, limits=measure_budget(submission))
+
+
+def build_budget(seconds, messages_per_pair):
+    """Return a function that chooses the limits for a number of devices."""
 
     def choose_limits(devices):
         pairs = max(3, devices) ** 2
         return Limits(time=seconds, messages=min(messages_per_pair * pairs, MAX_MESSAGES))
 
-    return submission.with_defaults(types=ASYNC, limits=choose_limits)
+    return choose_limits
 
 
 def measure_budget(submission):
-    """Return the limits for a program: the seconds of a run, and its messages per pair of devices.
+    """Return the `limits` for the runs of a program.
 
     A program that ends by itself gets the full budget. Any other program would use up its limits in
     every run, so two pilot runs find out whether lower limits are enough to judge it. If a device
@@ -64,17 +70,29 @@ def measure_budget(submission):
     """
     run = build_brief_run(submission, devices=7).pilot()
     if run is None or run.ended == "done":
-        return FULL_TIME, FULL_MESSAGES_PER_PAIR
+        return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
     seconds = SHORT_TIME if is_spread_at_once(run) else FULL_TIME
 
     # A program that does not even end with two devices is flooding the network.
     limits = Limits(time=FULL_TIME, messages=8_000)
     pair_run = submission.runs(types=ASYNC, devices=(2,), seeds=1, limits=limits).pilot()
     if pair_run is None:
-        return FULL_TIME, FULL_MESSAGES_PER_PAIR
+        return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
     if pair_run.ended == "done":
-        return seconds, FULL_MESSAGES_PER_PAIR
-    return seconds, FLOOD_MESSAGES_PER_PAIR
+        return build_budget(seconds, FULL_MESSAGES_PER_PAIR)
+    if is_stuck(run) and is_stuck(pair_run):
+        return STUCK
+    return build_budget(seconds, FLOOD_MESSAGES_PER_PAIR)
+
+
+def is_stuck(run):
+    """Return whether a run uses up its time in vain, although it soon has nothing new to send."""
+    if run.stopped_by != "time" or holds(everybody_learns_everything, run):
+        return False
+    first_times = {}
+    for event in run.trace.of("send"):
+        first_times.setdefault(frozen(event.envelope.fields), event.time)
+    return all(time < ticks(STUCK.time / 2) for time in first_times.values())
 
 
 def is_spread_at_once(run):
@@ -114,8 +132,9 @@ def build_hostile_runs(submission, devices, seeds=10, **options):
     """Return runs against the adversary, which delays messages as it likes.
 
     The original course asks for less, so a file from that course gets ordinary runs with `options`.
+    So does a program that gets stuck without any adversary.
     """
-    if submission.is_original:
+    if submission.is_original or submission.defaults.get("limits") is STUCK:
         return submission.runs(devices=devices, seeds=seeds, **options)
     return submission.stress(runs=2 * seeds, devices=devices)
 

@@ -145,7 +145,7 @@ def the_tables_come_to_rest(run):
             hint="send tables in a RipMessage, and look for a loop that sends other messages",
             about=[],
         )
-    reason = "more and more tables are sent, although nothing can change anymore"
+    reason = "the network is flooded: more and more tables are sent"
     hint = "send a table only after a change: merge_tables must return None unless a row differs"
     return run.wrong(reason, sends[-1], hint=hint, about=about.message(sends[-1]))
 

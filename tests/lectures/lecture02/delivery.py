@@ -87,11 +87,17 @@ def all_arrive(run):
             break
         if was_stopped and pending_hops[ends] > 0:  # It may be queued behind many tables.
             continue
+        subjects = locate_last_hop(run, ends)
+        addressee = subjects[0].device
+        hint = ""
+        if any(end.device == addressee for end in run.trace.of("end")):
+            hint = f"device {addressee} has stopped too early: how can it know that no more comes?"
         return run.wrong(
             f"the message from device {ends.first} to device {ends.last} does not arrive",
             event,
+            hint=hint,
             at_end=True,
-            about=locate_last_hop(run, ends),
+            about=subjects,
         )
     return None
 

@@ -61,7 +61,7 @@ def locate_wrong_leader(run, device, rightful_leader):
 
 
 def describe_endless_wait(run):
-    """Return a clause that says for which crashed device the largest live device is waiting.
+    """Return a clause that says why the largest live device does not take over after a crash.
 
     The caller appends the clause to "…, but should follow device N", where N is that live device.
     The clause is empty if the device knows a leader, or has not asked any crashed device.
@@ -75,12 +75,19 @@ def describe_endless_wait(run):
     if not crashed_addressees or find_leader(run, candidate) is not None:
         return ""
     receipts = [event for event in run.trace.of("receive") if event.device == candidate]
-    crashed_responders = {event.envelope.sender for event in receipts} & crashed_addressees
-    if crashed_responders:
-        return (
-            f"; device {max(crashed_responders)} has answered and then failed, and no new election "
-            "follows"
-        )
+    answers = [event for event in receipts if event.envelope.sender in crashed_addressees]
+    questions = [
+        event for event in list_sends(run, candidate) if event.envelope.destination > candidate
+    ]
+    if any(vote == candidate for _, vote in list_announcements(run)):
+        return ", which announces itself but does not store that it leads"
+    if answers:
+        failure = f"; device {answers[-1].envelope.sender} has answered and then failed"
+        if any(question.time > answers[-1].time for question in questions):
+            return f"{failure}; device {candidate} restarts the election but never announces itself"
+        return f"{failure}, and no new election follows"
+    if len(questions) > len({question.envelope.destination for question in questions}):
+        return ", which restarts the election but never announces itself"
     return (
         f", which waits forever for an answer from device {max(crashed_addressees)}, "
         "which has failed"

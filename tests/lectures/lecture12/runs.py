@@ -44,6 +44,14 @@ def contain_floods(submission, message_filter):
     return None
 
 
+def is_endless(submission, network):
+    """Return whether a pilot run in a `network` does not end by itself."""
+    pilot_runs = submission.runs(
+        types=ASYNC, devices=(10,), seeds=1, network=network, limits=USUAL_LIMITS
+    )
+    return pilot_runs.floods()
+
+
 def build_runs(
     submission, devices, *, network=None, limits=USUAL_LIMITS, smaller=FEW_DEVICES, **options
 ):
@@ -54,10 +62,7 @@ def build_runs(
     if submission.is_original:
         devices = original.choose_sizes(submission, devices)
         smaller = ()
-    pilot_runs = submission.runs(
-        types=ASYNC, devices=(10,), seeds=1, network=network, limits=USUAL_LIMITS
-    )
-    if pilot_runs.floods():
+    if is_endless(submission, network):
         limits = SHORT_LIMITS._replace(messages=limits.messages)
     return submission.runs(
         devices=devices, network=network, limits=limits, smaller=smaller, **options

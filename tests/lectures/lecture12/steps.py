@@ -19,6 +19,7 @@ from tests.lectures.lecture12.runs import (
     USUAL_LIMITS,
     build_runs,
     build_runs_with_slow_links,
+    is_endless,
 )
 
 # -- task 2: the request
@@ -52,10 +53,14 @@ def require_arrival_of_requests(submission, devices, network, fallback_network):
     def check_without_replies(candidate):
         check_requests(candidate, no_request_is_lost, devices, fallback_network)
 
+    # Wrong replies can cause requests without end, and the runs without replies are then shorter.
+    is_costly = is_endless(submission.aside(), network)
+    if is_costly and submission.passes(check_without_replies):
+        return
     try:
         check_requests(submission, requests_arrive, devices, network)
     except Failed:
-        if not submission.passes(check_without_replies):
+        if is_costly or not submission.passes(check_without_replies):
             raise
 
 
