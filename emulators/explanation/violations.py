@@ -51,7 +51,7 @@ def is_flood(violation: Violation, has_flooded: bool) -> bool:
     if has_flooded and violation.at_end and not is_about_value:
         return True
     never_ends = violation.property == "termination" and NEVER_ENDS_HINT in violation.hint
-    return never_ends or violation.property == _EFFORT_PROPERTY
+    return never_ends or violation.property in (_EFFORT_PROPERTY, "no_flood")
 
 
 def is_endless_loop(violation: Violation) -> bool:
