@@ -36,13 +36,16 @@ class TriedRun(NamedTuple):
     has_scenario: bool
     """Whether the case has chosen the network, or has set an adversary on the run."""
     has_failed: bool
+    has_flooded: bool = False
 
     @classmethod
     def from_run(cls, run: GradedRun, has_scenario: bool) -> TriedRun:
-        """Return the summary of a run. An error or a flood is no pass, even if it is excused."""
+        """Return the summary of a run. An error counts as a failure, even if it is excused."""
         config = run.config
-        has_failed = bool(run.violations or run.has_failed_device or run.flood)
-        return cls(config.devices, config.type, config.mix, has_scenario, has_failed)
+        has_failed = bool(run.violations or run.has_failed_device)
+        return cls(
+            config.devices, config.type, config.mix, has_scenario, has_failed, bool(run.flood)
+        )
 
 
 class FurtherRuns:
@@ -216,7 +219,7 @@ def describe_closeness(tried: Sequence[TriedRun]) -> str:
         fails_when.insert(0, "in every run" if failure_count > 1 else "in the first run")
 
     text = f"fails {' '.join(fails_when)}"
-    if passes_when:
+    if passes_when and not any(run.has_flooded and not run.has_failed for run in tried):
         text += f", passes {' and '.join(passes_when)}"
     return text
 

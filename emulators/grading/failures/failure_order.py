@@ -65,6 +65,19 @@ def get_flood_to_blame(run: GradedRun) -> Violation | None:
     return run.flood if is_omission(violation) or violation.property == EFFORT_CHECK else None
 
 
+def add_flood(run: GradedRun) -> Violation:
+    """Return the first violation of a run, led by the flood that explains it, if there is one."""
+    violation = run.violations[0]
+    flood = get_flood_to_blame(run)
+    if flood is None:
+        return violation
+    about = violation.about
+    sends = list(run.trace.of("send"))
+    if sends and violation.property in _PROGRESS_PROPERTIES:
+        about = (subjects.message(sends[-1]),)  # Where the devices wait is beside the point.
+    return replace(violation, reason=f"{flood.reason}; {violation.reason}", about=about)
+
+
 def add_wrong_address(run: GradedRun) -> Violation:
     """Return the first violation of a run, extended by a wrong address that may explain it.
 

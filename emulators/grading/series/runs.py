@@ -34,9 +34,9 @@ from emulators.grading.failures.closeness import (
 )
 from emulators.grading.failures.evidence import build_evidence, describe_run
 from emulators.grading.failures.failure_order import (
+    add_flood,
     add_wrong_address,
     classify_failed_run,
-    get_flood_to_blame,
 )
 from emulators.grading.failures.failure_summary import build_failure
 from emulators.grading.failures.failure_tracing import prepare_tracing
@@ -310,9 +310,7 @@ class Runs:
             run, shortening_note = self._shorten(run, shrink)
             context += shortening_note
         run.violations[0] = add_wrong_address(run)
-        if flood := get_flood_to_blame(run):
-            reason = f"{flood.reason}; {run.violations[0].reason}"
-            run.violations[0] = replace(run.violations[0], reason=reason)
+        run.violations[0] = add_flood(run)
         return build_failure(run, self._collect_evidence(run, context, share))
 
     # -- single runs, for the framework

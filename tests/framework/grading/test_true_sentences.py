@@ -117,7 +117,7 @@ class Bully(Bully):
         self._leader = self.index
 
     def handle_vote(self, message):
-        pass
+        self._silence = 0
 """
 
 
