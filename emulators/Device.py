@@ -91,14 +91,8 @@ class Device:
             medium._in_seconds = True
 
     def __init_subclass__(cls, **options: Any) -> None:
-        """Accept `stable` as a string, and the legacy syntax with its calls of properties."""
+        """Make `index` and `number_of_devices` callable if the class uses the legacy syntax."""
         super().__init_subclass__(**options)
-        if isinstance(cls.stable, str):  # such as ("log"), which lacks the comma of a tuple
-            names = tuple(cls.stable.replace(",", " ").split())
-            methods = _user_defined_methods(cls).values()
-            # A string that names no attribute means something else to the program.
-            if any(name in method.__code__.co_names for name in names for method in methods):
-                cls.stable = names
         cls._calls = class_uses_calls(cls)  # whether it writes `self.index()` for `self.index`
         if cls._calls:
             for name, legacy_property in _LEGACY_PROPERTIES.items():

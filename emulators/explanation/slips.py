@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from types import FunctionType
 
@@ -23,12 +24,11 @@ _MIN_SIMILARITY = 0.87
 
 def describe_slip(history: TraceHistory) -> str:
     """Return the first slip of a run as the `sentence` of a `Why`, which is empty without one."""
-    slips = [
-        *_find_missing_calls(history),
-        *_find_misspelled_writes(history),
-        *_find_unknown_stable_names(history),
-    ]
-    return slips[0] if slips else ""
+    for find_slips in (_find_missing_calls, _find_slips_in_stable, _find_misspelled_writes):
+        with suppress(Exception):  # Inspecting an odd object must not cost the report its steps.
+            for slip in find_slips(history):
+                return slip
+    return ""
 
 
 def _find_missing_calls(history: TraceHistory) -> Iterator[str]:
@@ -94,8 +94,8 @@ def _is_declared(cls: type, name: str, history: TraceHistory) -> bool:
     return name in getattr(cls, "__pydantic_fields__", ())
 
 
-def _find_unknown_stable_names(history: TraceHistory) -> Iterator[str]:
-    """Yield the names in the `stable` of a restarted device that were meant to be others."""
+def _find_slips_in_stable(history: TraceHistory) -> Iterator[str]:
+    """Yield what is wrong with the `stable` of a restarted device: a string, or a wrong name."""
     if history.run is None:
         return
     trees = [parse_file(file).tree for file in history.functions]
@@ -103,6 +103,16 @@ def _find_unknown_stable_names(history: TraceHistory) -> Iterator[str]:
     for _, _, index, _ in history.iter_events("restart"):
         device = history.run.ports[index].device
         stable = getattr(type(device), "stable", ())
+        if isinstance(stable, str):
+            words = stable.replace(",", " ").split()
+            # A string that names no attribute may mean something else to the program.
+            if any(word in mentioned_names or word in variables_of(device) for word in words):
+                correction = repr(tuple(words)).replace("'", '"')
+                yield (
+                    f"{type(device).__name__}.stable is a string, so it stores nothing. "
+                    f"A tuple needs a comma: write stable = {correction}."
+                )
+
         names = stable if isinstance(stable, (list, tuple)) else [stable]
         lost_names = [name for name in variables_of(device) if name not in names]
         for name in names:

@@ -47,7 +47,8 @@ class Grader:
 
     `judge` replaces `grade_case` as the function that tests one case, for example to do so in a
     sandbox. Unless `full` is true or the submission sets a number of seeds, a provided class that
-    the student has not changed is tested only briefly.
+    the student has not changed is tested only briefly. With `tries_without_todos`, an unfinished
+    task is tested once more, to find out whether only a leftover `todo` stands in its way.
 
     The constructor may already run the student's code, to find out which class is which.
     """
@@ -58,7 +59,9 @@ class Grader:
         submission: Submission,
         judge: Callable[[Case, Submission], Verdict] | None = None,
         full: bool = True,
+        tries_without_todos: bool = True,
     ) -> None:
+        self._tries_without_todos = tries_without_todos and submission.evidence
         self._judge = judge or grade_case
         self._endless_pilots: list[GradedRun] = []
         self.cases = {case.name: case for case in cases}
@@ -188,7 +191,7 @@ class Grader:
             verdict = self._test(case)
             if verdict.only_rule and failures:
                 verdict = _mark_as_consequence(verdict, cause=failures[0])
-        if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED and self.submission.evidence:
+        if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED and self._tries_without_todos:
             verdict = name_leftover_todos(
                 verdict, self.submission, partial(self._passes_task, case)
             )
@@ -247,7 +250,8 @@ class Grader:
             if not is_same_task or (other.bonus and not case.bonus):
                 continue
             if other.name not in self._trial_results:
-                self._trial_results[other.name] = self._grade_case(other, trial).has_full_points
+                # Its pilot runs lack their `todo`s, so they are not shared with the real tests.
+                self._trial_results[other.name] = self._judge(other, trial).has_full_points
             if not self._trial_results[other.name]:
                 return False
         return True

@@ -32,22 +32,42 @@ def find_flood(result: Result) -> Violation | None:
     A correct program has many messages in transit too, if it is large or is stopped early.
     """
     config = result.config
-    if config.type in REAL_PROCESS_TYPES or not result.ended.startswith("limit"):
+    if not _has_reached_usual_limit(result):
         return None
+
+    is_exhausted = result.emulator.stopped_by == "messages"
+    has_slow_links = max(config.latency) > _MAX_LATENCY
+    if has_slow_links or result.statistics.in_flight < config.devices**3:
+        return None
+    if is_exhausted and result.statistics.sent < _MAX_RELAYED_BROADCASTS * config.devices**3:
+        return None
+    return check_backlog(result, is_exhausted)
+
+
+def describe_possible_flood(result: Result) -> str | None:
+    """Return a note on a run that has used up its messages, as a large correct one may do too."""
+    if not _has_reached_usual_limit(result) or result.emulator.stopped_by != "messages":
+        return None
+    if check_backlog(result, is_exhausted=True):
+        return (
+            f"{result.statistics.in_flight:,} of them are unread, which is a flood unless the "
+            "algorithm needs that many"
+        )
+    if result.config.max_time is not None or result.config.max_rounds is not None:
+        return None  # Even heartbeats use them up, if the user asks for a run that is long enough.
+    return "the devices were still sending, so the run was cut short"
+
+
+def _has_reached_usual_limit(result: Result) -> bool:
+    """Return whether a simulated run was stopped by a limit that the user has not lowered."""
+    config = result.config
+    if config.type in REAL_PROCESS_TYPES or not result.ended.startswith("limit"):
+        return False
     limit_name = result.emulator.stopped_by
     usual_limits = replace(config, max_rounds=None, max_time=None, max_messages=None).limits
     limit = getattr(config.limits, limit_name, None)
     usual_limit = getattr(usual_limits, limit_name, None)
-    if limit is None or usual_limit is None or limit < usual_limit:
-        return None
-
-    is_exhausted = limit_name == "messages"
-    has_slow_links = max(config.latency) > _MAX_LATENCY
-    if has_slow_links or result.statistics.in_flight < config.devices**3:
-        return None
-    if is_exhausted and limit < _MAX_RELAYED_BROADCASTS * config.devices**3:
-        return None
-    return check_backlog(result, is_exhausted)
+    return limit is not None and usual_limit is not None and limit >= usual_limit
 
 
 def check_backlog(result: Result, is_exhausted: bool) -> Violation | None:

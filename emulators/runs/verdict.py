@@ -45,7 +45,7 @@ from emulators.properties.property_verdict import (
 )
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
-from emulators.runs.floods import find_flood
+from emulators.runs.floods import describe_possible_flood, find_flood
 from emulators.runs.untolerated_faults import describe_untolerated_faults, is_run_of_story
 
 if TYPE_CHECKING:
@@ -310,6 +310,8 @@ def _no_violation_verdict(
     setbacks = _describe_setbacks(result) if is_unfinished else []
     property_notes = summarize_verdicts(judgements)
     notes = setbacks + property_notes
+    if possible_flood := describe_possible_flood(result):
+        notes.insert(0, possible_flood)
     if not judgements:
         notes.append(f"nothing was checked ({_explain_lack_of_checks(result.config)})")
     if exemptions := describe_exemptions(*judgements):
@@ -319,7 +321,7 @@ def _no_violation_verdict(
     had_nothing_to_check = bool(judgements) and all(
         judgement.had_nothing_to_check for judgement in judgements
     )
-    is_complete = not is_unfinished and not _is_cut_short(result)
+    is_complete = not (is_unfinished or possible_flood or _is_cut_short(result))
     is_good = is_complete and (had_nothing_to_check or all_applicable_hold(judgements))
     # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
     return RunVerdict(

@@ -77,6 +77,8 @@ def test_no_secret_comes_from_nowhere(submission):
     except Failed as failure:
         if failure.check == NothingInvented.name:
             raise
+        if submission.passes(test_everybody_knows_everything, until_failure=True):
+            raise  # No earlier report shows this failure.
         raise CouldNotRun(f"the secrets have to spread first: {failure.happened}") from None
 
 

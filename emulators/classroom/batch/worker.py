@@ -127,7 +127,8 @@ def _grade_and_exit(
     send("begun", None)
     note = describe_provided_changes(submission, cases, job["solution_edits"])
     send("note", note)
-    grader = Grader(cases, submission, grade_confined, full=job["full"])
+    # Further runs of unfinished code could use up the limits, and cost the points of later tasks.
+    grader = Grader(cases, submission, grade_confined, full=job["full"], tries_without_todos=False)
     send("remark", grader.submission.stand_in_note)
     send("template", grader.template)
     send("classes", diagnosis.find_unmatched_classes(grader))

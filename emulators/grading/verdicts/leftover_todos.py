@@ -44,5 +44,5 @@ def name_leftover_todos(
         if not passes_task():
             return verdict
     calls = "call to todo in line" if len(lines) == 1 else "calls to todo in lines"
-    advice = f"delete the {calls} {listed(map(str, lines))} of {file.name}: this part works"
+    advice = f"delete the {calls} {listed(map(str, lines))} of {file.name}: the task then passes"
     return replace(verdict, happened=advice, gist=advice, hint=LEFTOVER_HINT)

@@ -27,11 +27,14 @@ _FUNCTIONS_OF_DATA = ("abs", "bool", "int", "len", "list", "max", "min", "range"
 
 
 def find_stored_methods(devices: Iterable[object]) -> list[Failure]:
-    """Return a warning for each line that has left a method in a device, in place of its result."""
+    """Return a warning for each line that has stored a message's method in place of its result.
+
+    The program may be correct, so any other method counts as a callback or as the name of a state.
+    """
     warnings = {}
     for device in devices:
         for name, value in variables_of(device).items():
-            if type(value) is not MethodType:
+            if type(value) is not MethodType or not isinstance(value.__self__, MessageStub):
                 continue
             for file, node in _find_assigned_attributes(type(device), name):
                 if problem := describe_missing_call(file, node, value):
@@ -63,7 +66,7 @@ def _find_assigned_attributes(cls: type, name: str) -> Iterator[tuple[str, ast.A
         for statement in find_nodes(ast.stmt, definition_of_code(code)):
             match statement:
                 case ast.Assign([target], value) | ast.AnnAssign(target, value=value):
-                    if isinstance(value, ast.Attribute) and _get_name(target) == name:
+                    if isinstance(value, ast.Attribute) and _get_name(target) == f".{name}":
                         yield code.co_filename, value
 
 
@@ -90,9 +93,9 @@ def _is_used_as_value(source: ParsedFile, node: ast.Attribute, method: Any) -> b
             return not _may_be_called(source, node, if_unknown=_calls_variables(source))
 
     # A method may be compared with one that is stored elsewhere, as in `self.state == self.idle`.
-    mentions = _find_reads(source, node.attr)
+    mentions = _find_reads(source, f".{node.attr}")
     callees = [call.func for call in find_nodes(ast.Call, source.tree)]
-    uses = [use for use in mentions if use not in callees and isinstance(use, ast.Attribute)]
+    uses = [use for use in mentions if use not in callees]
     if isinstance(parent, ast.Compare) and any(_may_be_called(source, use) for use in uses):
         return False
     # An optional hook is a method in one class, and None in another.
@@ -171,7 +174,10 @@ def _find_reads(source: ParsedFile, name: str) -> list[ast.expr]:
 
 
 def _get_name(node: ast.AST) -> str | None:
+    """Return "x" for the variable ``x``, and ".x" for that attribute of any object."""
     match node:
-        case ast.Name(id=name) | ast.Attribute(attr=name):
+        case ast.Name(id=name):
             return name
+        case ast.Attribute(attr=name):
+            return f".{name}"
     return None

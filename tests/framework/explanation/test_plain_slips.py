@@ -3,7 +3,9 @@
 import pytest
 
 from emulators.api.scripts import run
-from emulators.Device import Device
+from emulators.explanation import slips
+from emulators.grading import case
+from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from tests.framework.grading.submitting import CASES, handed_in, report, verdicts
 
@@ -99,6 +101,7 @@ def test_a_slip_is_named_before_the_steps(tmp_path, code, slip):
         "(lambda read: read())(offer.amount)",
         "prices = {1: 2}; max(prices, key=prices.get)",
         "receive = self.medium.receive; receive()",
+        "self.ready = self.is_ready; ready = 1; assert ready",
         "self.offers_seen = 1",
         "self.round = 1",
         "self._best = 5; self.best = 5",
@@ -123,8 +126,17 @@ def test_a_plain_run_warns_of_a_stored_method(tmp_path):
     assert "Warning: amount is a method" in "\n".join(run_plainly(tmp_path).report)
 
 
-def test_a_stored_callback_is_not_noted(tmp_path):
-    assert report(submit(tmp_path, "self.test = self.is_ready; self.test()", says="7")).notes == []
+@pytest.mark.parametrize(
+    "code",
+    [
+        "self.test = self.is_ready; self.test()",
+        "self.read = offer.amount; self.read()",
+        "self.state = self.is_ready; assert self.state == self.is_ready",
+        "self.hook = self.is_ready; assert self.hook is not None",
+    ],
+)
+def test_a_stored_callback_is_not_noted(tmp_path, code):
+    assert report(submit(tmp_path, code, says="7")).notes == []
 
 
 @pytest.mark.parametrize(
@@ -141,16 +153,29 @@ def test_an_unknown_field_is_reported_with_the_known_ones(tmp_path, code, text):
 
 
 @pytest.mark.parametrize(
-    ("text", "expected"), [("log", ("log",)), ("log, term", ("log", "term")), ("yes", "yes")]
+    ("text", "correction"),
+    [("_best", '("_best",).'), ("_best, round", '("_best", "round").'), ("yes", "")],
 )
-def test_stable_may_be_a_string_of_attribute_names(text, expected):
-    class Server(Device):
-        stable = text
+def test_a_string_of_stable_names_is_named_after_a_restart(tmp_path, text, correction):
+    submit(tmp_path, "self.medium.wait_for_message(); assert False", stable=repr(text))
+    result = run_plainly(tmp_path, type="async", crash="0@1s:1s")
+    assert result.why.sentence.split("write stable = ")[-1] == correction
 
-        def run(self):
-            self.log = self.term = 0
 
-    assert Server.stable == expected
+def test_a_string_of_stable_names_is_not_blamed_without_a_restart(tmp_path):
+    submit(tmp_path, "assert False", stable="'_best'")
+    assert run_plainly(tmp_path).why.sentence == ""
+
+
+def test_a_string_of_stable_names_stores_nothing_as_in_old_recordings(tmp_path):
+    submit(tmp_path, "self._best = 5; self.medium.wait_for_message()", stable="'_best'")
+    assert run_plainly(tmp_path, type="async", crash="0@1s:1s").devices[0]._best == 0
+
+
+def test_an_error_in_the_search_for_slips_leaves_the_steps(tmp_path, monkeypatch):
+    monkeypatch.setattr(slips, "parse_file", lambda file: 1 / 0)
+    submit(tmp_path, "assert False")
+    assert run_plainly(tmp_path).why.steps
 
 
 @pytest.mark.parametrize("stable", ["('best',)", "('_bets')"])
@@ -164,6 +189,25 @@ def test_a_todo_in_finished_work_is_to_be_deleted(tmp_path):
     verdict, _ = verdicts(submit(tmp_path, "todo('agree')", says="7"))
     assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
     assert verdict.happened.startswith("delete the call to todo in line 34")
+
+
+def test_a_pilot_run_without_its_todo_earns_no_points(tmp_path):
+    def pilot(submission):
+        assert submission.runs(devices=(2,), max_rounds=5).pilot()
+
+    @case("PingPong")
+    def test_first(submission):
+        """A sentence."""
+        pilot(submission)
+
+    @case("PingPong")
+    def test_second(submission):
+        """A sentence."""
+        pilot(submission)
+
+    submission = submit(tmp_path, "todo('end')\n        while True: self.medium.receive()")
+    _, verdict = verdicts(submission, [*get_cases(test_first), *get_cases(test_second)])
+    assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
 
 
 def test_a_todo_in_unfinished_work_keeps_its_text(tmp_path):

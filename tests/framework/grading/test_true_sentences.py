@@ -44,6 +44,30 @@ def test_messages_that_are_read_as_they_come_are_no_flood(tmp_path):
     assert "flood" not in echo_verdict(tmp_path, 1)
 
 
+CHATTER = """
+class PingPong(Device):
+    def run(self):
+        while True:
+            for _ in range(200):
+                self.medium.send(MessageStub(self.index, self.index ^ 1))
+            self.medium.wait_for_next_round()
+            self.medium.{receive}()
+"""
+
+
+@pytest.mark.parametrize(
+    ("devices", "receive", "note"),
+    [(2, "receive_all", "still sending"), (30, "receive", "unread, which is a flood unless")],
+)
+def test_a_run_that_uses_up_its_messages_says_so(tmp_path, devices, receive, note):
+    handed_in(tmp_path, source=CHATTER.format(receive=receive))
+    config = RunConfig(0, "PingPong", "sync", devices, exercises=tmp_path, checks=("deadlock",))
+    with prepared(config, quiet=True) as run:
+        verdict = verdict_of(run.go_in_series())
+    assert note in str(verdict)
+    assert verdict.tone == "open"
+
+
 @pytest.mark.parametrize("limit", [{"max_messages": 150}, {"max_rounds": 2}])
 def test_a_burst_that_the_user_cuts_off_is_no_flood(tmp_path, limit):
     assert "flood" not in echo_verdict(tmp_path, 100, **limit)
@@ -99,11 +123,11 @@ def test_the_hint_is_about_the_device_that_the_report_explains(tmp_path):
     assert verdict.hint.startswith("device 1 returns")
 
 
-def grade_subclass(folder, lecture, source, name):
+def grade_subclass(folder, lecture, source, name, evidence=False):
     template = current_course().template_path(lecture)
     text = template.read_text(encoding="utf-8") + source
     (folder / template.name).write_text(text, encoding="utf-8")
-    grader = Grader(load_cases(lecture), Submission(lecture, folder, evidence=False))
+    grader = Grader(load_cases(lecture), Submission(lecture, folder, evidence=evidence))
     return grader.grade(grader.cases[name])
 
 
@@ -141,6 +165,22 @@ class Gossip(Gossip):
 def test_gossip_that_invents_nothing_does_not_fail_for_inventing(tmp_path):
     verdict = grade_subclass(tmp_path, 1, DEAF_GOSSIP, "no_secret_comes_from_nowhere")
     assert verdict.outcome is Outcome.COULD_NOT_RUN
+
+
+GOSSIP_THAT_FAILS_WITH_SIX = """
+class Gossip(Gossip):
+    def run(self):
+        assert self.number_of_devices != 6
+        for other in range(self.number_of_devices):
+            self.medium.send(GossipMessage(self.index, other, {self.index}))
+        while len(self._secrets) < self.number_of_devices:
+            self._secrets |= self.medium.wait_for_message().secrets
+"""
+
+
+def test_another_failure_that_only_the_case_on_inventing_meets_has_its_steps(tmp_path):
+    name = "no_secret_comes_from_nowhere"
+    assert grade_subclass(tmp_path, 1, GOSSIP_THAT_FAILS_WITH_SIX, name, evidence=True).why.steps
 
 
 def test_a_tiny_set_deep_in_a_snapshot_is_shown():

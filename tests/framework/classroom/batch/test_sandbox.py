@@ -345,3 +345,11 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
         ended.describe_grader_failure(tmp_path, ProcessLimits()).startswith("your suite")
         is is_the_suites
     )
+
+
+@pytest.mark.slow
+@on_both_sides
+def test_unfinished_code_gets_no_further_runs_that_could_use_up_the_limits(wall):
+    lines = "from emulators.todo import todo\ntodo('finish this')"
+    record = judged(entry(in_run=lines), wall)
+    assert "finish this" in record.verdicts[0]["happened"]
