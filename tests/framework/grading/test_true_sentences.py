@@ -183,5 +183,23 @@ def test_another_failure_that_only_the_case_on_inventing_meets_has_its_steps(tmp
     assert grade_subclass(tmp_path, 1, GOSSIP_THAT_FAILS_WITH_SIX, name, evidence=True).why.steps
 
 
+SLOW_GOSSIP = """
+import time
+
+class Gossip(Gossip):
+    def run(self):
+        self.medium.send(GossipMessage(self.index, 0, {self.index}))
+        time.sleep(1000 if self.number_of_devices == 2 else 25)
+        for other in range(self.number_of_devices):
+            self.medium.send(GossipMessage(self.index, other, {self.index}))
+        while len(self._secrets) < self.number_of_devices:
+            self._secrets |= self.medium.wait_for_message().secrets
+"""
+
+
+def test_slow_gossip_that_is_stuck_only_with_two_devices_gets_its_time(tmp_path):
+    assert grade_subclass(tmp_path, 1, SLOW_GOSSIP, "everybody_knows_everything").has_full_points
+
+
 def test_a_tiny_set_deep_in_a_snapshot_is_shown():
     assert format_value(snapshot([{"secrets": {1, 2}}])) == "[{'secrets': {1, 2}}]"

@@ -65,7 +65,7 @@ def measure_budget(submission):
     """Return the `limits` for the runs of a program.
 
     A program that ends by itself gets the full budget. Any other program would use up its limits in
-    every run, so two pilot runs find out whether lower limits are enough to judge it. If a device
+    every run, so pilot runs find out whether lower limits are enough to judge it. If a device
     fails in a pilot run, that run is None, and the program gets the full budget too.
     """
     run = build_brief_run(submission, devices=7).pilot()
@@ -81,7 +81,10 @@ def measure_budget(submission):
     if pair_run.ended == "done":
         return build_budget(seconds, FULL_MESSAGES_PER_PAIR)
     if is_stuck(run) and is_stuck(pair_run):
-        return STUCK
+        # The program may merely be slow, and fail only with two devices.
+        trio_run = submission.runs(types=ASYNC, devices=(3,), seeds=1, limits=limits).pilot()
+        if trio_run is not None and is_stuck(trio_run):
+            return STUCK
     return build_budget(seconds, FLOOD_MESSAGES_PER_PAIR)
 
 
