@@ -19,8 +19,10 @@ from emulators.course.unchanged_classes import has_provided_mistake, is_unchange
 from emulators.grading.cases.case import Case, FitFunction
 from emulators.grading.classes.given_classes import BriefTest, find_unchanged_classes
 from emulators.grading.classes.stand_ins import assign_stand_ins
+from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.outcome import NotPassed, Outcome
 from emulators.grading.submission import Submission
+from emulators.grading.verdicts.leftover_todos import name_leftover_todos
 from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
@@ -45,7 +47,8 @@ class Grader:
 
     `judge` replaces `grade_case` as the function that tests one case, for example to do so in a
     sandbox. Unless `full` is true or the submission sets a number of seeds, a provided class that
-    the student has not changed is tested only briefly.
+    the student has not changed is tested only briefly. With `tries_without_todos`, an unfinished
+    task is tested once more, to find out whether only a leftover `todo` stands in its way.
 
     The constructor may already run the student's code, to find out which class is which.
     """
@@ -56,14 +59,19 @@ class Grader:
         submission: Submission,
         judge: Callable[[Case, Submission], Verdict] | None = None,
         full: bool = True,
+        tries_without_todos: bool = True,
     ) -> None:
-        self._grade_case = judge or grade_case
+        self._tries_without_todos = tries_without_todos and submission.evidence
+        self._judge = judge or grade_case
+        self._endless_pilots: list[GradedRun] = []
         self.cases = {case.name: case for case in cases}
         self.submission = submission
         self.known_verdicts: dict[str, Verdict] = {}
         """The final verdicts so far, by the names of their cases."""
         self._early_verdicts: dict[str, Verdict] = {}
         """The results of `grade_ahead`, which become final if the earlier cases allow it."""
+        self._trial_results: dict[str, bool] = {}
+        """Whether each case passes once the `todo`s in edited functions are ignored."""
         self.unchanged_classes: list[str] = []
         """The provided classes for which a brief test is enough."""
         if not full and not submission.seeds:
@@ -183,9 +191,16 @@ class Grader:
             verdict = self._test(case)
             if verdict.only_rule and failures:
                 verdict = _mark_as_consequence(verdict, cause=failures[0])
+        if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED and self._tries_without_todos:
+            verdict = name_leftover_todos(
+                verdict, self.submission, partial(self._passes_task, case)
+            )
 
         blocker = _find_cause_of_untested_case(verdict, losses)
         return verdict if blocker is None else _build_blocked_verdict(case, blocker)
+
+    def _grade_case(self, case: Case, submission: Submission) -> Verdict:
+        return self._judge(case, replace(submission, endless_pilots=self._endless_pilots))
 
     def _test(self, case: Case) -> Verdict:
         """Test a case. A brief test counts only if it passes; otherwise a full one follows."""
@@ -226,6 +241,20 @@ class Grader:
         if early_verdict is not None and early_verdict.outcome is not Outcome.FAILED:
             return early_verdict
         return self._grade_case(case, replace(self.submission, evidence=False, until_failure=True))
+
+    def _passes_task(self, case: Case) -> bool:
+        """Return whether a case and the required cases of its task pass in a test of their own."""
+        trial = replace(self.submission, evidence=False, out=None, on_run=None, until_failure=True)
+        for other in self.cases.values():
+            is_same_task = other.task == case.task and other.algorithm == case.algorithm
+            if not is_same_task or (other.bonus and not case.bonus):
+                continue
+            if other.name not in self._trial_results:
+                # Its pilot runs lack their `todo`s, so they are not shared with the real tests.
+                self._trial_results[other.name] = self._judge(other, trial).has_full_points
+            if not self._trial_results[other.name]:
+                return False
+        return True
 
     def _add_evidence(self, verdict: Verdict) -> Verdict:
         """Test a case again that has failed without evidence. Its points never change."""
