@@ -68,7 +68,7 @@ class Why(msgspec.Struct, frozen=True):
     number as `step`, the indices of its `lines`, and what it has `printed`.
     """
     lines: tuple[WhyLine, ...] = ()
-    """The lines of the program that are shown, in order of time. Each has `file`, `line`,
+    """The lines of the program that are shown, step by step. Each has `file`, `line`,
     `function`, `code`, and what happened there as `values`.
     """
     notes: tuple[str, ...] = ()

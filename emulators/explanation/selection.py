@@ -22,7 +22,7 @@ from emulators.explanation.turns import choose_turns
 
 _MIN_EXPANDED_STEPS = 2
 _MAX_EXPANDED_STEPS = 3
-_MAX_ROWS = 26
+_MAX_ROWS = 24
 """Beyond this many rows of code, functions that have less to do with the question are left out."""
 
 Excerpt = dict[Execution, str]
@@ -52,7 +52,8 @@ class Selection:
         self._marked = marked
         self._near_executions = set(list_near_executions(distances))
         self._ranks = {other: rank for rank, other in enumerate(self._focus | distances)}
-        self._shown_statements: set[Statement] = set()
+        self._shown_lines: set[tuple[str, int]] = set()
+        self._hides_provided_code = True
         self._tried_steps: set[TracedStep] = set()
         self._rows = 0
 
@@ -68,20 +69,24 @@ class Selection:
         candidates = list_near_executions(compute_slice(self.graph, starts))
         candidates += self._distances
         for execution in self._iter_unshown(candidates):
-            if not is_in_constructor(execution):
+            if not self._is_in_construction(execution):
                 self._expand(execution, is_required=len(self.excerpts) < _MIN_EXPANDED_STEPS)
 
         # If that is little, the fault may be an initial value, or a line that is missing.
         history = self.graph.history
         recent = [] if self._marked else list_preceding(history.executions, history.goal_clock)
-        candidates += [other for other in recent if not is_in_constructor(other)]
+        devices = {execution.cause.device for execution in candidates} or set(history.devices)
+        candidates += [
+            other
+            for other in recent
+            if other.cause.device in devices and not self._is_in_construction(other)
+        ]
         for execution in self._iter_unshown(candidates):
             if len(self.excerpts) < _MIN_EXPANDED_STEPS:
                 self._expand(execution, is_required=not self.excerpts)
-
-        if not self.excerpts:  # provided code is then the best that there is
-            self._focus = dict.fromkeys(candidates[:1])
-            self.expand_focus()
+        if not self.excerpts and self._hides_provided_code:  # That is then the best there is.
+            self._hides_provided_code = False
+            self.expand_causes()
 
     def list_lines(self, excerpt: Excerpt) -> list[WhyLine]:
         """Return the lines of an excerpt, with their values."""
@@ -115,10 +120,14 @@ class Selection:
                 excerpt |= part
                 self._rows += rows
         self.excerpts[step] = excerpt
-        self._shown_statements.update(execution.statement for execution in excerpt)
+        self._shown_lines.update((line.function, line.line) for line in self.list_lines(excerpt))
 
     def _count_rows(self, excerpt: Excerpt) -> int:
         return len(Why(lines=tuple(self.list_lines(excerpt))).text()) - 1  # without the heading
+
+    def _is_in_construction(self, execution: Execution) -> bool:
+        step = self.steps.by_execution.get(execution)
+        return step is not None and step.is_construction
 
     def _iter_unshown(self, executions: Iterable[Execution]) -> Iterator[Execution]:
         return (
@@ -127,9 +136,8 @@ class Selection:
 
     def _is_new(self, execution: Execution) -> bool:
         statement = execution.statement
-        return not (
-            statement in self._shown_statements or statement.is_dispatch or is_idle(execution)
-        )
+        line = (statement.function.display_function.title, statement.lines[0])
+        return not (line in self._shown_lines or statement.is_dispatch or is_idle(execution))
 
     def _split_by_function(self, step: TracedStep, lead: Execution) -> list[Excerpt]:
         """Return what each function would show of a step. That of `lead` comes first."""
@@ -163,7 +171,9 @@ class Selection:
         function = statement.function
         if execution in self._focus:
             return True
-        if self.graph.is_provided(statement) or function.name in ("__str__", "__repr__"):
+        if self._hides_provided_code and self.graph.is_provided(statement):
+            return False
+        if function.name in ("__str__", "__repr__"):
             return False
         if isinstance(function.node, ast.Lambda):
             return execution.call.caller is None  # a callback, and not a sort key or the like
@@ -181,7 +191,11 @@ def _is_boilerplate(statement: Statement) -> bool:
         case [ast.Return(value=ast.Attribute(attr=attribute))]:
             return attribute.lstrip("_") == function.name
         case [ast.Assign(targets=[ast.Attribute(attr=attribute)], value=ast.Name(id=variable))]:
-            return function.name == "__init__" and attribute.lstrip("_") == variable
+            name = attribute.lstrip("_")
+            is_mixed_up = name != variable and name in function.parameters
+            return (
+                function.name == "__init__" and variable in function.parameters and not is_mixed_up
+            )
         case [ast.Expr(value=ast.Call(func=ast.Attribute(attr="__init__"), args=arguments))]:
             # It is boilerplate if it passes on the first parameters after `self`, in order.
             names = tuple(getattr(argument, "id", "") for argument in arguments)

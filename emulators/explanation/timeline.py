@@ -9,10 +9,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from msgspec import structs
+
 from emulators.base.device_names import capitalize_first
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
-from emulators.explanation.answer import Why, WhyStep
+from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.explanation.faults import draft_fault_step, draft_fault_steps
 from emulators.explanation.headlines import compose_headline
 from emulators.explanation.hidden_changes import describe_hidden_changes
@@ -134,7 +136,7 @@ class Timeline:
                 if step in hidden_changes:
                     text += f" {hidden_changes[step]}"
             first_index = len(lines)
-            lines += selection.list_lines(excerpt)
+            lines += [_drop_repeated_send(line, text) for line in selection.list_lines(excerpt)]
             envelope = draft.cause.envelope if draft.cause else None
             finished_step = WhyStep(
                 text=replace_unprintable(text),
@@ -196,3 +198,11 @@ class Timeline:
             else:
                 drafts.append(draft)
         return drafts
+
+
+def _drop_repeated_send(line: WhyLine, headline: str) -> WhyLine:
+    """Remove a comment that says the same as the sentence of its step."""
+    is_repeated = f" {line.values}," in headline or f" {line.values}." in headline
+    if line.values.startswith("sends ") and is_repeated and not line.is_marked:
+        return structs.replace(line, values="")
+    return line

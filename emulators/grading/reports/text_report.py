@@ -22,6 +22,7 @@ from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import get_task
 from emulators.grading.submission import Submission
+from emulators.grading.verdicts.leftover_todos import LEFTOVER_HINT
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.config import exercise_arguments
@@ -251,7 +252,7 @@ def format_unimplemented(report: Report) -> Iterator[str]:
     for verdict in report.verdicts:
         if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
             unimplemented.append(verdict)
-        else:
+        if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED or verdict.hint == LEFTOVER_HINT:
             current_tasks.add(get_task(verdict))
     if not unimplemented:
         return

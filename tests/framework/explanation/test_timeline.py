@@ -32,8 +32,8 @@ def wrong_literal(tmp_path):
     return explain(config_of(tmp_path, WRONG_LITERAL), FAILURE)
 
 
-def test_a_line_that_another_device_ran_is_shown_as_it_ran(wrong_literal):
-    assert line_with(wrong_literal, "medium.send").values == "sends Note(number=41) to device 1"
+def test_a_send_is_told_once(wrong_literal):
+    assert "\n".join(wrong_literal.text()).count("sends Note(number=41) to device 1") == 1
 
 
 def test_the_sender_comes_before_the_receiver(wrong_literal):
