@@ -82,6 +82,7 @@ def measure_budget(submission):
         return build_budget(seconds, FULL_MESSAGES_PER_PAIR)
     if is_stuck(run) and is_stuck(pair_run):
         # The program may merely be slow, and fail only with two devices.
+        limits = limits._replace(time=LONGEST_DELAY)
         trio_run = submission.runs(types=ASYNC, devices=(3,), seeds=1, limits=limits).pilot()
         if trio_run is not None and is_stuck(trio_run):
             return STUCK
