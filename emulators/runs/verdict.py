@@ -321,7 +321,7 @@ def _no_violation_verdict(
     had_nothing_to_check = bool(judgements) and all(
         judgement.had_nothing_to_check for judgement in judgements
     )
-    is_complete = not (is_unfinished or possible_flood or _is_cut_short(result))
+    is_complete = not is_unfinished and not _is_cut_short(result)
     is_good = is_complete and (had_nothing_to_check or all_applicable_hold(judgements))
     # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
     return RunVerdict(

@@ -70,7 +70,7 @@ def test_everybody_knows_everything(submission):
     hint="a device may send only what it knows, and at first it knows only its own index",
 )
 def test_no_secret_comes_from_nowhere(submission):
-    """A device passes on only what it knows."""
+    """Secrets arrive even if messages overtake each other, and none is invented."""
     runs = build_overtaking_runs(submission, devices=(3, 6), seeds=5)
     try:
         runs.satisfy(NothingInvented, every_secret_arrives)
