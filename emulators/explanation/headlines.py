@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from emulators.base.device_names import capitalize_first
+from emulators.events.envelopes import SENDER
 from emulators.events.value_text import format_message
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import (
+    MAX_MESSAGE_LENGTH,
     RETURNS,
     describe_sends,
     describe_time,
@@ -22,6 +24,7 @@ from emulators.explanation.tracing.mailboxes import find_events
 from emulators.explanation.tracing.positions import TracePosition, locate_event
 
 _MAX_OPTIONAL_ACTIONS = 2
+_MAX_NAMED_RECEIPTS = 3
 
 
 def compose_headline(
@@ -49,9 +52,7 @@ def compose_headline(
     elif cause.kind == START:
         actions.insert(0, "starts")
     elif cause.kind == BATCH:
-        is_receipt = any(other is cause.batch[-1].taken_by for other in step.executions)
-        verb = "receives" if is_receipt else "has received"
-        actions.insert(0, f"{verb} {len(cause.batch)} messages together")
+        actions.insert(0, _describe_batch(history, step))
     elif cause.kind == TIMER and actions:
         subject = f"{when}, a timer of {actor} fires. It"
     elif cause.kind == TIMER:
@@ -67,6 +68,22 @@ def compose_headline(
     sentences = [f"{subject} {', '.join(actions)}."]
     sentences += [addition.text for addition in additions if addition.text]
     return " ".join(sentences)
+
+
+def _describe_batch(history: TraceHistory, step: TracedStep) -> str:
+    receipts = [event for event in step.events if event.kind == "receive"]
+    batch = step.cause.batch
+    if 0 < len(receipts) <= _MAX_NAMED_RECEIPTS:
+        messages = [
+            f"{format_message(receipt.envelope, MAX_MESSAGE_LENGTH)} from "
+            f"{format_actor(receipt.envelope[SENDER], history.names)}"
+            for receipt in receipts
+        ]
+        return f"receives {len(receipts)} messages together ({', '.join(messages)})"
+    if receipts or batch[-1].taken_by in step.executions:
+        return f"receives {len(batch)} messages together"
+    count = sum(message.number < step.cause.number for message in batch)
+    return f"has received {count} messages together"
 
 
 def _list_actions(
@@ -85,21 +102,32 @@ def _list_actions(
 
     actions: list[tuple[TracePosition, str]] = []
     optional_count = 0
+    unnamed_sends = 0
     for events in groups.values():
         first = events[0]
-        if not any(event.number in required_events for event in events):
+        is_required = any(event.number in required_events for event in events)
+        if not is_required and first.kind not in ("end", "fail"):
             optional_count += 1
             if optional_count > _MAX_OPTIONAL_ACTIONS:
+                unnamed_sends += sum(event.kind == "send" for event in events)
                 continue
-        if first.kind == "send":
-            text = describe_sends(history, events)
-        elif first.kind == "end":
-            text = RETURNS
-        else:
-            predicate = prepare_describer(history, first).predicate(first.event)
-            text = shorten_message(predicate, first.event)
-        actions.append((locate_event(first), text))
+        actions.append((locate_event(first), _describe_events(history, events)))
+        if first.kind == "fail":
+            break
+    if unnamed_sends:
+        last_send = [event for event in step.events if event.kind == "send"][-1]
+        noun = "message" if unnamed_sends == 1 else "messages"
+        actions.append((locate_event(last_send), f"sends {unnamed_sends:,} other {noun}"))
 
     texts = {text for _, text in actions}
     actions += [(other.position, other.action) for other in additions if other.action not in texts]
-    return [text for _, text in sorted(actions)]
+    return [text for _, text in sorted(actions, key=lambda action: action[0])]
+
+
+def _describe_events(history: TraceHistory, events: Sequence[TracedEvent]) -> str:
+    first = events[0]
+    if first.kind == "send":
+        return describe_sends(history, events)
+    if first.kind == "end":
+        return RETURNS
+    return shorten_message(prepare_describer(history, first).predicate(first.event), first.event)

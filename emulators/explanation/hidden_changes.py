@@ -16,7 +16,7 @@ _Variable = tuple[CallRecord | int | None, str]
 
 
 def describe_hidden_changes(
-    steps: StepIndex, shown: Collection[Execution]
+    steps: StepIndex, shown: Collection[Execution], expanded: Collection[TracedStep]
 ) -> dict[TracedStep, str]:
     """Return a sentence for each step that uses a value which has changed since it was shown."""
     last_shown_in: dict[_Variable, TracedStep] = {}
@@ -30,7 +30,8 @@ def describe_hidden_changes(
                 continue
             for variable, name in _find_mentioned(execution).items():
                 writer = hidden_writers.pop(variable, None)
-                if writer and name and last_shown_in.get(variable, step) is not step:
+                is_visible = step in expanded or not isinstance(variable[0], CallRecord)
+                if writer and name and is_visible and last_shown_in.get(variable, step) is not step:
                     changes.append(f"{name} (line {writer.statement.lines[0]})")
                 last_shown_in[variable] = step
         if changes:

@@ -172,7 +172,8 @@ class _LineDescriber:
             return ""
         value = self._values.last_values.get(expression)
         value_text = self._values.format(expression)
-        if isinstance(expression, ast.Constant) or not value_text:
+        is_callback = value is None and not isinstance(self._node, ast.Return)
+        if isinstance(expression, ast.Constant) or is_callback or not value_text:
             return ""
         self._values.mentioned.add(expression)
         return f"returns {value_text}{explain_boolean(self._values, expression, value)}"

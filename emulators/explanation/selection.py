@@ -24,6 +24,8 @@ _MIN_EXPANDED_STEPS = 2
 _MAX_EXPANDED_STEPS = 3
 _MAX_ROWS = 24
 """Beyond this many rows of code, functions that have less to do with the question are left out."""
+_MAX_STATEMENTS_PER_FUNCTION = 40
+"""Of a function that runs more, only the most relevant are shown."""
 
 Excerpt = dict[Execution, str]
 """The executions that are shown, as `choose_turns` gives them."""
@@ -108,6 +110,15 @@ class Selection:
             return
         self._tried_steps.add(step)
         parts = self._split_by_function(step, lead)
+        # A step that only passes a guard, or only polls, is not worth its rows.
+        has_acted = step.events or any(
+            other.writes or other.bound_values for other in step.executions
+        )
+        is_trivial = (
+            not has_acted and sum(not is_idle(other) for part in parts for other in part) <= 1
+        )
+        if is_trivial and self.excerpts and lead not in self._focus:
+            return
         if not is_required and self._rows + self._count_rows(parts[0]) > _MAX_ROWS:
             return
 
@@ -151,7 +162,9 @@ class Selection:
         by_function: dict[SourceFunction, Excerpt] = {}
         for execution, turn in turns.items():
             function = execution.statement.function.display_function
-            by_function.setdefault(function, {})[execution] = turn
+            part = by_function.setdefault(function, {})
+            if len(part) < _MAX_STATEMENTS_PER_FUNCTION:
+                part[execution] = turn
         first_part = by_function.pop(lead.statement.function.display_function)
         return [first_part, *by_function.values()]
 

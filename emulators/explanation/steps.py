@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from itertools import groupby
 
 from emulators.explanation.tracing.executions import (
+    BATCH,
     MESSAGE,
     OUTSIDE,
     RESUME,
@@ -20,12 +21,15 @@ from emulators.explanation.tracing.executions import (
     Execution,
 )
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.mailboxes import NONBLOCKING_RECEIVE_CALLS, RECEIVE_CALLS
 from emulators.explanation.tracing.positions import TracePosition, locate_event, locate_execution
 from emulators.explanation.tracing.statements import StatementKind
 from emulators.kernel.scheduler import Scheduler
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
 _CONSTRUCTOR_NAMES = ("__init__", "__new__", "create_device")
+_MAX_CLOCK_TURNS = 10
+"""A loop that reads the clock more often than this is waiting for the time to pass."""
 
 
 @dataclass(eq=False)
@@ -82,18 +86,33 @@ class StepIndex:
             if cause.kind == OUTSIDE or root.call.function.name in _CONSTRUCTOR_NAMES:
                 call = root.call
 
-        step = self._steps.get(call or cause)
+        step = self._find_unfinished_step(cause) or self._steps.get(call or cause)
         if step is None:
             step = self._begin_step(
                 cause, locate_execution(self._history, execution), call, previous
             )
-        elif cause.kind == MESSAGE and step.executions == [cause.taken_by]:
+        elif step.executions == [cause.taken_by] and len(step.executions[0].messages) > 1:
             # The other messages that the same line has taken may have been handled first.
             step.position = locate_execution(self._history, execution)
         if previous and self._gets_result_in(step, previous, execution):
             self._assign(previous, step)
         self._assign(execution, step)
         self._last_steps[cause.device] = step
+
+    def _find_unfinished_step(self, cause: Cause) -> TracedStep | None:
+        """Return the device's last step, if work that the tracer gives to `cause` is part of it."""
+        step = self._last_steps.get(cause.device)
+        if step is None or cause.kind not in (MESSAGE, BATCH):
+            return None
+        # A message that was waited for is the cause until the next, whichever are used meanwhile.
+        is_awaited = _is_awaited(step.cause)
+        if cause.kind == MESSAGE:
+            is_older = cause.number < step.cause.number and cause.time == step.cause.time
+            return step if is_awaited and is_older else None
+        if cause.batch is step.cause.batch or (is_awaited and step.cause in cause.batch):
+            self._first_causes[cause] = step.cause
+            return step
+        return None
 
     def _begin_step(
         self, cause: Cause, position: TracePosition, call: CallRecord | None, wait: Execution | None
@@ -102,8 +121,12 @@ class StepIndex:
         step = self._last_steps.get(cause.device)
         if step and wait and cause.kind == RESUME and self.by_execution.get(wait) is step:
             is_pause = cause.time - wait.cause.time == Scheduler.clock_read_duration
-            is_polling = sum(other.statement is wait.statement for other in step.executions) > 1
-            if is_pause and not is_polling:
+            turns = (
+                sum(other.statement is wait.statement for other in step.executions)
+                if is_pause
+                else 0
+            )
+            if 0 < turns <= _MAX_CLOCK_TURNS:
                 self._first_causes[cause] = step.cause
                 return step
         step = TracedStep(cause, position, call)
@@ -133,8 +156,11 @@ class StepIndex:
     def _add_event(self, event: TracedEvent) -> None:
         if event.cause is None or event.kind in FAULT_BY_EVENT:
             return
-        step = self.by_execution.get(event.execution) if event.execution else None
-        if step is None or step.call is None:
+        execution = event.execution
+        if event.kind in ("fail", "end") and event.cause.kind in (MESSAGE, BATCH) and event.clock:
+            execution = self._history.executions[event.clock - 1]
+        step = self.by_execution.get(execution) if execution else None
+        if step is None or event.kind == "receive" or not self._may_have(step, event.cause):
             step = self.find(event.cause)
         if step is None:  # No line begins in it.
             last_step = self._last_steps.get(event.device)
@@ -143,16 +169,44 @@ class StepIndex:
             step = self._begin_step(cause, locate_event(event), None, wait)
         step.events.append(event)
 
+    def _may_have(self, step: TracedStep, cause: Cause) -> bool:
+        """Return whether an event for a cause belongs to the step of the line that made it."""
+        if step.call is not None:
+            return True
+        if cause.kind == BATCH:
+            is_same_batch = step.cause in cause.batch or step.cause.batch is cause.batch
+            return is_same_batch and self.find(cause) is None
+        return (
+            _is_awaited(step.cause)
+            and step.device == cause.device
+            and cause.number < step.cause.number
+        )
+
+
+def _is_awaited(cause: Cause) -> bool:
+    """Return whether a cause is a message that a line has taken alone, with a call that waits."""
+    taker = cause.taken_by
+    if taker is None or taker.cause is not cause or taker.statement.has_comprehension:
+        return False
+    return not taker.statement.effects.isdisjoint(RECEIVE_CALLS - NONBLOCKING_RECEIVE_CALLS)
+
 
 def _find_inseparable_batches(history: TraceHistory) -> dict[Cause, Cause]:
     """Map the causes in a batch to a single one, unless its messages are handled one by one."""
-    actions = [other for other in history.executions if other.writes or other.events]
-    turns = Counter(cause for cause, _ in groupby(action.cause for action in actions))
+    causes = [
+        execution.cause
+        for execution in history.executions
+        if execution.cause.kind == MESSAGE
+        and execution.statement.kind is not StatementKind.LOOP
+        and execution is not execution.cause.taken_by
+    ]
+    causes.sort(key=lambda cause: cause.device or 0)  # Other devices may run in between.
+    turns = Counter(cause for cause, _ in groupby(causes))
     batches: dict[Cause, Cause] = {}
     for cause in history.by_cause:
         if cause.batch and cause.batch[0] in batches:
             batches[cause] = batches[cause.batch[0]]
-        elif any(
+        elif not all(map(_is_awaited, cause.batch)) and any(
             message.is_merged or turns[message] > 1 or message not in history.by_cause
             for message in cause.batch
         ):

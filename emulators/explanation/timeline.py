@@ -53,6 +53,11 @@ class Timeline:
         self._shown = {other for excerpt in selection.excerpts.values() for other in excerpt}
         events = [criterion.traced_event for criterion in criteria]
         self._required_events = {event.number for event in events if event is not None}
+        for step, excerpt in selection.excerpts.items():
+            last_events = {event.execution: event for event in step.events if event.kind == "send"}
+            self._required_events.update(
+                last_events[line].number for line in excerpt if line in last_events
+            )
         self._steps: dict[TracedStep, list[StepDraft]] = {step: [] for step in selection.excerpts}
         """The steps of devices, each with the omissions in it."""
         self._other_steps: list[StepDraft] = []
@@ -93,13 +98,11 @@ class Timeline:
         self._required_events.update(event.number for event in events)
         for step in steps:
             self._steps.setdefault(step, [])
-            changes = [
-                StepEffect(describe_result(execution), execution.number, execution)
-                for execution in step.executions
-                if self._selection.is_relevant_change(execution)
-            ]
-            if not self._effects.get(step) and step not in self._selection.excerpts:
-                self._effects[step] = changes[-1:]
+            if self._effects.get(step) or step in self._selection.excerpts:
+                continue
+            changes = filter(self._selection.is_relevant_change, reversed(step.executions))
+            if change := next(changes, None):
+                self._effects[step] = [StepEffect(describe_result(change), change.number, change)]
         self._other_steps += [draft_fault_step(history, fault) for fault in faults]
         return True
 
@@ -115,7 +118,7 @@ class Timeline:
         selection = self._selection
         effects = [effect for step in self._steps for effect in self._list_effects(step)]
         described = self._shown | {effect.execution for effect in effects if effect.execution}
-        hidden_changes = describe_hidden_changes(selection.steps, described)
+        hidden_changes = describe_hidden_changes(selection.steps, described, selection.excerpts)
         traced_steps = {self._draft_step(step): step for step in self._steps}
         drafts = self._sort_with_crashes(list(traced_steps))
 
@@ -164,6 +167,8 @@ class Timeline:
             execution = effect.execution
             if execution not in self._shown or effect.text not in describe_result(execution):
                 effects[effect.text] = effect
+            else:  # An earlier value would read like the result of the step.
+                effects.clear()
         return list(effects.values())[-_MAX_EFFECTS_PER_STEP:]
 
     def _list_printed(self, step: TracedStep) -> list[str]:

@@ -37,7 +37,9 @@ def choose_turns(
     }
     labels = {}
     # The last test of a ``while`` loop begins a turn in which nothing else happens.
-    for execution in sorted(preferred, key=lambda other: other.statement.is_while):
+    for execution in sorted(
+        preferred, key=lambda other: other.statement.is_while and other.outcome is not None
+    ):
         labels[execution] = _describe_difference(turns[execution], shown_turns)
         if not labels[execution]:
             shown_turns.update(turns[execution])

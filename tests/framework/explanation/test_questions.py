@@ -388,7 +388,8 @@ def test_a_message_that_may_have_had_an_effect_is_not_turned_away(effect, tmp_pa
 def test_work_after_several_messages_belongs_to_none_of_them(lines, tmp_path):
     config = receiver(tmp_path, *lines, "self.x = numbers[0]", numbers=(5, 6, 7))
     step, lines = ask(config, about.value(1, "x")).timeline()[-1]
-    assert step.text.endswith(" 3 messages together, and returns from run().")
+    assert " 3 messages together" in step.text
+    assert step.message == 0
     assert lines[-1].values.endswith("x = 5, was 0")
 
 

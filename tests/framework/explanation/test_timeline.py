@@ -187,3 +187,49 @@ def test_the_lines_of_an_explanation_that_was_stored_without_their_steps_follow_
     step = WhyStep("Device 0 starts.")
     line = WhyLine("old.py", 7, "run", "x = 1")
     assert Why(steps=(step,), lines=(line,)).timeline() == [(step, []), (None, [line])]
+
+
+def explain_receiver(folder, *lines):
+    """Explain why device 1 fails in some lines, for which the notes 1 to 3 arrive together."""
+    text = f"""
+    class Node(Device):
+        def run(self):
+            if self.index == 0:
+                for number in (1, 2, 3):
+                    self.medium.send(Note(0, 1, number))
+                return
+            self.medium.wait_for_next_round()
+            {(chr(10) + " " * 12).join(lines)}
+    """
+    return explain(config_of(folder, text), FAILURE)
+
+
+def test_using_an_earlier_message_does_not_move_its_receipt(tmp_path):
+    waits = [f"{name} = self.medium.wait_for_message()" for name in "ab"]
+    why = explain_receiver(tmp_path, *waits, "assert a.number > b.number")
+    assert [step.message for step in why.steps if step.message] == [1, 2]
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("while True:", "    assert self.medium.wait_for_message().number < 3"),
+        ("for note in self.medium.receive_all():", "    assert note.number < 3"),
+        (
+            "notes, total = self.medium.receive_all(), 0",
+            "for note in notes: total += note.number",
+            "for note in notes:",
+            "    assert note.number > total",
+        ),
+    ],
+)
+def test_the_step_that_raises_is_the_last_and_says_that_it_fails(tmp_path, lines):
+    step, code = explain_receiver(tmp_path, *lines).timeline()[-1]
+    assert "fails" in step.text
+    assert code[-1].is_marked
+
+
+def test_sends_that_a_headline_does_not_name_are_counted(tmp_path):
+    sends = "for n in range(30): self.medium.send(Note(1, 1, n))"
+    why = explain_receiver(tmp_path, sends, "assert False")
+    assert "sends 27 other messages" in why.steps[-1].text
