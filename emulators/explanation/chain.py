@@ -29,6 +29,7 @@ from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.timeline import Timeline
 from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.tracing.history import TraceHistory
+from emulators.explanation.tracing.statements import Statement
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 
@@ -106,13 +107,21 @@ def _choose_focus(
         if draft.cause is not None:
             focus += draft.evidence
 
-    leads = []
+    leads: dict[Statement, Execution] = {}
     for criterion in criteria:
-        leads.append(criterion.decisive_execution)
+        candidates = [criterion.decisive_execution]
+        if criterion.changes and criterion.origin:  # Provided code may only store the result.
+            handling = reversed(graph.get_executions(criterion.origin.cause))
+            candidates += [
+                other for other in handling if other.writes and graph.has_seen_keys(other)
+            ]
         if criterion.subject.kind == subjects.IGNORED:
-            leads += criterion.suspects
-    own_leads = [lead for lead in leads if lead and not graph.is_provided(lead.statement)]
-    focus += own_leads[:1]
+            candidates += criterion.suspects
+        own = [other for other in candidates if other and not graph.is_provided(other.statement)]
+        # Besides the first subject, a second counts if it is known which line has made it.
+        if own and (not leads or own[0] is criterion.origin):
+            leads.setdefault(own[0].statement, own[0])
+    focus += list(leads.values())[:2]
 
     if raiser is not None:  # The last write to what it reads counts even if its line is shown.
         writers = [write.execution for _, write in raiser.reads if write is not None]

@@ -61,6 +61,8 @@ def _describe_difference(old: Any, new: Any) -> str:
     """Say how a collection has changed, as in "gets 4 and loses 1". Return "" if it is unknown."""
     if not isinstance(old, Collection) or not isinstance(new, Collection):
         return ""
+    if new.kind is tuple:  # its parts have places, and are not added or removed
+        return ""
     is_truncated = len(old.items) < old.length or len(new.items) < new.length
     if is_truncated:
         return f"has {new.length} items, had {old.length}" if new.length != old.length else ""

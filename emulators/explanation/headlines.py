@@ -51,13 +51,15 @@ def compose_headline(
         actions.insert(0, shorten_message(history.describer.predicate(cause.event), cause.event))
     elif cause.kind == START:
         actions.insert(0, "starts")
+    elif cause.kind == BATCH and not _takes_messages(step):
+        count = sum(message.number < cause.number for message in cause.batch)
+        subject = f"After it has received {count} messages together, {actor}"
+        actions = actions or ["goes on"]
     elif cause.kind == BATCH:
         actions.insert(0, _describe_batch(history, step))
-    elif cause.kind == TIMER and actions:
-        subject = f"{when}, a timer of {actor} fires. It"
     elif cause.kind == TIMER:
-        subject = f"{when}, a timer of {actor}"
-        actions = ["fires"]
+        subject = f"{when}, a timer of {actor}" + (" fires. It" if actions else "")
+        actions = actions or ["fires"]
     else:
         subject = f"{when}, {actor}"
         if not actions or actions[0].startswith("its "):
@@ -65,14 +67,18 @@ def compose_headline(
 
     if len(actions) > 1:
         actions[-1] = f"and {actions[-1]}"
-    sentences = [f"{subject} {', '.join(actions)}."]
+    sentences = [f"{subject} {', '.join(actions)}.".replace(". It its ", ". Its ", 1)]
     sentences += [addition.text for addition in additions if addition.text]
     return " ".join(sentences)
 
 
+def _takes_messages(step: TracedStep) -> bool:
+    has_receipt = any(event.kind == "receive" for event in step.events)
+    return has_receipt or step.cause.batch[-1].taken_by in step.executions
+
+
 def _describe_batch(history: TraceHistory, step: TracedStep) -> str:
     receipts = [event for event in step.events if event.kind == "receive"]
-    batch = step.cause.batch
     if 0 < len(receipts) <= _MAX_NAMED_RECEIPTS:
         messages = [
             f"{format_message(receipt.envelope, MAX_MESSAGE_LENGTH)} from "
@@ -80,10 +86,7 @@ def _describe_batch(history: TraceHistory, step: TracedStep) -> str:
             for receipt in receipts
         ]
         return f"receives {len(receipts)} messages together ({', '.join(messages)})"
-    if receipts or batch[-1].taken_by in step.executions:
-        return f"receives {len(batch)} messages together"
-    count = sum(message.number < step.cause.number for message in batch)
-    return f"has received {count} messages together"
+    return f"receives {len(step.cause.batch)} messages together"
 
 
 def _list_actions(
@@ -92,18 +95,11 @@ def _list_actions(
     additions: Sequence[StepDraft],
     required_events: Collection[int],
 ) -> list[str]:
-    """Return what a device does in a step, in order of time. Equal messages share a phrase."""
-    groups: dict[str | int, list[TracedEvent]] = {}
-    for event in step.events:
-        if event.kind == "send":
-            groups.setdefault(format_message(event.envelope), []).append(event)
-        elif event.kind != "receive" and (event.kind != "call" or event.number in required_events):
-            groups[event.number] = [event]
-
+    """Return what a device does in a step, in order of time."""
     actions: list[tuple[TracePosition, str]] = []
     optional_count = 0
     unnamed_sends = 0
-    for events in groups.values():
+    for events in _group_events(step, required_events):
         first = events[0]
         is_required = any(event.number in required_events for event in events)
         if not is_required and first.kind not in ("end", "fail"):
@@ -122,6 +118,20 @@ def _list_actions(
     texts = {text for _, text in actions}
     actions += [(other.position, other.action) for other in additions if other.action not in texts]
     return [text for _, text in sorted(actions, key=lambda action: action[0])]
+
+
+def _group_events(step: TracedStep, required_events: Collection[int]) -> list[list[TracedEvent]]:
+    """Return the events for each phrase of a headline. Equal messages share one."""
+    groups: dict[str | int, list[TracedEvent]] = {}
+    for event in step.events:
+        previous = groups.get(event.number - 1)
+        if event.kind == "respond" and previous and previous[0].kind == "invoke":
+            del groups[event.number - 1]  # The response names the operation again.
+        if event.kind == "send":
+            groups.setdefault(format_message(event.envelope), []).append(event)
+        elif event.kind != "receive" and (event.kind != "call" or event.number in required_events):
+            groups[event.number] = [event]
+    return list(groups.values())
 
 
 def _describe_events(history: TraceHistory, events: Sequence[TracedEvent]) -> str:

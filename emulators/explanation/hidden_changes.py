@@ -5,9 +5,11 @@ A reader who sees "waiting = True" in one step and "waiting is False" in the nex
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+import re
+from collections.abc import Collection, Iterator, Mapping
 
 from emulators.Device import Device
+from emulators.explanation.execution_traits import is_in_constructor
 from emulators.explanation.steps import StepIndex, TracedStep
 from emulators.explanation.tracing.executions import CallRecord, Execution, Write
 
@@ -16,22 +18,28 @@ _Variable = tuple[CallRecord | int | None, str]
 
 
 def describe_hidden_changes(
-    steps: StepIndex, shown: Collection[Execution], expanded: Collection[TracedStep]
+    steps: StepIndex, shown: Collection[Execution], comments: Mapping[TracedStep, str]
 ) -> dict[TracedStep, str]:
-    """Return a sentence for each step that uses a value which has changed since it was shown."""
+    """Return a sentence for each step that uses a value which has changed since it was shown.
+
+    `comments` has all that each step says about values.
+    """
     last_shown_in: dict[_Variable, TracedStep] = {}
     hidden_writers: dict[_Variable, Execution] = {}
     sentences = {}
     for step in steps.in_order:
         changes = []
+        words = {word.lstrip("_") for word in re.findall(r"\w+", comments.get(step, ""))}
         for execution in step.executions:
             if execution not in shown:
                 hidden_writers.update(dict.fromkeys(_iter_changed(execution), execution))
                 continue
             for variable, name in _find_mentioned(execution).items():
+                _, plain_name = variable
+                if plain_name.lstrip("_") not in words:
+                    continue
                 writer = hidden_writers.pop(variable, None)
-                is_visible = step in expanded or not isinstance(variable[0], CallRecord)
-                if writer and name and is_visible and last_shown_in.get(variable, step) is not step:
+                if writer and name and last_shown_in.get(variable, step) is not step:
                     changes.append(f"{name} (line {writer.statement.lines[0]})")
                 last_shown_in[variable] = step
         if changes:
@@ -45,7 +53,7 @@ def _iter_changed(execution: Execution) -> Iterator[_Variable]:
         for name in statement.bound_names:
             yield execution.call, name
     for write in execution.writes:
-        if not write.has_changed:
+        if not write.has_changed or (is_in_constructor(execution) and not write.restart):
             continue
         if write.is_attribute:
             yield _identify(write)

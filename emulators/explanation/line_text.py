@@ -37,26 +37,15 @@ _REFERENCES = (ast.Name, ast.Attribute, ast.Subscript)
 _OBVIOUS_ATTRIBUTES = ("index", "_id", "number_of_devices")
 
 
-def describe_execution(
-    execution: Execution, names: Names = NO_NAMES, known: dict[str, str] | None = None
-) -> str:
-    """Return the comment for an execution: its result, and as many of its inputs as fit.
-
-    `known` has the last "name = value" that the lines above give for each name. These are not
-    repeated, and those of this line are added.
-    """
-    known = {} if known is None else known
+def describe_execution(execution: Execution, names: Names = NO_NAMES) -> str:
+    """Return the comment for an execution: its result, and as many of its inputs as fit."""
     describer = _LineDescriber(execution, names)
     result = describer.describe_result()
     inputs: list[str] = []
     for candidate in describer.list_inputs():
         length = len(", ".join([*inputs, candidate])) + len(result)
-        has_space = len(inputs) < _MAX_INPUTS and length < _MAX_COMMENT_LENGTH
-        if has_space and candidate not in known.values():
+        if len(inputs) < _MAX_INPUTS and length < _MAX_COMMENT_LENGTH:
             inputs.append(candidate)
-    for text in [*inputs, *describer.list_new_values()]:
-        name, _, _ = text.partition(" = ")
-        known[name] = text
 
     if not inputs:
         return result
@@ -121,12 +110,6 @@ class _LineDescriber:
             if is_reference and node not in redundant_nodes and _is_informative(node, value):
                 inputs.append(_format_input(format_expression(node), value))
         return list(dict.fromkeys(inputs))
-
-    def list_new_values(self) -> list[str]:
-        """Return "name = value" for each variable and attribute that the execution assigned."""
-        values = self._list_bindings()
-        values += [(write.key, write.new) for write in self._execution.writes if write.is_attribute]
-        return [_format_input(name, value) for name, value in values]
 
     # Results
 
@@ -269,6 +252,8 @@ class _LineDescriber:
         redundant_nodes = values.mentioned.union(values.varying)
         if self._right_side is not None:  # it is shown as the new value of the target
             redundant_nodes.add(self._right_side)
+        if isinstance(self._right_side, ast.Tuple):
+            redundant_nodes.update(self._right_side.elts)
         for node in values.last_values:
             # Once the value of ``self.table[key]`` is given, that of ``self.table`` adds nothing.
             if isinstance(node, _REFERENCES) and node in values.mentioned:

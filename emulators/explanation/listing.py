@@ -16,11 +16,14 @@ from emulators.explanation.answer import WhyLine
 from emulators.explanation.line_text import describe_execution, describe_result, summarize_execution
 from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
+from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
 from emulators.explanation.tracing.statements import SourceFunction, StatementKind
 from emulators.explanation.tracing.syntax_nodes import get_line_range
 
 _MAX_LINES_PER_STATEMENT = 10
 _MAX_CODE_LENGTH = 160
+_MAX_BRIEF_WIDTH = 88
+"""A line of little relevance gets a comment only if both fit into one row."""
 _TAB_SIZE = 4
 
 
@@ -28,15 +31,15 @@ def list_lines(
     history: TraceHistory,
     executions: Mapping[Execution, str],
     marked: Execution | None,
-    summarized: Collection[Execution],
+    relevant: Collection[Execution],
 ) -> list[WhyLine]:
     """Return the excerpt for some executions of a step, as `choose_turns` gives them.
 
     Functions come in the order in which they begin to run, and their lines in that of the file.
-    Only the `summarized` executions are described for a reader who sees no code.
+    The `relevant` executions get all their values and a summary. Others get at most a brief result.
     """
     by_function: dict[SourceFunction, list[Execution]] = {}
-    for execution in sorted(executions, key=lambda other: other.number):
+    for execution in sorted(executions, key=_find_start):
         by_function.setdefault(execution.statement.function.display_function, []).append(execution)
 
     lines = []
@@ -51,18 +54,15 @@ def list_lines(
                 ending_in.setdefault(numbers[-1], []).append(execution)
 
         marked_line = marked.statement.lines[0] if marked in function_executions else None
-        known: dict[str, str] = {}
         for number, owner in sorted(owners.items()):
             # The values of a statement go beside its last line.
             ending_here = ending_in.get(number, [])
-            # The line that matters most gives all of its values.
-            if marked in ending_here:
-                known.clear()
-            comment = _compose_comment(ending_here, executions, history.names, known)
+            is_relevant = any(execution in relevant for execution in ending_here)
+            comment = _compose_comment(ending_here, executions, history.names, is_relevant)
             summaries = [
                 summarize_execution(execution, history.names)
                 for execution in reversed(ending_here)
-                if execution in summarized
+                if execution in relevant
             ]
             line = WhyLine(
                 file=display_path(function.file),
@@ -99,7 +99,8 @@ def _find_heads(function: SourceFunction, node: ast.AST, line: int) -> Iterator[
                 continue
             first_line = _get_span(block[0]).start
             is_elif = function.source[first_line - 1].lstrip().startswith(("elif ", "elif("))
-            if not is_elif and not isinstance(node, ast.Module):
+            is_else_of_if = isinstance(node, ast.If) and field == "orelse"
+            if not is_else_of_if and not isinstance(node, ast.Module):
                 yield _get_span(node).start
             if not is_elif and field in ("orelse", "finalbody"):
                 # The syntax tree does not have the line of these keywords.
@@ -129,17 +130,20 @@ def _compose_comment(
     executions: Sequence[Execution],
     shown: Mapping[Execution, str],
     names: Names,
-    known: dict[str, str],
+    is_relevant: bool,
 ) -> str:
     """Describe a line's innermost execution in full, and only the results of those around it."""
     if not executions:
         return ""
     *outer_executions, innermost = executions
     statement = innermost.statement
-    if _has_waited_in_call(innermost):  # what it read before is out of date
-        texts = [describe_result(innermost, names)]
-    else:
-        texts = [describe_execution(innermost, names, known)]
+    # What a line has read before a wait is out of date.
+    has_received = innermost.messages and not statement.effects.isdisjoint(RECEIVE_CALLS)
+    is_complete = innermost.bound_values or innermost.outcome is not None
+    has_waited = (has_received and is_complete) or _find_start(innermost) > innermost.number
+    has_inputs = is_relevant and not has_waited
+    describe = describe_execution if has_inputs else describe_result
+    texts = [describe(innermost, names)]
     texts += [describe_result(execution, names) for execution in reversed(outer_executions)]
     if (
         statement.kind is StatementKind.ITEM
@@ -152,21 +156,41 @@ def _compose_comment(
         comment = "; ".join(text for text in texts if text)
 
     turn = shown[innermost]
-    code = _format_code(statement.function.source[statement.lines[0] - 1])
+    code = _format_code(statement.function.source[statement.lines[-1] - 1])
+    if not is_relevant and (turn or len(code) + len(comment) > _MAX_BRIEF_WIDTH):
+        is_test = statement.kind is StatementKind.TEST and innermost.outcome is not None
+        comment = str(bool(innermost.outcome)) if is_test else ""
     is_plain_true = comment == "True" and (statement.is_while or not turn)
     if is_plain_true and _has_body_below(innermost, shown):
         return ""  # the body below it says so
-    if comment == code.strip().removeprefix("self."):
+    if comment == code.strip().removeprefix("self.") or _sends_literals(innermost):
         comment = ""  # as for ``votes = set()``
     if not turn or statement.is_endless:
         return comment
     return f"{turn}: {comment}" if comment else turn
 
 
-def _has_waited_in_call(execution: Execution) -> bool:
-    calls = [child for child in execution.children or () if isinstance(child, CallRecord)]
-    starts = [call.executions[0].cause for call in calls if call.executions]
-    return any(cause.time < execution.cause.time for cause in starts)
+def _sends_literals(execution: Execution) -> bool:
+    match execution.statement.nodes:
+        case [ast.Expr(ast.Call(args=[ast.Call(args=arguments, keywords=keywords)]))]:
+            values = [*arguments, *(keyword.value for keyword in keywords)]
+            is_send = [kind for kind, _, _, _ in execution.events] == ["send"]
+            return (
+                is_send and bool(values) and all(isinstance(node, ast.Constant) for node in values)
+            )
+    return False
+
+
+def _find_start(execution: Execution) -> int:
+    """Return the clock at which a line does its work. That is after a call in which it waits."""
+    for call in execution.children or ():
+        if (
+            isinstance(call, CallRecord)
+            and call.executions
+            and call.executions[0].cause.time < execution.cause.time
+        ):
+            return call.executions[-1].number + 1
+    return execution.number
 
 
 def _has_body_below(condition: Execution, shown: Mapping[Execution, str]) -> bool:

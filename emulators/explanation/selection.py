@@ -11,12 +11,12 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from emulators.explanation.answer import Why, WhyLine
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.execution_traits import is_idle, is_in_constructor
+from emulators.explanation.execution_traits import find_iteration, is_idle, is_in_constructor
 from emulators.explanation.history_search import list_preceding
 from emulators.explanation.listing import list_lines
 from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
 from emulators.explanation.steps import StepIndex, TracedStep
-from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.executions import START, Execution
 from emulators.explanation.tracing.statements import SourceFunction, Statement
 from emulators.explanation.turns import choose_turns
 
@@ -26,6 +26,8 @@ _MAX_ROWS = 24
 """Beyond this many rows of code, functions that have less to do with the question are left out."""
 _MAX_STATEMENTS_PER_FUNCTION = 40
 """Of a function that runs more, only the most relevant are shown."""
+_RELEVANT_DISTANCE = 2
+"""Only lines this close to the reason for expanding their step show all of their values."""
 
 Excerpt = dict[Execution, str]
 """The executions that are shown, as `choose_turns` gives them."""
@@ -58,6 +60,8 @@ class Selection:
         self._hides_provided_code = True
         self._tried_steps: set[TracedStep] = set()
         self._rows = 0
+        self._focus_slice = compute_slice(graph, [*list(distances)[:1], *focus])
+        self._relevant = set(list_near_executions(self._focus_slice, _RELEVANT_DISTANCE))
 
     def expand_focus(self) -> None:
         """Expand the steps that have to be shown."""
@@ -67,15 +71,17 @@ class Selection:
     def expand_causes(self) -> None:
         """Expand further steps, until there are two, or three if they fit."""
         # What has led to the focus comes before the other subjects.
-        starts = [*list(self._distances)[:1], *self._focus]
-        candidates = list_near_executions(compute_slice(self.graph, starts))
-        candidates += self._distances
-        for execution in self._iter_unshown(candidates):
-            if not self._is_in_construction(execution):
-                self._expand(execution, is_required=len(self.excerpts) < _MIN_EXPANDED_STEPS)
-
-        # If that is little, the fault may be an initial value, or a line that is missing.
         history = self.graph.history
+        candidates = list_near_executions(self._focus_slice)
+        candidates += list_near_executions(self._distances, limit=1)
+        for execution in self._iter_unshown(candidates):
+            is_required = len(self.excerpts) < _MIN_EXPANDED_STEPS
+            is_worth_a_step = is_required or execution in self._relevant or _has_acted(execution)
+            if is_worth_a_step and not self._is_in_construction(execution):
+                self._expand(execution, is_required)
+
+        # If that is little, the fault may lie further back, or be a line that is missing.
+        candidates = sorted(self._distances, key=self._is_in_construction)
         recent = [] if self._marked else list_preceding(history.executions, history.goal_clock)
         devices = {execution.cause.device for execution in candidates} or set(history.devices)
         candidates += [
@@ -92,11 +98,11 @@ class Selection:
 
     def list_lines(self, excerpt: Excerpt) -> list[WhyLine]:
         """Return the lines of an excerpt, with their values."""
-        return list_lines(self.graph.history, excerpt, self._marked, self._near_executions)
+        return list_lines(self.graph.history, excerpt, self._marked, self._relevant)
 
     def is_relevant_change(self, execution: Execution) -> bool:
         """Return whether an execution changes a value in a line that the question depends on."""
-        if execution.events or is_in_constructor(execution) or not self._is_worth_a_line(execution):
+        if execution.events or is_in_constructor(execution) or not self.is_worth_a_line(execution):
             return False
         has_changed = any(write.has_changed for write in execution.writes)
         return has_changed and any(
@@ -110,23 +116,23 @@ class Selection:
             return
         self._tried_steps.add(step)
         parts = self._split_by_function(step, lead)
-        # A step that only passes a guard, or only polls, is not worth its rows.
-        has_acted = step.events or any(
-            other.writes or other.bound_values for other in step.executions
-        )
-        is_trivial = (
-            not has_acted and sum(not is_idle(other) for part in parts for other in part) <= 1
-        )
-        if is_trivial and self.excerpts and lead not in self._focus:
+        is_late = step.call is None and step.position.clock > self.graph.history.goal_clock
+        if (is_late or _is_trivial(step, parts)) and self.excerpts and lead not in self._focus:
             return
         if not is_required and self._rows + self._count_rows(parts[0]) > _MAX_ROWS:
             return
 
+        self._relevant.update([lead, *self.graph.find_dependences(lead)])
+        focus_statements = {other.statement for other in step.executions if other in self._focus}
         excerpt: Excerpt = {}
         for part in parts:
             rows = self._count_rows(part)
-            has_focus = any(execution in self._focus for execution in part)
-            is_new = any(self._is_new(execution) for execution in part)
+            has_focus = any(execution.statement in focus_statements for execution in part)
+            has_role = any(
+                other in self._focus_slice or other in self._relevant or _has_acted(other)
+                for other in part
+            )
+            is_new = has_role and any(self._is_new(execution) for execution in part)
             if not excerpt or has_focus or (is_new and self._rows + rows <= _MAX_ROWS):
                 excerpt |= part
                 self._rows += rows
@@ -142,7 +148,7 @@ class Selection:
 
     def _iter_unshown(self, executions: Iterable[Execution]) -> Iterator[Execution]:
         return (
-            other for other in executions if self._is_new(other) and self._is_worth_a_line(other)
+            other for other in executions if self._is_new(other) and self.is_worth_a_line(other)
         )
 
     def _is_new(self, execution: Execution) -> bool:
@@ -152,12 +158,12 @@ class Selection:
 
     def _split_by_function(self, step: TracedStep, lead: Execution) -> list[Excerpt]:
         """Return what each function would show of a step. That of `lead` comes first."""
-        executions = [other for other in step.executions if self._is_worth_a_line(other)]
+        executions = [other for other in step.executions if self.is_worth_a_line(other)]
         # Going back to wait for the next cause is not worth a line.
         while len(executions) > 1 and is_idle(executions[-1]) and executions[-1] not in self._focus:
             executions.pop()
         executions.sort(key=self._order_by_relevance)
-        turns = choose_turns(step.executions, executions, self._focus)
+        turns = choose_turns(step.executions, executions, set(filter(self._is_pinned, self._focus)))
 
         by_function: dict[SourceFunction, Excerpt] = {}
         for execution, turn in turns.items():
@@ -168,18 +174,26 @@ class Selection:
         first_part = by_function.pop(lead.statement.function.display_function)
         return [first_part, *by_function.values()]
 
+    def _is_pinned(self, execution: Execution) -> bool:
+        """Return whether this very turn of a line has to be shown."""
+        if execution not in self._focus:
+            return False
+        # Most loops skip some items. Unless it is the key in question, another turn says more.
+        skips_item = execution.outcome is not None and find_iteration(execution) is not None
+        return execution is self._marked or not skips_item or self.graph.has_seen_keys(execution)
+
     def _order_by_relevance(self, execution: Execution) -> tuple[int, ...]:
-        """The focus sorts first, then the key in question, the slice, and the last effects."""
+        """The focus sorts first, then the key in question, then effects, and then the slice."""
         return (
-            execution not in self._focus,
+            not self._is_pinned(execution),
             not self.graph.has_seen_keys(execution),
-            execution not in self._ranks,
-            not (execution.writes or execution.events),
-            self._ranks.get(execution, 0),
+            not _has_acted(execution),
+            self._ranks.get(execution, len(self._ranks)),
             -execution.number,
         )
 
-    def _is_worth_a_line(self, execution: Execution) -> bool:
+    def is_worth_a_line(self, execution: Execution) -> bool:
+        """Return whether an execution is shown if its function is."""
         statement = execution.statement
         function = statement.function
         if execution in self._focus:
@@ -193,6 +207,21 @@ class Selection:
         if statement.is_dispatch and execution.outcome is False:
             return not self.graph.has_had_effect(execution.cause)
         return not _is_boilerplate(statement)
+
+
+def _is_trivial(step: TracedStep, parts: Sequence[Excerpt]) -> bool:
+    """Return whether a step only finds its way to a wait."""
+    executions = [other for part in parts for other in part if not is_idle(other)]
+    has_computed = any(other.bound_values and other.statement.read_names for other in executions)
+    if step.events or has_computed or any(other.writes for other in executions):
+        return False
+    return step.cause.kind == START or not any(
+        other.reads and other.outcome is not None for other in executions
+    )
+
+
+def _has_acted(execution: Execution) -> bool:
+    return bool(execution.writes or execution.events)
 
 
 def _is_boilerplate(statement: Statement) -> bool:

@@ -37,6 +37,6 @@ def compute_slice(graph: DependenceGraph, starts: Iterable[Execution]) -> Slice:
     return distances
 
 
-def list_near_executions(distances: Slice) -> list[Execution]:
+def list_near_executions(distances: Slice, limit: int = _NEAR_DISTANCE) -> list[Execution]:
     """Return the part of a slice that has much to do with its starting points."""
-    return [execution for execution, distance in distances.items() if distance <= _NEAR_DISTANCE]
+    return [execution for execution, distance in distances.items() if distance <= limit]

@@ -17,7 +17,7 @@ from emulators.explanation.tracing.mailboxes import find_events
 from emulators.explanation.tracing.positions import locate_execution
 
 RETURNS = "returns from run()"
-MAX_MESSAGE_LENGTH = 48
+MAX_MESSAGE_LENGTH = 60
 """The limit for a message in the sentence of a step. The lines below it have the key values."""
 
 

@@ -10,6 +10,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from itertools import groupby
 
+from emulators.explanation.history_search import list_preceding
 from emulators.explanation.tracing.executions import (
     BATCH,
     MESSAGE,
@@ -157,8 +158,11 @@ class StepIndex:
         if event.cause is None or event.kind in FAULT_BY_EVENT:
             return
         execution = event.execution
-        if event.kind in ("fail", "end") and event.cause.kind in (MESSAGE, BATCH) and event.clock:
-            execution = self._history.executions[event.clock - 1]
+        if event.kind in ("fail", "end") and event.cause.kind in (MESSAGE, BATCH):
+            recent = list_preceding(self._history.executions, event.clock)
+            execution = next(
+                (other for other in recent if other.cause.device == event.device), None
+            )
         step = self.by_execution.get(execution) if execution else None
         if step is None or event.kind == "receive" or not self._may_have(step, event.cause):
             step = self.find(event.cause)

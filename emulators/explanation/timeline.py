@@ -9,12 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from msgspec import structs
-
 from emulators.base.device_names import capitalize_first
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
-from emulators.explanation.answer import Why, WhyLine, WhyStep
+from emulators.explanation.answer import Why, WhyStep
 from emulators.explanation.faults import draft_fault_step, draft_fault_steps
 from emulators.explanation.headlines import compose_headline
 from emulators.explanation.hidden_changes import describe_hidden_changes
@@ -30,8 +28,8 @@ from emulators.explanation.tracing.mailboxes import find_events
 from emulators.explanation.tracing.positions import locate_event
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
-_MAX_STEPS_IN_SHORT_RUN = 10
-_MAX_EVENTS_IN_SHORT_RUN = 24
+_MAX_STEPS_IN_SHORT_RUN = 8
+_MAX_EVENTS_IN_SHORT_RUN = 20
 _MAX_CONTEXT_STEPS = 2
 """How many steps of a long run are listed without code, because they concern a subject."""
 _MAX_PRINTED_PER_STEP = 3
@@ -54,10 +52,8 @@ class Timeline:
         events = [criterion.traced_event for criterion in criteria]
         self._required_events = {event.number for event in events if event is not None}
         for step, excerpt in selection.excerpts.items():
-            last_events = {event.execution: event for event in step.events if event.kind == "send"}
-            self._required_events.update(
-                last_events[line].number for line in excerpt if line in last_events
-            )
+            sends = {event.execution: event.number for event in step.events if event.kind == "send"}
+            self._required_events.update(sends[line] for line in excerpt if line in sends)
         self._steps: dict[TracedStep, list[StepDraft]] = {step: [] for step in selection.excerpts}
         """The steps of devices, each with the omissions in it."""
         self._other_steps: list[StepDraft] = []
@@ -118,7 +114,8 @@ class Timeline:
         selection = self._selection
         effects = [effect for step in self._steps for effect in self._list_effects(step)]
         described = self._shown | {effect.execution for effect in effects if effect.execution}
-        hidden_changes = describe_hidden_changes(selection.steps, described, selection.excerpts)
+        comments = {step: self._join_comments(step) for step in self._steps}
+        hidden_changes = describe_hidden_changes(selection.steps, described, comments)
         traced_steps = {self._draft_step(step): step for step in self._steps}
         drafts = self._sort_with_crashes(list(traced_steps))
 
@@ -130,7 +127,10 @@ class Timeline:
         for draft in drafts:
             text = draft.text
             excerpt = {
-                other: "" for other in draft.evidence if other.statement not in shown_statements
+                other: ""
+                for other in draft.evidence
+                if other.statement not in shown_statements
+                and (draft.is_fault or selection.is_worth_a_line(other))
             }
             printed: list[str] = []
             if step := traced_steps.get(draft):
@@ -139,7 +139,7 @@ class Timeline:
                 if step in hidden_changes:
                     text += f" {hidden_changes[step]}"
             first_index = len(lines)
-            lines += [_drop_repeated_send(line, text) for line in selection.list_lines(excerpt)]
+            lines += selection.list_lines(excerpt)
             envelope = draft.cause.envelope if draft.cause else None
             finished_step = WhyStep(
                 text=replace_unprintable(text),
@@ -153,6 +153,11 @@ class Timeline:
             )
             steps.append(finished_step)
         return Why(steps=tuple(steps), lines=tuple(lines))
+
+    def _join_comments(self, step: TracedStep) -> str:
+        lines = self._selection.list_lines(self._selection.excerpts.get(step, {}))
+        effects = self._list_effects(step)
+        return " ".join([*(line.values for line in lines), *(effect.text for effect in effects)])
 
     def _draft_step(self, step: TracedStep) -> StepDraft:
         text = compose_headline(self._history, step, self._steps[step], self._required_events)
@@ -203,11 +208,3 @@ class Timeline:
             else:
                 drafts.append(draft)
         return drafts
-
-
-def _drop_repeated_send(line: WhyLine, headline: str) -> WhyLine:
-    """Remove a comment that says the same as the sentence of its step."""
-    is_repeated = f" {line.values}," in headline or f" {line.values}." in headline
-    if line.values.startswith("sends ") and is_repeated and not line.is_marked:
-        return structs.replace(line, values="")
-    return line

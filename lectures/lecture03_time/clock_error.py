@@ -251,7 +251,8 @@ class BoundedError(Property):
                 f"{exchange.server_time:.2f} s busy",
                 f"{answer_delay:.2f} s back",
             ]
-            lines.append(f"the exchange below: {', '.join(durations)}")
+            sent_at = self._get_true_time(exchange.answer)
+            lines.append(f"the exchange answered at {sent_at:.2f}: {', '.join(durations)}")
             events = [
                 exchange.request,
                 exchange.arrival,

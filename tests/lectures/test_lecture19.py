@@ -68,7 +68,7 @@ SCENARIO_HINT = "follow the run without faults: in which round is each message s
 
 @case("TwoPhaseCommit", task="2")
 def test_all_commit(submission):
-    """If every bank can commit and nothing fails, they all commit, but not before all vote."""
+    """No bank commits before all have voted, and all commit if they can and nothing fails."""
     require_promises(submission, types=BOTH_TYPES, devices=(3, 4, 6))
     require_promises(submission, devices=(4,), network=build_network(distant_bank=2))
     require_every_vote(submission)

@@ -60,7 +60,8 @@ def find_waiting_devices(
     evidence = []
     wait = history.waiting[device]
     if stuck_criteria and wait is not None:
-        evidence.append(_find_loop_condition(wait) or wait)
+        condition = _find_loop_condition(wait)
+        evidence = [condition, wait] if condition else [wait]
     end_of_run = TracePosition(clock=len(history.executions) + 1, is_execution=False, number=0)
     return StepDraft(end_of_run, " ".join(sentences), device, history.steps, evidence=evidence)
 

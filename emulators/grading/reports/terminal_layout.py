@@ -12,7 +12,7 @@ from typing import TextIO
 from emulators.base.outcomes import NOT_IMPLEMENTED
 from emulators.events.text_output import colorize
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.causes import Cause, get_task, group_by_cause
+from emulators.grading.reports.causes import Cause, compute_symptom, get_task, group_by_cause
 from emulators.grading.reports.text_report import (
     WIDTH,
     describe_further_failure,
@@ -103,6 +103,7 @@ def _format_all_failures(failures: Sequence[Cause], stream: TextIO) -> Iterator[
 def _format_failures_by_task(failures: Sequence[Cause], stream: TextIO) -> Iterator[list[str]]:
     """Yield a paragraph for each task: its first failure, and the headlines of different ones."""
     lines_by_task: dict[str, list[str]] = defaultdict(list)
+    symptoms = {compute_symptom(cause.verdict) for cause in failures}
     for cause in failures:
         verdict = cause.verdict
         same_failures, *other_groups = cause.group_failures()
@@ -114,6 +115,10 @@ def _format_failures_by_task(failures: Sequence[Cause], stream: TextIO) -> Itera
             lines += format_failure(verdict, stream)
         lines += _count_more_cases(cause, repeated_count=len(same_failures) - 1)
         for group in sorted(other_groups, key=lambda group: group[0].failure_kind):
+            symptom = compute_symptom(group[0])
+            if symptom in symptoms:
+                continue
+            symptoms.add(symptom)
             count = f" ({len(group)} cases)" if len(group) > 1 else ""
             lines += wrap_text(describe_further_failure(group[0]) + count, "", "  ")
     yield from lines_by_task.values()

@@ -32,7 +32,7 @@ def wrong_literal(tmp_path):
     return explain(config_of(tmp_path, WRONG_LITERAL), FAILURE)
 
 
-def test_a_send_is_told_once(wrong_literal):
+def test_a_send_of_literals_is_told_once(wrong_literal):
     assert "\n".join(wrong_literal.text()).count("sends Note(number=41) to device 1") == 1
 
 

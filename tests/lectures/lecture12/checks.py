@@ -119,7 +119,9 @@ def build_lost_request_violation(run, request):
         reason += f"; {words.devices(early_quitters)} ended without a QuitMessage"
         return run.wrong(reason, event, at_end=True, about=about.device(early_quitters[0]))
     if receipt := find_dead_end(run, request):
-        hint = f"device {receipt.device} receives it for the first time but does not forward it"
+        hint = (
+            f"it is new to device {receipt.device}, which forwards no request of {first} for {last}"
+        )
         subject = about.ignored(receipt.event)
         return run.wrong(reason, event, receipt.event, hint=hint, at_end=True, about=subject)
     return run.wrong(reason, event, at_end=True, about=locate_stalled_discovery(run, request))
@@ -160,7 +162,7 @@ def most_data_arrives(run):
     }
     if 2 * len(arrivals) > run.config.devices:
         return None
-    reason = f"the data of only {len(arrivals)} of {run.config.devices} devices arrives"
+    reason = f"the data of {len(arrivals)} of {run.config.devices} devices arrives"
     return run.wrong(reason, at_end=True, about=about.missing(None, DATA))
 
 

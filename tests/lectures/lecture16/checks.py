@@ -21,10 +21,11 @@ def everyone_enters_again_and_again(run):
     last_entry_time = max((entry.time for entry in entries), default=0)
     has_stalled = last_entry_time < run.statistics.time / 2  # No entry in the second half.
     if has_stalled:
+        count = "1 entry" if len(entries) == 1 else f"{len(entries)} entries"
         requests = list(run.trace.of("ask"))
         waiting_device = requests[-1].device if requests else 0
         return run.wrong(
-            f"after {len(entries)} entries, nobody enters anymore, "
+            f"after {count}, nobody enters anymore, "
             f"and {run.statistics.lost} messages were lost in this run",
             about=locate_standstill(run, waiting_device),
         )
