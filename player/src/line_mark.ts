@@ -49,13 +49,13 @@ export class LineMarker {
 
   /**
    * Return the editor's mark for a line of an explanation. The note shows the line's values. It also names the device
-   * and the step if the explanation emphasizes the line, or if the line ran in another step than the current one.
+   * and the step if the explanation emphasizes the line, or if the values are from another step than the current one.
    */
   markAnswerLine(answerLine: WhyLine, currentStepNumber: number): LineMark {
     const { file, line, values, step, is_marked: isSingledOut } = answerLine;
     const device = this.run.lastStep.devices[answerLine.device ?? NOBODY];
     const noteParts: string[] = [];
-    if (device && (isSingledOut || step !== currentStepNumber)) {
+    if (device && (isSingledOut || (values && step !== currentStepNumber))) {
       noteParts.push(`${formatDeviceName(device)}, ${this.run.formatStepName(step)}`);
     }
     if (values) noteParts.push(values);
@@ -117,10 +117,12 @@ export class LineMarker {
 /**
  * Return the lines of an explanation to highlight at a step. At the step of the question these are all its lines, and
  * at any other step only the lines that ran in that step. Emphasized lines come first, and otherwise later lines
- * precede earlier ones. A line that ran several times is returned once.
+ * precede earlier ones. A line that ran several times is returned once. A bare `def` is only a heading.
  */
 function selectAnswerLines({ why, askedAt }: Answer, stepNumber: number): WhyLine[] {
-  const lines = why.lines.filter((line) => stepNumber === askedAt || stepNumber === line.step);
+  const lines = why.lines
+    .filter((line) => stepNumber === askedAt || stepNumber === line.step)
+    .filter((line) => line.is_marked || line.values || !/^\s*(async )?def /.test(line.code));
   lines.reverse().sort((a, b) => compareTrueFirst(a.is_marked, b.is_marked));
   const linesByLocation = new Map<string, WhyLine>();
   for (const line of lines) {

@@ -32,7 +32,7 @@ export interface WhyLine {
 }
 
 export interface Why {
-  /** The answer in one sentence. It is empty for a failure, which has its own. */
+  /** The answer in one sentence. For a failure, the plain slip that the run has met, if any. */
   sentence: string;
   steps: WhyStep[];
   lines: WhyLine[];

@@ -199,7 +199,7 @@ export class WhyCard {
     }
     content.append(createElement("code", "", ...insertBreakOpportunities(line.code.trim())));
     if (line.values) content.append(" ", createElement("span", "values", ...insertBreakOpportunities(line.values)));
-    content.style.marginLeft = `min(${indent / 2}ch, 25%)`;
+    content.style.marginLeft = `min(${indent / 2}ch, 50%)`;
     const label = line.is_marked ? `▸${line.line}` : String(line.line);
     const row = this.renderRow(line.step, label, content, () => this.listener.goToLine(line));
     return createElement("li", line.is_marked ? "marked" : "", row);

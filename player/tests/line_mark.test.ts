@@ -64,3 +64,10 @@ test("an answer marks all its lines at its own step, and elsewhere those that ra
   assert.deepEqual(formatMarks(NOBODY, { question: "", why: twice, askedAt: 2 }),
     ["3: True", "3: False", "3: device 0, step 1: False"]);
 });
+
+test("a bare def is not marked, and a line without values gets no note", () => {
+  const lines = ["    def run(self):", "        return"].map((code, index): WhyLine =>
+    ({ file: "own.py", line: index + 1, function: "run", code, values: "", is_marked: false, device: 0, step: 1 }));
+  const why = { ...createEmptyAnswer(""), lines };
+  assert.deepEqual(formatMarks(NOBODY, { question: "", why, askedAt: 2 }), ["", "2: ", "2: "]);
+});

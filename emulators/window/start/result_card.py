@@ -171,15 +171,16 @@ class ResultCard(QWidget):
         self.open_button.setVisible(self.is_unfolded and self.content.has_recording)
 
     def _format_body(self) -> str:
-        """Return the HTML of the body: description, chain of causes, hint and footnote."""
+        """Return the HTML of the body: description, slip, hint, steps and footnote."""
         content = self.content
         html = ""
         if content.description:
             html += f"<p style='font-size:large; margin-top:0'>{escape(content.description)}</p>"
         why_formatter = WhyHtml(self._theme, self.font(), self.width() - 2 * _SIDE_MARGIN)
-        html += "".join(row.html for row in why_formatter.format_rows(content.why))
-        if content.hint:
-            html += _format_hint(content.hint)
+        paragraphs = [row.html for row in why_formatter.format_rows(content.why)]
+        if content.hint:  # Below the steps, it would often be out of sight.
+            paragraphs.insert(1 if content.why.sentence else 0, _format_hint(content.hint))
+        html += "".join(paragraphs)
         if content.footnote:
             style = f"color:{self._theme.muted}; margin-top:6px"
             html += format_paragraph(escape(content.footnote), style=style)

@@ -67,7 +67,7 @@ class WhyHtml:
     def format_rows(self, why: Why) -> Iterator[WhyRow]:
         """Yield the paragraphs of an explanation: its summary, its steps, and its notes."""
         if why.sentence:
-            yield WhyRow(format_paragraph(escape(why.sentence)))
+            yield WhyRow(format_paragraph(f"<b>{escape(why.sentence)}</b>"))
         yield from self._format_timeline(why)
         for note in why.notes:
             yield WhyRow(format_paragraph(escape(note), hanging_indent=self._em))

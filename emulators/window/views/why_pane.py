@@ -218,7 +218,8 @@ class WhyPane(QWidget):
         rows = list(formatter.format_rows(why))
         html = "".join(row.html for row in rows)
         marked_indices = [index for index, row in enumerate(rows) if row.is_marked]
-        if marked_indices and not self._has_user_scrolled:
+        # The sentence at the top is the answer or a slip, so it matters more than any line.
+        if marked_indices and not why.sentence and not self._has_user_scrolled:
             self.steps.show_html(html, marked=[marked_indices[0]])
         else:
             self.steps.show_html(html)

@@ -63,7 +63,7 @@ interface GradingJob {
 /** The states of cases that have not passed, starting with the one that is explained first. */
 const PROBLEM_STATES: CaseResult["state"][] = ["failed", "could not run", "to do", "blocked"];
 const HAND_IN_ADVICE = "To hand in your program, choose “Save as file” in the File menu.";
-const LOCATED_LINE_NOTE = "one small change here makes the cases pass";
+const LOCATED_LINE_NOTE = "one small change in or after this line makes the cases pass";
 const OUTDATED_NOTE = "This was before your last edit.";
 
 export class TaskController {

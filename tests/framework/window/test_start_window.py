@@ -12,7 +12,9 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
 from emulators.base.errors import UsageError
+from emulators.checklists.job import Explanation
 from emulators.course.catalog import current_course, using_course
+from emulators.explanation.answer import Why, WhyStep
 from emulators.export.captioned_run import load_captioned_run
 from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
@@ -111,6 +113,13 @@ def test_runs_show_what_they_print_and_how_they_end(own):
     assert all(re.fullmatch(r"Talker async [\d:]{8} ○", own.tabs.tabText(row)) for row in range(2))
     own.tabs.tabCloseRequested.emit(0)
     assert own.tabs.count() == 1
+
+
+def test_a_card_has_the_slip_and_the_hint_above_its_steps(start):
+    explanation = Explanation(why=Why("A slip.", steps=(WhyStep("It begins."),)))
+    card = ResultCard(start.theme)
+    card.show_content(CardContent("Case", hint="count", explanation=explanation), start.theme)
+    assert card.body.toPlainText().startswith("A slip.\nHint: Count.\n1. ")
 
 
 def test_themes_can_be_changed(app, start):

@@ -315,6 +315,15 @@ def test_an_answer_stays_where_it_was_scrolled_to_while_one_steps(at):
 
 
 @pytest.mark.slow
+def test_a_slip_stays_in_view_although_the_line_that_raises_is_far_below(at):
+    shown = at(7, OFFERS.replace("offer.price + 1", "self.appearance + 1"))
+    shown.why.steps.setFixedHeight(40)
+    shown.why.refresh()
+    assert "appearance is a method" in shown.why.steps.toPlainText().splitlines()[0]
+    assert shown.why.steps.scroll_bar.value() == 0
+
+
+@pytest.mark.slow
 def test_an_enlarged_answer_returns_the_room_of_the_diagrams_when_it_is_closed(at):
     shown = at(7, FAILS)
     shown.why.enlarge_button.setChecked(True)
