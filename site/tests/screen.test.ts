@@ -217,6 +217,7 @@ describe("a student of lecture 1", () => {
     assert.deepEqual(await readCaseStates(), ["failed", "blocked", "blocked", "blocked"]);
     await student.player
       .locator("#answer ol ul", { hasText: "while len(self._secrets)" })
+      .last()
       .waitFor();
     await page.locator(".marked-line.faint", { hasText: "while len(self._secrets)" }).waitFor();
     await student.player.locator("#show-why").click();
@@ -326,10 +327,10 @@ describe("a student of lecture 1", () => {
     await waitForMarkInSight("number_of_devices - 1");
     await student.chooseInPlayer("#first");
     await student.player.locator("#next").click();
-    await waitForMarkInSight("message = self.medium.receive()");
+    await waitForMarkInSight("self.medium.send(");
     await student.chooseInPlayer("#first"); // the start has no line of its own
     await page
-      .locator(".marked-line", { hasText: "message = self.medium.receive()" })
+      .locator(".marked-line", { hasText: "self.medium.send(" })
       .waitFor({ state: "detached" });
     await page.evaluate(
       () => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))),
