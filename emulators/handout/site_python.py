@@ -23,6 +23,8 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.required_packages import SetupError
 from emulators.bootstrap.virtualenv import pip_install_into
+from emulators.course.manifest import Manifest, encode_manifest, make_manifest_entry
+from emulators.course.provided_templates import TEMPLATE_MANIFEST
 from emulators.handout.site_edition import PAGE_FOLDER
 
 PYODIDE = "pyodide@314.0.8"
@@ -86,6 +88,13 @@ def _pack_python(handout: Mapping[str, bytes], pyodide_folder: Path) -> dict[str
 def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> bytes:
     """Return an uncompressed zip archive of the installed packages and the handout's code."""
     members = {name: content for name, content in handout.items() if _is_needed_to_run(name)}
+    # A student's program overwrites its template, which is still needed to recognize provided code.
+    templates = {
+        name: make_manifest_entry(name, content)
+        for name, content in handout.items()
+        if name.startswith("exercises/")
+    }
+    members[TEMPLATE_MANIFEST] = encode_manifest(Manifest(templates, version=""))
     for path in find_paths(packages_folder, "**/*"):
         if path.is_file() and "__pycache__" not in path.parts:
             members[path.relative_to(packages_folder).as_posix()] = path.read_bytes()

@@ -6,6 +6,8 @@ import shutil
 import pytest
 
 from emulators.cli.main import main
+from emulators.course.manifest import decode_manifest
+from emulators.course.provided_templates import TEMPLATE_MANIFEST
 from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import (
     files_in,
@@ -62,6 +64,13 @@ def test_the_site_of_one_lecture_has_that_lecture_and_its_template(written):
     course = json.loads(files["course.json"])
     assert [lecture["number"] for lecture in course["lectures"]] == [0]
     assert "exercises/demo.py" in files
+
+
+def test_a_site_keeps_a_copy_of_its_own_templates_to_recognize_provided_code(written):
+    files = written("--lectures", 0)
+    templates = decode_manifest(files[TEMPLATE_MANIFEST], TEMPLATE_MANIFEST, remedy="").files
+    assert templates["exercises/demo.py"].text == files["exercises/demo.py"]
+    assert "exercises/exercise2.py" not in templates
 
 
 @pytest.mark.slow
