@@ -16,7 +16,7 @@ from emulators.explanation.history_search import list_preceding
 from emulators.explanation.listing import list_lines
 from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
 from emulators.explanation.steps import StepIndex, TracedStep
-from emulators.explanation.tracing.executions import START, Execution
+from emulators.explanation.tracing.executions import RESUME, START, Execution
 from emulators.explanation.tracing.statements import SourceFunction, Statement
 from emulators.explanation.turns import choose_turns
 
@@ -117,7 +117,8 @@ class Selection:
         self._tried_steps.add(step)
         parts = self._split_by_function(step, lead)
         is_late = step.call is None and step.position.clock > self.graph.history.goal_clock
-        if (is_late or _is_trivial(step, parts)) and self.excerpts and lead not in self._focus:
+        is_dispensable = lead not in self._focus and (self.excerpts or step.cause.kind == RESUME)
+        if is_dispensable and (is_late or _is_trivial(step, parts)):
             return
         if not is_required and self._rows + self._count_rows(parts[0]) > _MAX_ROWS:
             return
