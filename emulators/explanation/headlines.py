@@ -25,6 +25,7 @@ from emulators.explanation.tracing.positions import TracePosition, locate_event
 
 _MAX_OPTIONAL_ACTIONS = 2
 _MAX_NAMED_RECEIPTS = 3
+_MAX_COMPARED_LENGTH = 2_000
 
 
 def compose_headline(
@@ -34,42 +35,50 @@ def compose_headline(
     required_events: Collection[int],
 ) -> str:
     """Return the text of a step. A busy one names only a few events besides the required ones."""
+    actions = _list_actions(history, step, additions, required_events)
+    subject, cause_phrase = _describe_cause(history, step, actions)
+    if cause_phrase is not None:
+        actions.insert(0, cause_phrase)
+    if len(actions) > 1:
+        actions[-1] = f"and {actions[-1]}"
+    sentences = [f"{subject} {', '.join(actions)}."]
+    sentences += [addition.text for addition in additions if addition.text]
+    return " ".join(sentences)
+
+
+def _describe_cause(
+    history: TraceHistory, step: TracedStep, actions: Sequence[str]
+) -> tuple[str, str | None]:
+    """Return the subject of a step's sentence, and what goes before its `actions`, if anything."""
     cause = step.cause
     actor = format_actor(step.device, history.names)
-    when = describe_time(history, cause.time, cause.number)
-    actions = _list_actions(history, step, additions, required_events)
     subject = capitalize_first(actor)
     if step.is_construction and step.device is not None:
         crashes = find_events(history, step.device, "crash")
         has_crashed = any(locate_event(crash) < step.position for crash in crashes)
-        actions.insert(0, "is created anew, for its restart" if has_crashed else "is created")
-    elif step.call is not None:
-        subject = "The check"
+        return subject, "is created anew, for its restart" if has_crashed else "is created"
+    if step.call is not None:
         target = "" if step.device is None else f" on {actor}"
-        actions.insert(0, f"calls {step.call.function.display_function.name}(){target}")
-    elif cause.event is not None:
-        actions.insert(0, shorten_message(history.describer.predicate(cause.event), cause.event))
-    elif cause.kind == START:
-        actions.insert(0, "starts")
-    elif cause.kind == BATCH and not _takes_messages(step):
+        return "The check", f"calls {step.call.function.display_function.name}(){target}"
+    if cause.event is not None:
+        return subject, shorten_message(history.describer.predicate(cause.event), cause.event)
+    if cause.kind == START:
+        return subject, "starts"
+    if cause.kind == BATCH and _takes_messages(step):
+        return subject, _describe_batch(history, step)
+
+    has_verb = bool(actions) and not actions[0].startswith("its ")
+    if cause.kind == BATCH:
         count = sum(message.number < cause.number for message in cause.batch)
         subject = f"After it has received {count} messages together, {actor}"
-        actions = actions or ["goes on"]
-    elif cause.kind == BATCH:
-        actions.insert(0, _describe_batch(history, step))
-    elif cause.kind == TIMER:
-        subject = f"{when}, a timer of {actor}" + (" fires. It" if actions else "")
-        actions = actions or ["fires"]
-    else:
-        subject = f"{when}, {actor}"
-        if not actions or actions[0].startswith("its "):
-            actions.insert(0, "wakes up")
-
-    if len(actions) > 1:
-        actions[-1] = f"and {actions[-1]}"
-    sentences = [f"{subject} {', '.join(actions)}.".replace(". It its ", ". Its ", 1)]
-    sentences += [addition.text for addition in additions if addition.text]
-    return " ".join(sentences)
+        return subject, None if has_verb else "goes on"
+    # A step that reads the clock takes a little time.
+    when = describe_time(history, step.events[0].time if step.events else cause.time, cause.number)
+    if cause.kind == TIMER and has_verb:
+        return f"{when}, a timer of {actor} fires. It", None
+    if cause.kind == TIMER:
+        return f"{when}, a timer of {actor}", "fires"
+    return f"{when}, {actor}", None if has_verb else "wakes up"
 
 
 def _takes_messages(step: TracedStep) -> bool:
@@ -127,8 +136,12 @@ def _group_events(step: TracedStep, required_events: Collection[int]) -> list[li
         previous = groups.get(event.number - 1)
         if event.kind == "respond" and previous and previous[0].kind == "invoke":
             del groups[event.number - 1]  # The response names the operation again.
+        if event.kind == "fail" and previous and previous[0].kind == "undeliverable":
+            del groups[event.number - 1]  # The failure names the message and its address.
         if event.kind == "send":
-            groups.setdefault(format_message(event.envelope), []).append(event)
+            groups.setdefault(format_message(event.envelope, _MAX_COMPARED_LENGTH), []).append(
+                event
+            )
         elif event.kind != "receive" and (event.kind != "call" or event.number in required_events):
             groups[event.number] = [event]
     return list(groups.values())

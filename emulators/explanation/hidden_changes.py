@@ -5,7 +5,6 @@ A reader who sees "waiting = True" in one step and "waiting is False" in the nex
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterator, Mapping
 
 from emulators.Device import Device
@@ -18,25 +17,24 @@ _Variable = tuple[CallRecord | int | None, str]
 
 
 def describe_hidden_changes(
-    steps: StepIndex, shown: Collection[Execution], comments: Mapping[TracedStep, str]
+    steps: StepIndex, shown: Collection[Execution], names: Mapping[TracedStep, Collection[str]]
 ) -> dict[TracedStep, str]:
     """Return a sentence for each step that uses a value which has changed since it was shown.
 
-    `comments` has all that each step says about values.
+    Only the `names` that a reader sees in a step count. They have no leading underscores.
     """
     last_shown_in: dict[_Variable, TracedStep] = {}
     hidden_writers: dict[_Variable, Execution] = {}
     sentences = {}
     for step in steps.in_order:
         changes = []
-        words = {word.lstrip("_") for word in re.findall(r"\w+", comments.get(step, ""))}
         for execution in step.executions:
             if execution not in shown:
                 hidden_writers.update(dict.fromkeys(_iter_changed(execution), execution))
                 continue
             for variable, name in _find_mentioned(execution).items():
                 _, plain_name = variable
-                if plain_name.lstrip("_") not in words:
+                if plain_name.lstrip("_") not in names.get(step, ()):
                     continue
                 writer = hidden_writers.pop(variable, None)
                 if writer and name and last_shown_in.get(variable, step) is not step:

@@ -83,6 +83,8 @@ class _LineDescriber:
             phrases = [self._describe_loop()]
         elif is_condition and isinstance(self._node, ast.expr):
             phrases = [self._describe_test(self._node)]
+        elif isinstance(self._node, ast.Expr) and isinstance(self._node.value, ast.Compare):
+            phrases = ["only compares"]
         else:
             phrases = [self._describe_assignment(), self._describe_return()]
         phrases.append(describe_last_iteration(self._values))

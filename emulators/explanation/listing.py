@@ -24,6 +24,8 @@ _MAX_LINES_PER_STATEMENT = 10
 _MAX_CODE_LENGTH = 160
 _MAX_BRIEF_WIDTH = 88
 """A line of little relevance gets a comment only if both fit into one row."""
+_MAX_BRIEF_REASON = 44
+"""But a condition keeps a reason of this length, or else says only "True" or "False"."""
 _TAB_SIZE = 4
 
 
@@ -59,6 +61,8 @@ def list_lines(
             ending_here = ending_in.get(number, [])
             is_relevant = any(execution in relevant for execution in ending_here)
             comment = _compose_comment(ending_here, executions, history.names, is_relevant)
+            if marked in ending_here:  # A loop that raises has not simply run out.
+                comment = comment.removesuffix(": ran 0 times")
             summaries = [
                 summarize_execution(execution, history.names)
                 for execution in reversed(ending_here)
@@ -99,8 +103,7 @@ def _find_heads(function: SourceFunction, node: ast.AST, line: int) -> Iterator[
                 continue
             first_line = _get_span(block[0]).start
             is_elif = function.source[first_line - 1].lstrip().startswith(("elif ", "elif("))
-            is_else_of_if = isinstance(node, ast.If) and field == "orelse"
-            if not is_else_of_if and not isinstance(node, ast.Module):
+            if not is_elif and not isinstance(node, ast.Module):
                 yield _get_span(node).start
             if not is_elif and field in ("orelse", "finalbody"):
                 # The syntax tree does not have the line of these keywords.
@@ -157,9 +160,11 @@ def _compose_comment(
 
     turn = shown[innermost]
     code = _format_code(statement.function.source[statement.lines[-1] - 1])
-    if not is_relevant and (turn or len(code) + len(comment) > _MAX_BRIEF_WIDTH):
-        is_test = statement.kind is StatementKind.TEST and innermost.outcome is not None
-        comment = str(bool(innermost.outcome)) if is_test else ""
+    is_test = statement.kind is StatementKind.TEST and innermost.outcome is not None
+    if not is_relevant and is_test and len(comment) > _MAX_BRIEF_REASON:
+        comment = str(bool(innermost.outcome))
+    elif not is_relevant and not is_test and (turn or len(code + comment) > _MAX_BRIEF_WIDTH):
+        comment = ""
     is_plain_true = comment == "True" and (statement.is_while or not turn)
     if is_plain_true and _has_body_below(innermost, shown):
         return ""  # the body below it says so

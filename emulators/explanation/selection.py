@@ -81,7 +81,8 @@ class Selection:
                 self._expand(execution, is_required)
 
         # If that is little, the fault may lie further back, or be a line that is missing.
-        candidates = sorted(self._distances, key=self._is_in_construction)
+        candidates = [other for other in self._distances if not self._is_in_construction(other)]
+        candidates += list_near_executions(self._focus_slice)  # now with initial values
         recent = [] if self._marked else list_preceding(history.executions, history.goal_clock)
         devices = {execution.cause.device for execution in candidates} or set(history.devices)
         candidates += [
@@ -117,8 +118,10 @@ class Selection:
         self._tried_steps.add(step)
         parts = self._split_by_function(step, lead)
         is_late = step.call is None and step.position.clock > self.graph.history.goal_clock
-        is_dispensable = lead not in self._focus and (self.excerpts or step.cause.kind == RESUME)
-        if is_dispensable and (is_late or _is_trivial(step, parts)):
+        # Even a trivial step is better than no code at all, unless it is only a poll.
+        is_needed = lead in self._focus or not (self.excerpts or step.cause.kind == RESUME)
+        has_input = lead in self._relevant and bool(lead.bound_values and lead.statement.nodes)
+        if not is_needed and (is_late or (_is_trivial(step, parts) and not has_input)):
             return
         if not is_required and self._rows + self._count_rows(parts[0]) > _MAX_ROWS:
             return

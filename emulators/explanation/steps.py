@@ -87,7 +87,7 @@ class StepIndex:
             if cause.kind == OUTSIDE or root.call.function.name in _CONSTRUCTOR_NAMES:
                 call = root.call
 
-        step = self._find_unfinished_step(cause) or self._steps.get(call or cause)
+        step = self._continue_last_step(cause) or self._steps.get(call or cause)
         if step is None:
             step = self._begin_step(
                 cause, locate_execution(self._history, execution), call, previous
@@ -100,8 +100,8 @@ class StepIndex:
         self._assign(execution, step)
         self._last_steps[cause.device] = step
 
-    def _find_unfinished_step(self, cause: Cause) -> TracedStep | None:
-        """Return the device's last step, if work that the tracer gives to `cause` is part of it."""
+    def _continue_last_step(self, cause: Cause) -> TracedStep | None:
+        """Make a cause part of its device's last step and return that, if they belong together."""
         step = self._last_steps.get(cause.device)
         if step is None or cause.kind not in (MESSAGE, BATCH):
             return None
@@ -202,7 +202,7 @@ def _find_inseparable_batches(history: TraceHistory) -> dict[Cause, Cause]:
         for execution in history.executions
         if execution.cause.kind == MESSAGE
         and execution.statement.kind is not StatementKind.LOOP
-        and execution is not execution.cause.taken_by
+        and (execution is not execution.cause.taken_by or len(execution.messages) == 1)
     ]
     causes.sort(key=lambda cause: cause.device or 0)  # Other devices may run in between.
     turns = Counter(cause for cause, _ in groupby(causes))

@@ -6,6 +6,7 @@ listed, because most of its causal past is routine, such as heartbeats.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -24,6 +25,7 @@ from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_effects import StepEffect, collect_step_effects
 from emulators.explanation.step_text import format_actor
 from emulators.explanation.steps import TracedStep
+from emulators.explanation.tracing.executions import OUTSIDE
 from emulators.explanation.tracing.mailboxes import find_events
 from emulators.explanation.tracing.positions import locate_event
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
@@ -51,8 +53,10 @@ class Timeline:
         self._shown = {other for excerpt in selection.excerpts.values() for other in excerpt}
         events = [criterion.traced_event for criterion in criteria]
         self._required_events = {event.number for event in events if event is not None}
-        for step, excerpt in selection.excerpts.items():
-            sends = {event.execution: event.number for event in step.events if event.kind == "send"}
+        for expanded, excerpt in selection.excerpts.items():
+            sends = {
+                event.execution: event.number for event in expanded.events if event.kind == "send"
+            }
             self._required_events.update(sends[line] for line in excerpt if line in sends)
         self._steps: dict[TracedStep, list[StepDraft]] = {step: [] for step in selection.excerpts}
         """The steps of devices, each with the omissions in it."""
@@ -114,8 +118,8 @@ class Timeline:
         selection = self._selection
         effects = [effect for step in self._steps for effect in self._list_effects(step)]
         described = self._shown | {effect.execution for effect in effects if effect.execution}
-        comments = {step: self._join_comments(step) for step in self._steps}
-        hidden_changes = describe_hidden_changes(selection.steps, described, comments)
+        names = {step: self._list_named_values(step) for step in self._steps}
+        hidden_changes = describe_hidden_changes(selection.steps, described, names)
         traced_steps = {self._draft_step(step): step for step in self._steps}
         drafts = self._sort_with_crashes(list(traced_steps))
 
@@ -154,16 +158,26 @@ class Timeline:
             steps.append(finished_step)
         return Why(steps=tuple(steps), lines=tuple(lines))
 
-    def _join_comments(self, step: TracedStep) -> str:
-        lines = self._selection.list_lines(self._selection.excerpts.get(step, {}))
-        effects = self._list_effects(step)
-        return " ".join([*(line.values for line in lines), *(effect.text for effect in effects)])
+    def _list_named_values(self, step: TracedStep) -> set[str]:
+        """Return the words in the comments of a step, and the attributes in its code."""
+        texts = [effect.text for effect in self._list_effects(step)]
+        for line in self._selection.list_lines(self._selection.excerpts.get(step, {})):
+            texts += [line.values, *re.findall(r"\.\w+", line.code)]
+        return {word.lstrip("_") for word in re.findall(r"\w+", " ".join(texts))}
 
     def _draft_step(self, step: TracedStep) -> StepDraft:
         text = compose_headline(self._history, step, self._steps[step], self._required_events)
         effect = "; ".join(effect.text for effect in self._list_effects(step))
         cause = step.cause
-        return StepDraft(step.position, text, step.device, cause.first_step, cause, effect=effect)
+        number = cause.first_step
+        if cause.kind == OUTSIDE:  # A check has no step in the stepping views, but follows one.
+            earlier = [
+                event
+                for event in self._history.traced_events
+                if locate_event(event) < step.position
+            ]
+            number = earlier[-1].step if earlier else 0
+        return StepDraft(step.position, text, step.device, number, cause, effect=effect)
 
     def _list_effects(self, step: TracedStep) -> list[StepEffect]:
         """Return the last effects of a step on the values in question, unless a line shows them."""

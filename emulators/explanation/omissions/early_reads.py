@@ -176,4 +176,7 @@ def _draft_read_step(
         reason = "can be read only in the next round"
     else:
         reason = "cannot have arrived yet"
-    return draft_action_step(history, read, "reads its mail, and finds none", f"{mail} {reason}.")
+    again = " again" if read.cause.batch or read.cause.event else ""
+    return draft_action_step(
+        history, read, f"reads its mail{again}, and finds none", f"{mail} {reason}."
+    )

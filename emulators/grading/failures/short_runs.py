@@ -129,7 +129,7 @@ def shorten_run(
         return best.run, "; simplified"
     if best.messages == 0:
         return best.run, "; shrunk to a run in which no message has been received yet"
-    return best.run, f"; shrunk from {messages:,} messages to {best.messages:,}{best.note}"
+    return best.run, f"; shrunk from {messages:,} deliveries to {best.messages:,}{best.note}"
 
 
 def estimate_shown_length(run: GradedRun) -> int:

@@ -233,3 +233,22 @@ def test_sends_that_a_headline_does_not_name_are_counted(tmp_path):
     sends = "for n in range(30): self.medium.send(Note(1, 1, n))"
     why = explain_receiver(tmp_path, sends, "assert False")
     assert "sends 27 other messages" in why.steps[-1].text
+
+
+def test_a_change_that_no_line_shows_is_announced(tmp_path):
+    loop = ("for _ in range(3):", "    self.medium.wait_for_next_round()", "    self.x += 5")
+    why = explain_receiver(tmp_path, "self.x = 0", *loop, "assert not self.x")
+    assert why.steps[-1].text.endswith(f"Changed meanwhile: x (line {line_with(why, '+=').line}).")
+
+
+def test_a_literal_from_an_earlier_step_is_shown_if_it_is_used(tmp_path):
+    why = explain_receiver(
+        tmp_path, "quorum = 0", "self.medium.wait_for_next_round()", "4 / quorum"
+    )
+    assert line_with(why, "quorum = 0")
+
+
+def test_messages_that_are_used_in_another_order_share_a_step(tmp_path):
+    reads = [f"{name} = self.medium.receive()" for name in "ab"]
+    why = explain_receiver(tmp_path, *reads, "x = b.number", "x += a.number", "assert not x")
+    assert len(why.steps[-1].lines) == 6

@@ -44,7 +44,8 @@ def find_lines_that_did_not_run(why, history):
         ran = {
             number
             for traced in traced_steps
-            if (traced.device, traced.cause.first_step) == (step.device, step.step)
+            if traced.device == step.device
+            and traced.cause.first_step == (0 if step.text.startswith("The check") else step.step)
             for execution in traced.executions
             for number in execution.statement.lines
         }

@@ -196,7 +196,7 @@ def words(number):
 def test_a_smaller_run_is_shown_if_it_fails_alike(tmp_path):
     found = verdict(tmp_path, somebody_says_minus_one, **words(40), smaller=[words(3)])
     assert found.happened == "none of 6 words is -1"
-    assert found.evidence.run.endswith("shrunk from 80 messages to 6")
+    assert found.evidence.run.endswith("shrunk from 80 deliveries to 6")
     assert found.happened in replayed(found, tmp_path)[0]
 
 

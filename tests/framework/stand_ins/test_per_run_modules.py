@@ -133,6 +133,7 @@ def test_why_follows_a_value_through_it_and_shows_only_the_students_lines(templa
     violation = Violation("odd", "The result is odd.", "it is even", about=(value(0, "result"),))
     why = explain(RunConfig(42, "Mine", "sync", 2, 1, template.parent), violation)
     assert [line.code.strip() for line in why.lines] == [
+        "def run(self):",
         "number = 8",
         "self.result = self.half(number)",
     ]

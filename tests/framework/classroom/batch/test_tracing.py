@@ -83,9 +83,9 @@ def test_after_the_last_verdict_only_a_chain_is_taken(tmp_path, line):
 
 @pytest.mark.slow
 def test_a_chain_is_bounded_and_legible(tmp_path):
-    lines = [{**LINE, "code": "\x1b[2J\n" * 10_000}] * 100
-    step = {"text": "It starts.", "lines": [0, 99, -1], "printed": ["\x1b[2J\n" * 1_000] * 100}
+    lines = [{**LINE, "code": "\x1b[2J\n" * 1_000}] * 300
+    step = {"text": "It starts.", "lines": [0, 299, -1], "printed": ["\x1b[2J\n" * 1_000] * 300}
     why = {"steps": [step], "lines": lines}
     (verdict,) = after_the_end(tmp_path, ("secret", "why", ("first", why))).verdicts
-    assert len(verdict["why"]["lines"]) == len(verdict["why"]["steps"][0]["printed"]) == 20
+    assert len(verdict["why"]["lines"]) == len(verdict["why"]["steps"][0]["printed"]) == 200
     assert all(line.isprintable() and len(line) < 1000 for line in verdict["evidence"]["events"])
