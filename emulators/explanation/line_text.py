@@ -84,7 +84,7 @@ class _LineDescriber:
         elif is_condition and isinstance(self._node, ast.expr):
             phrases = [self._describe_test(self._node)]
         elif isinstance(self._node, ast.Expr) and isinstance(self._node.value, ast.Compare):
-            phrases = ["only compares"]
+            phrases = [] if self._list_side_effects() else ["only compares"]
         else:
             phrases = [self._describe_assignment(), self._describe_return()]
         phrases.append(describe_last_iteration(self._values))

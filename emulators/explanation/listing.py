@@ -62,7 +62,7 @@ def list_lines(
             is_relevant = any(execution in relevant for execution in ending_here)
             comment = _compose_comment(ending_here, executions, history.names, is_relevant)
             if marked in ending_here:  # A loop that raises has not simply run out.
-                comment = comment.removesuffix(": ran 0 times")
+                comment = comment.removesuffix("ran 0 times").removesuffix(": ")
             summaries = [
                 summarize_execution(execution, history.names)
                 for execution in reversed(ending_here)

@@ -267,4 +267,4 @@ def test_a_failure_that_needs_the_latency_is_shrunk(file, kind):
 
     result = verdict(file, story, types=(kind,))
     assert "AssertionError" in result.happened
-    assert "messages to 2" in result.evidence.run
+    assert "deliveries to 2" in result.evidence.run
