@@ -93,9 +93,13 @@ def _list_suspects(history: TraceHistory, criteria: Sequence[SlicingCriterion]) 
         is_message = criterion.subject.kind in (subjects.IGNORED, subjects.MESSAGE)
         if is_message and send is not None and send.kind == "send":
             destination = send.envelope[DESTINATION]
-            # If that message was lost, its sender may have tried again.
-            senders = {unread.device for unread in find_unread_sends(history, destination)}
-            if send.device in senders and not history.find_receipt(send.envelope[SERIAL]):
+            unread_sends = find_unread_sends(history, destination)
+            if send in unread_sends:  # Nobody has to read a message that is itself wrong.
+                is_needed = criterion.subject.kind == subjects.IGNORED
+            else:  # If it was lost, its sender may have tried again.
+                has_retried = any(unread.device == send.device for unread in unread_sends)
+                is_needed = has_retried and not history.find_receipt(send.envelope[SERIAL])
+            if is_needed:
                 suspects.append(destination)
     for criterion in criteria:
         subject = criterion.subject

@@ -65,6 +65,11 @@ def test_an_early_return_names_the_message_that_stayed_unread(tmp_path):
     assert "It never reads Note(number=2) from device 1." in story(why)
 
 
+def test_a_return_is_not_blamed_for_leaving_a_wrong_message_unread(tmp_path):
+    why = explain(config_of(tmp_path, LEAVES_AFTER_ONE), wrong(about.message(2)))
+    assert "never reads" not in story(why)
+
+
 def test_a_return_that_the_failure_does_not_depend_on_is_not_blamed(tmp_path):
     text = """
     class Node(Device):
