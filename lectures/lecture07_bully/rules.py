@@ -187,7 +187,7 @@ class ElectionRules(Property):
         for larger_device in self._list_larger_devices(device):
             if larger_device not in self._addressees.get(device, ()):
                 self.violated(
-                    f"device {device} announces itself as leader before it asks device "
+                    f"device {device} announces itself as leader before asking device "
                     f"{larger_device} (rule 1: it asks all larger devices)",
                     event,
                     about=[about.message(event), about.missing(device, "Vote")],

@@ -106,7 +106,7 @@ def vote(sender, receiver, decided=False):
         ([*vote(0, 1), ("crash", 1)], ""),
         (vote(0, 1) + sent(1, 0, Letter), ""),
         (vote(0, 2) + vote(2, 0), ""),  # the largest may wait for its timeout
-        (vote(1, 0, True), "before it asks device 2"),
+        (vote(1, 0, True), "before asking device 2"),
         (vote(2, 1) + vote(1, 0, True), "although device 2 has answered"),
         ([*vote(2, 1), ("crash", 2), *vote(1, 2), *vote(1, 0, True)], ""),
         (vote(2, 1, True), "does not tell device 0"),
