@@ -104,7 +104,7 @@ test("a device may wait in the middle of a generator", async () => {
 
 test("a search finds an error, and a device that waits for ever", async () => {
   assert.match(await run(deviceProgram("1 / 0"), `explore ${SUBJECT}`), /ZeroDivisionError/);
-  assert.match(await readLog(), /in demo\.py:\s+1\. .*\s+> +4 +1 \/ 0/);
+  assert.match(await readLog(), /in demo\.py:\s+1\. .*\s+3 +def run\(self\):\s+> +4 +1 \/ 0/);
   assert.match(
     await run(
       deviceProgram("while not self.medium.receive():", "    self.medium.wait_for_next_round()"),
