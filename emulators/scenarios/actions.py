@@ -47,7 +47,8 @@ _DETAILS_BY_KIND: dict[str, tuple[str, ...]] = {
     "lose": _RULE_DETAILS,
     "hold": _RULE_DETAILS,
     "change": ("field", "value"),
-    "crash": ("seconds",),
+    "crash": ("seconds", "after_step"),
+    "restart": ("after_step",),
     "pause": ("seconds",),
     "partition": ("groups", "seconds"),
     "cue": ("method", "arguments"),
@@ -85,6 +86,8 @@ class Action:
     arguments: tuple[Scalar | tuple[Scalar, ...], ...] = ()
     takeover: Takeover | None = None
     """The schedule of a search that continues the run from here. Only a search sets it."""
+    after_step: bool = False
+    """Whether the device completes the work of its current step before a crash or a restart."""
 
     @classmethod
     def create(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:

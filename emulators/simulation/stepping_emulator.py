@@ -20,6 +20,7 @@ from emulators.events.envelopes import SERIAL, Envelope, RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
+from emulators.simulation.faults.step_completion import StepCompletion
 from emulators.simulation.message_picker import MessagePicker
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
@@ -395,6 +396,13 @@ class SteppingEmulator(Simulation):
 
         self._perform(Action(self.steps, kind, subject), is_by_user=False)
 
+    def complete_step(self, index: int) -> StepCompletion:
+        """Let a device that is about to crash do the work of its current step."""
+        completion = StepCompletion(self.port_at(index))
+        with self.active_run(), self.watchdog:
+            completion.run()
+        return completion
+
     def forget_plans(self) -> None:
         """Cancel the planned actions that were still to come."""
         self._planned.clear()
@@ -409,6 +417,8 @@ class SteppingEmulator(Simulation):
 
     def _perform(self, action: Action, *, is_by_user: bool = True) -> None:
         """Carry out an action, and bring the state of the run in line with it."""
+        if action.after_step:
+            self.complete_step(action.subject)
         self.is_user_acting = is_by_user
         try:
             self._dispatch(action)
@@ -647,11 +657,14 @@ class SteppingEmulator(Simulation):
         is_requested = False
         if self._user_actions is not None:
             is_requested = self._user_actions.clients.begins_operation(self.ports[index])
+        is_step = not is_requested and self.operation_steps and invocation.is_step
+        if is_step and isinstance(self.ports[index].timing, StepCompletion):
+            self.scheduler.interrupt()  # The device crashes here.
         self._open_operations.add(index)
         self.has_operations = True
         if is_requested:
             super().note(index, "invoke", invocation.within_step())
             return
         super().note(index, "invoke", invocation)
-        if self.operation_steps and invocation.is_step:
+        if is_step:
             self.count_step(receiver=None)

@@ -81,7 +81,7 @@ class Lookahead:
     def describe_step(
         self, config: RunConfig, stepper: Stepper, number: int, hurried: bool = False
     ) -> Step:
-        """Return the description of a step, or of the end if the run has fewer steps.
+        """Return the description of a step, or of the last one if the run has fewer steps.
 
         `hurried` saves time by not describing the steps before this one as well.
         """
@@ -94,8 +94,13 @@ class Lookahead:
             lead_in = 1 if hurried else _LEAD_IN_STEPS
             with listening_to_output(self._on_output), suppress_output():
                 self._run_copy_until(config, stepper, number, lead_in)
-        available_number = number if number in self._cached_steps else max(self._cached_steps)
-        step = self._cached_steps[available_number]
+                if number not in self._cached_steps:  # The run ends or waits before that step.
+                    assert self._emulator is not None
+                    number = self._emulator.steps + (1 if self._emulator.ended else 0)
+                if number not in self._cached_steps:
+                    self._close_copy()
+                    self._run_copy_until(config, stepper, number, lead_in)
+        step = self._cached_steps[number]
         if is_current_step and not self._matches_real_run(step, stepper):
             return self._describe_without_copy(config, stepper)
         return apply_findings(step, self.findings)

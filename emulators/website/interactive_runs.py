@@ -228,7 +228,7 @@ def _describe_effect(action: Action, effects: Sequence[EventRow]) -> str:
         for event in effects:
             if event.kind == "request" and event.device == action.subject:
                 return f"You asked device {action.subject} to {event.text}"
-    if action.kind in _SENTENCE_BY_ACTION and not action.details:
+    if action.kind in _SENTENCE_BY_ACTION and action.seconds is None:
         return _SENTENCE_BY_ACTION[action.kind].format(action.subject)
     return f"You chose “{describe_action(action)}”"
 

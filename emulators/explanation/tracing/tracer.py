@@ -51,8 +51,8 @@ from emulators.inspection.source import read_source
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.kernel.thread_state import thread_state
-from emulators.Medium import Medium
 from emulators.properties.subjects import Subject
+from emulators.simulation.faults.step_completion import is_in_receive_all
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, RewrittenProgram
@@ -574,13 +574,6 @@ class Tracer(TraceHistory, Observer):
         if previous_send.cause is cause:
             for watched in self.values.values():
                 watched.move_recent_changes(cause, since=previous_send.clock, step=self.steps)
-
-
-def is_in_receive_all(task: object) -> bool:
-    """Return whether a task is suspended inside `receive_all`, before it has got its messages."""
-    if not isinstance(task, Task) or task.coroutine is None:
-        return False
-    return any(frame.f_code is Medium.receive_all.__code__ for frame in task.coroutine.frames())
 
 
 def _filter_receipts(receipts: dict[int, Cause], causes: set[Cause]) -> dict[int, Cause]:

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from emulators.base.errors import UsageError
@@ -23,6 +23,7 @@ from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.device_state import format_attributes
 from emulators.runs.stepping.refusals import NOTHING_TO_UNDO
 from emulators.scenarios.actions import LIVE_FROM_START, Action, stays_live
+from emulators.simulation.faults.step_completion import find_interrupted_task
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
@@ -344,14 +345,19 @@ class Stepper:
 
     # -- acting
 
-    def do(self, line: str) -> Action:
+    def do(self, line: str, *, as_shown: bool = False) -> Action:
         """Carry out an action as you would type it in the terminal, such as `"cut 0 1 | 2"`.
 
         At the end of a run, the action is carried out at the previous step. A run that was live,
         and so waited for you instead of ending, becomes live again. A request also makes a run live
         if a limit has stopped it.
+
+        A crash or a restart strikes right at the step's message. With `as_shown`, the device first
+        does the work that the window and the terminal show for this step.
         """
         action = parse_action(line)
+        if as_shown and action.kind in ("crash", "restart"):
+            action = replace(action, after_step=True)
         if not self.ended:
             return self.act(action.kind, action.subject, **action.details)
         is_at_limit = self.emulator.stopped_by in ("rounds", "time")
@@ -522,6 +528,8 @@ class Stepper:
     def _apply_action(self, kind: str, subject: int, **details: Any) -> Action:
         """Carry out an action and add it to the branch, forking if the branch already goes on."""
         check_message_class(details.get("message"), self.emulator)
+        if details.pop("after_step", False) and self._can_complete_step(kind, subject, details):
+            details["after_step"] = True
         action = self.emulator.act(kind, subject, **details)
         position = self.position
         if self.branch.steps > position:
@@ -530,6 +538,30 @@ class Stepper:
             self.emulator.forget_plans()  # The later actions belong to the old branch.
         self.branch.actions.append(action)
         return action
+
+    def _can_complete_step(self, kind: str, index: int, details: dict[str, Any]) -> bool:
+        """Return whether a device can complete its step before a fault, without going beyond it.
+
+        This is tried on a copy of the run. Raises `UsageError` if the fault is then impossible.
+        """
+        event = self.last
+        if event is None or event.device != index:
+            return False
+        if find_interrupted_task(self.emulator.ports[index]) is None:
+            return False
+        trace = Trace()
+        with suppress_output(), closing(self.new_emulator(trace)) as copy:
+            copy.advance(self.position)
+            event_count = len(trace)
+            completion = copy.complete_step(index)
+            if copy.steps > self.position:
+                return False
+            if event.kind == "send" and completion.has_reached_send and len(trace) == event_count:
+                return False  # What changes between two sends is shown with the second.
+            if completion.has_cut_batch and copy.ports[index].ended:
+                return False  # It has drawn its conclusion from only a part of its messages.
+            copy.act(kind, index, **details)
+        return True
 
     def waiting(self) -> list[PendingMessage]:
         """Return the messages in transit, starting with those that can be received now. Each has

@@ -36,6 +36,6 @@ def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedA
 
     The stepper does not move on to the effect of the action. Call `Stepper.follow` for that.
     """
-    action = stepper.do(line)
+    action = stepper.do(line, as_shown=True)
     warning = describe_untolerated_action(config, action)
     return PerformedAction(action, stepper.action_note, warning)

@@ -18,9 +18,9 @@ from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
 from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
 from emulators.explanation.tracing.printed_lines import is_printed_by_program
-from emulators.explanation.tracing.tracer import is_in_receive_all
 from emulators.inspection.source import refresh_line_cache
 from emulators.kernel.scheduler import Resumable, Task
+from emulators.simulation.faults.step_completion import is_in_receive_all
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
@@ -108,7 +108,7 @@ class Narrator(Observer, ProgramRewriter):
         self._first_open_row = 0
         """The first row that belongs to no closed step."""
         self._reopenable_step: _ClosedStep | None = None
-        """The last step, if it was already over when the run stopped at it for the user."""
+        """The last step that was closed. The user may still act at it."""
         self._send_series = SendSeries()
         self._last_row_by_device: dict[int, EventRow] = {}
 
@@ -439,10 +439,7 @@ class Narrator(Observer, ProgramRewriter):
         if step is None:
             return
         self._open_step = None
-        if step.event.kind in ("idle", "timeout"):
-            self._reopenable_step = _ClosedStep(step, self._first_open_row)
-        else:
-            self._reopenable_step = None
+        self._reopenable_step = _ClosedStep(step, self._first_open_row)
 
         number = step.event.step
         if self.is_wanted(number):
