@@ -362,12 +362,13 @@ class ControlledPort(Port):
     It is a class of its own so that other runs do not pay for these checks.
     """
 
-    __slots__ = ("byzantine_behavior", "pause_injector")
+    __slots__ = ("byzantine_behavior", "is_about_to_crash", "pause_injector")
 
     def __init__(self, index: int, medium: Medium, simulation: _PortHost) -> None:
         super().__init__(index, medium, simulation)
         self.byzantine_behavior: Liar | None = None
         self.pause_injector: _DeviceFaults | None = None  # None if the device is never paused
+        self.is_about_to_crash = False  # true during a `StepCompletion`
         injector = simulation.fault_injector
         if injector is not None:
             self.byzantine_behavior = injector.byzantine_behaviors.get(index)
@@ -379,6 +380,8 @@ class ControlledPort(Port):
         if self.pause_injector is not None:
             self.pause_injector.wait_out_pause(self)
         super().run_main()
+        if self.is_about_to_crash:  # which a device that has ended could not do
+            self.scheduler.interrupt()
 
     def send(self, message: MessageStub) -> None:
         """Send a message as one step of the run. A Byzantine device may send others instead."""

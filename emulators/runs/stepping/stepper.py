@@ -554,12 +554,10 @@ class Stepper:
             copy.advance(self.position)
             event_count = len(trace)
             completion = copy.complete_step(index)
-            if copy.steps > self.position:
+            if copy.steps > self.position or copy.ports[index].ended:
                 return False
             if event.kind == "send" and completion.has_reached_send and len(trace) == event_count:
                 return False  # What changes between two sends is shown with the second.
-            if completion.has_cut_batch and copy.ports[index].ended:
-                return False  # It has drawn its conclusion from only a part of its messages.
             copy.act(kind, index, **details)
         return True
 
@@ -631,6 +629,19 @@ class Stepper:
         return self._make_emulator(
             branch.seed, list(branch.actions), list(observers), branch.program
         )
+
+    def clone(self) -> Stepper:
+        """Return a separate stepper at this step, without the later actions and other branches."""
+        program = self.branch.program
+        copy = Stepper(
+            lambda seed, actions, observers, _: self._make_emulator(
+                seed, actions, observers, program
+            ),
+            self.branch.seed,
+            self._actions_so_far(),
+        )
+        copy.go_to(self.position)
+        return copy
 
     def branches(self) -> list[Branch]:
         """Return all branches in depth-first order, parents before their children."""

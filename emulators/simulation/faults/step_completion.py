@@ -12,7 +12,7 @@ from heapq import heapify
 from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.scheduler import Task
 from emulators.Medium import Medium
-from emulators.simulation.port import Port
+from emulators.simulation.port import ControlledPort, Port
 
 
 def find_interrupted_task(port: Port) -> Task | None:
@@ -38,7 +38,7 @@ class StepCompletion:
 
     def __init__(self, port: Port) -> None:
         self.has_reached_send = False
-        self.has_cut_batch = False
+        assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
         self._port = port
         self._timing = port.timing
         self.latency = port.timing.latency
@@ -46,13 +46,15 @@ class StepCompletion:
         self._is_in_batch = is_in_receive_all(self._task)
 
     def run(self) -> None:
-        """Run the device until it waits or ends, or would begin another step."""
+        """Run the device until it waits or fails, or would end or begin another step."""
         if self._task is None:
             return
         self._port.timing = self
+        self._port.is_about_to_crash = True
         try:
             self._port.scheduler.step()
         finally:
+            self._port.is_about_to_crash = False
             self._port.timing = self._timing
 
     def before_send(self, port: Port) -> None:
@@ -77,9 +79,7 @@ class StepCompletion:
         port.inbox.insert(0, envelope)
         if not port.simulation.in_rounds:
             heapify(port.inbox)
-        if ends_batch:
-            self.has_cut_batch = True
-        else:
+        if not ends_batch:
             port.scheduler.interrupt()
 
     def record_empty_poll(self, port: Port) -> None:
