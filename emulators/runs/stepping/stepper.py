@@ -632,16 +632,16 @@ class Stepper:
 
     def clone(self) -> Stepper:
         """Return a separate stepper at this step, without the later actions and other branches."""
-        program = self.branch.program
-        copy = Stepper(
-            lambda seed, actions, observers, _: self._make_emulator(
-                seed, actions, observers, program
-            ),
-            self.branch.seed,
-            self._actions_so_far(),
-        )
-        copy.go_to(self.position)
-        return copy
+        program = self.branch.program  # The files may have been edited since.
+
+        def make(
+            seed: int, actions: list[Action], observers: list[object], _: ProgramCode
+        ) -> SteppingEmulator:
+            return self._make_emulator(seed, actions, observers, program)
+
+        clone = Stepper(make, self.branch.seed, self._actions_so_far())
+        clone.go_to(self.position)
+        return clone
 
     def branches(self) -> list[Branch]:
         """Return all branches in depth-first order, parents before their children."""
