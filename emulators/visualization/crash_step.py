@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from contextlib import closing
+from itertools import takewhile
 
 from emulators.base.usage_error import UsageError
 from emulators.runs.config import RunConfig
@@ -16,7 +17,7 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.faults.step_completion import find_interrupted_task
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.annotations import describe_annotation_value
-from emulators.visualization.description import Step
+from emulators.visualization.description import DeviceView, Step
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 
@@ -46,7 +47,7 @@ def find_crash_step(config: RunConfig, stepper: Stepper, device: int) -> int:
             crashed = lookahead.describe_step(config, trial, shown.number, hurried=True)
             if _get_key_step(crashed) < _get_key_step(shown):
                 return False
-            return _read_annotations(crashed, device) == _read_annotations(shown, device)
+            return _read_values(crashed.devices[device]) == _read_values(shown.devices[device])
 
         if len(turn) == 1 or survives_crash(turn[0]):
             return stepper.position
@@ -58,5 +59,8 @@ def _get_key_step(step: Step) -> int:
     return 0 if step.key_moment is None else step.key_moment.step
 
 
-def _read_annotations(step: Step, device: int) -> list[str]:
-    return [describe_annotation_value(annotation) for annotation in step.devices[device].marks]
+def _read_values(view: DeviceView) -> list[str]:
+    """Return what the picture shows of a device: its annotations, or else its attributes."""
+    if view.marks:
+        return [describe_annotation_value(annotation) for annotation in view.marks]
+    return [line.text for line in takewhile(lambda line: not line.is_function, view.state)]

@@ -63,7 +63,7 @@ def test_a_crash_keeps_the_effect_of_the_shown_message_and_loses_the_next(counte
     stepper.do("crash 0", as_shown=True)
     with closing(Lookahead()) as lookahead:
         device = lookahead.describe_step(config, stepper, SECOND_RECEIPT).devices[0]
-    assert (device.marks[0].text, device.flags) == ("2", ("crashed",))
+    assert (device.text, device.flags) == ("2", ("crashed",))
     assert count_events(stepper, "lose") == 1
 
 
