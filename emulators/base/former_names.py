@@ -4024,7 +4024,6 @@ RENAMED = {
         "named": "name_device",
         "names_of": "collect_device_names",
         "plain": "to_plain_text",
-        "rule_of": "summarize_device_class",
         "sentence_of": "build_event_sentence",
         "shown": "shorten",
         "with_devices": "highlight_devices",

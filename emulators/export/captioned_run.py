@@ -151,9 +151,7 @@ def _choose_last_step(watch_file: WatchFile, story: Story, path: Path) -> int:
 def _strip_program_details(step: Step) -> Step:
     """Return a step without anything that would reveal the solution, such as state and code."""
     devices = tuple(_copy_fields(view, _STORED_DEVICE_FIELDS) for view in step.devices)
-    # The rule is a quotation from the docstring of the solution.
-    above = () if step.is_rule else step.above
-    return _copy_fields(replace(step, devices=devices, above=above), _STORED_STEP_FIELDS)
+    return _copy_fields(replace(step, devices=devices), _STORED_STEP_FIELDS)
 
 
 def _copy_fields(value: _StructT, field_names: Iterable[str]) -> _StructT:

@@ -291,8 +291,6 @@ class Step(Struct, frozen=True):
     devices: tuple[DeviceView, ...] = ()
     network: Network = Network()
     lights: tuple[Light, ...] = ()
-    is_rule: bool = False
-    """Whether `above` says what the algorithm does, rather than being an aside."""
     changes_mark: bool = False
     """Whether an annotation changes in this step. A key moment counts as such a change."""
     is_inner: bool = False

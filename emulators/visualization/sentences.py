@@ -5,7 +5,6 @@ The words come from `events.wording`, and the names of devices from `base.device
 
 from __future__ import annotations
 
-import inspect
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
@@ -21,7 +20,6 @@ from emulators.base.device_names import (
     split_at_devices,
 )
 from emulators.events.event_text import OTHER_ENDS, describe_groups
-from emulators.events.model import is_framework_class
 from emulators.events.wording import WORDINGS, sentence_template, wording_of
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, Part, Sentence
 from emulators.visualization.partitions import Partition, parse_split
@@ -230,22 +228,3 @@ def _name_message_kind(send: EventRow) -> str:
     if kind == "Message":
         return kind
     return kind.removesuffix("Message")
-
-
-def summarize_device_class(devices: Iterable[object]) -> str:
-    """Return the first sentence of the docstring of the devices' class, or "" if they differ."""
-    classes = {type(device) for device in devices}
-    if len(classes) != 1:
-        return ""
-    for cls in classes.pop().__mro__:
-        if cls.__doc__ and cls is not object and not is_framework_class(cls):
-            return _extract_first_sentence(cls.__doc__)
-    return ""
-
-
-def _extract_first_sentence(docstring: str) -> str:
-    """Return the first sentence of a docstring on one line, without its period."""
-    first_paragraph, _, _ = inspect.cleandoc(docstring).partition("\n\n")
-    single_line = " ".join(first_paragraph.split())
-    first_sentence, _, _ = single_line.partition(". ")
-    return first_sentence.removesuffix(".")

@@ -79,7 +79,7 @@ class StepPrinter:
         step = self.describe_step(number)
         self._print_skipped_key_moment(step)
         print(format_headline(step, together=self.filter.broadcasts))
-        if step.above and not step.is_rule:
+        if step.above:
             print(f"  ({format_sentence(step.above)})")
         changed_devices = [view for view in step.devices if self._shows_change_of(view)]
         for line in format_device_lines(step, changed_devices):

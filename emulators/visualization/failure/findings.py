@@ -303,7 +303,7 @@ def _lead_with_event(step: Step, event: EventRow) -> Step:
         return step
     headline = build_event_sentence(event, collect_device_names(step.devices))
     aside = (Part("Elsewhere: "), *step.sentence)
-    return replace(step, sentence=headline, detail="", above=aside, is_rule=False)
+    return replace(step, sentence=headline, detail="", above=aside)
 
 
 def _select_lights(findings: RunFindings, step_number: int) -> tuple[Light, ...]:
@@ -325,7 +325,7 @@ def _apply_verdict(end: Step, verdict: RunVerdict) -> Step:
     tone = worst(verdict.tone, end.score.tone) if end.score else verdict.tone
     end = replace(end, tone=tone, verdict=shorten(verdict.headline))
     if verdict.tone == BAD:
-        end = replace(end, above=(), is_rule=False)
+        end = replace(end, above=())
 
     failure = end.failure
     notes = _select_verdict_notes(verdict, has_failure=failure is not None)

@@ -81,7 +81,6 @@ def promote_failure_to_headline(step: Step, rows: Sequence[EventRow] = ()) -> St
         sentence=(Part(format_failure_heading(step, failure)), *failure.sentence),
         above=_choose_aside(step, failure, rows),
         detail=failure.beyond,
-        is_rule=False,
         broadcast=None,
         key_moment=None,
         tone=BAD,
@@ -101,8 +100,6 @@ def _choose_aside(step: Step, failure: Failure, rows: Sequence[EventRow]) -> Sen
     headline_without_reason, _, _ = to_plain_text(step.sentence).partition(": ")
     if not to_plain_text(failure.sentence).startswith(headline_without_reason):
         return step.sentence  # The failure does not repeat it, so it moves up into the aside.
-    if step.is_rule:
-        return ()
     return _remove_log_notes(step, rows)
 
 

@@ -178,7 +178,6 @@ class KeyMomentTracker:
             step,
             sentence=sentence,
             above=compose_key_moment_aside(step, self._rows),
-            is_rule=False,
             changes_mark=True,
             is_inner=False,
         )

@@ -31,6 +31,7 @@ from emulators.visualization.narration.controls import ControlTracker
 from emulators.visualization.narration.device_inspection import DeviceInspector
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 from emulators.visualization.narration.handling_tracker import HandlingTracker
+from emulators.visualization.narration.headline import compose_headline
 from emulators.visualization.narration.headline_draft import HeadlineDraft
 from emulators.visualization.narration.key_moment_tracker import KeyMomentTracker
 from emulators.visualization.narration.program_output import ProgramOutput
@@ -481,7 +482,8 @@ class Narrator(Observer, ProgramRewriter):
     def _revise_step(self, step: Step, draft: HeadlineDraft) -> None:
         """Store a new version of a step, with the sentences of a revised draft."""
         draft = draft._replace(may_name_attributes=self.names_attributes)
-        self.steps[step.number] = self._step_builder.replace_sentences(step, draft)
+        headline, aside = compose_headline(draft)
+        self.steps[step.number] = replace(step, sentence=headline, above=aside)
 
 
 def _find_line_in_file(frames: Iterable[FrameType], file: str) -> int:

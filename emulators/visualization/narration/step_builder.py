@@ -35,7 +35,6 @@ from emulators.visualization.narration.rows import EventRowBuilder
 from emulators.visualization.narration.scene import Scene
 from emulators.visualization.narration.stack_frames import get_program_frames
 from emulators.visualization.narration.state import replace_locals
-from emulators.visualization.sentences import summarize_device_class
 
 _ALL_OMITTED = "Annotations, state and code are omitted this late in a run"
 if not IN_BROWSER:
@@ -92,9 +91,6 @@ class StepBuilder:
         self._scene = scene
         self._row_builder = row_builder
         self._controls = controls
-        rule = summarize_device_class(run.devices)
-        self._default_aside: Sentence = (Part(rule),) if rule else ()
-        """What the algorithm does. It is shown above a headline that has no aside."""
         self._last_takeover: object = None
         """The latest `ScheduleTakeover` that was seen to have begun."""
         self._step_after_takeover: int | None = None
@@ -188,8 +184,7 @@ class StepBuilder:
             number=number,
             rows=len(self._row_builder.rows),
             sentence=headline,
-            above=aside or self._default_aside,
-            is_rule=not aside,
+            above=aside,
             network=self._scene.surroundings.network,
             broadcast=_build_broadcast(draft),
             time=self._run.scheduler.now,
@@ -230,12 +225,6 @@ class StepBuilder:
         if self._run.in_rounds:
             return f"round {self._run.number_of_rounds}"
         return f"{seconds(event.time):.3f} s"
-
-    def replace_sentences(self, step: Step, draft: HeadlineDraft) -> Step:
-        """Return a step with the headline and the aside of a revised draft."""
-        headline, aside = compose_headline(draft)
-        above = aside or self._default_aside
-        return replace(step, sentence=headline, above=above, is_rule=not aside)
 
 
 def _compose_sentences(number: int, draft: HeadlineDraft) -> tuple[Sentence, Sentence]:
