@@ -64,6 +64,10 @@ class ClientRequest(NamedTuple):
     """Like `refuses`, but a function of the device alone, for a reason that holds whatever the
     values are. Menus then also disable the form in which the user would type other values.
     """
+    also_offered_at: int | None = None
+    """The index of another device whose menu lists the request too, because it is about that
+    device.
+    """
 
     def refusal(self, device: object, values: Sequence[object]) -> str:
         """Return why a device cannot carry out the request with some values, or an empty string."""

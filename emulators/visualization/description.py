@@ -201,6 +201,8 @@ class RequestView(Struct, frozen=True):
     of_client: bool = False
     """A client's request can be made even after the device has ended. No view reads this field,
     but it is a released key of the JSON of a story."""
+    also_offered_at: int | None = None
+    """Another device whose menu lists the request."""
 
 
 class Light(Struct, frozen=True):

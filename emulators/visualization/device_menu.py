@@ -46,9 +46,11 @@ def list_offers(step: Step, index: int) -> list[Offer]:
     """Return the menu of the device `index`: its requests, then timeout, partitions and faults."""
     view = step.devices[index]
     refusals = _collect_refusals(step, index)
-    requests = [request for request in step.requests if request.device == index]
+    requests = [
+        request for request in step.requests if index in (request.device, request.also_offered_at)
+    ]
     offers_by_group = {
-        "requests": [_offer_suggested_request(request, refusals) for request in requests],
+        "requests": [_offer_suggested_request(request, step) for request in requests],
         "timeout": [_offer_timeout(view, refusals)],
         "network": _offer_network_changes(step, index),
         "faults": _offer_faults(view, refusals),
@@ -101,10 +103,10 @@ def _quote_if_needed(text: str) -> str:
     return text if text.isalpha() or is_plain_number else repr(text)
 
 
-def _offer_suggested_request(request: RequestView, refusals: Mapping[str, Refusal]) -> Offer:
+def _offer_suggested_request(request: RequestView, step: Step) -> Offer:
     """Return the entry for a request with its suggested values, disabled if it is refused."""
     offer = build_request_offer(request, request.values)
-    refusal = refusals.get(f"request {request.name}")
+    refusal = _collect_refusals(step, request.device).get(f"request {request.name}")
     if refusal is None:
         return offer
     form_refusal = "" if refusal.about_values else refusal.reason

@@ -170,6 +170,7 @@ WORKLOAD = Workload(
             to=_CLIENT_CLASSES,
             words=f"let device {NEWCOMER} join",
             refuses=_check_join,
+            also_offered_at=NEWCOMER,
         ),
     },
     clients=_CLIENT_CLASSES,

@@ -110,6 +110,7 @@ class ControlTracker:
                     fields=tuple(request.values),
                     values=tuple(str(value) for value in values),
                     of_client=index in self.clients,
+                    also_offered_at=request.also_offered_at,
                 )
 
     # -- timers
