@@ -59,6 +59,7 @@ class EmulatorStub:
 
     - A swap converts nothing, so a latency, a limit or a clock may then be read in the wrong unit.
     - In a scenario with FIFO channels, a link with ``fifo = false`` keeps the order all the same.
+    - A live run ignores `Workload.run`, so its devices end after one election.
     """
     scheduler: Scheduler | None = None
     """The scheduler that runs the tasks of the devices."""

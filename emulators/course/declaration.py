@@ -325,6 +325,11 @@ class Picture(NamedTuple):
     """A subclass of `KeyMoments`, or a function that imports one and returns an instance of it. It
     finds the steps that a class has to see, and gives each a sentence that stays visible.
     """
+    unique_roles: Mapping[str, str] = _EMPTY
+    """For a property that is checked only at the end, the role that it allows only one device to
+    have, as in `{"one_leader": "leader"}`. While several devices that are up show that role, the
+    indicator says so and is not green.
+    """
 
 
 class Command(NamedTuple):

@@ -190,6 +190,7 @@ _RULES: dict[str, FieldRule] = {
     "bookkeeping": _NAMES,
     "hidden_timers": _NAMES,
     "final": _TEXT,
+    "unique_roles": (_are_sentences, 'a dictionary of strings, such as {"one_leader": "leader"}'),
     "reasons": (
         _are_reasons,
         'a dictionary of strings or functions, such as {"votes < *": "it has only {left} votes"}',

@@ -30,7 +30,7 @@ def load_workload(algorithm: Algorithm) -> Workload:
 
     # These functions run inside a device, so they need the stand-ins for `time` and the like.
     actions = [request.do for request in workload.requests.values()]
-    for function in (*actions, workload.stop, workload.idle, workload.finish):
+    for function in (*actions, workload.stop, workload.idle, workload.finish, workload.run):
         install_stand_ins(getattr(function, "func", function))  # unwraps a `functools.partial`
     return workload
 
@@ -48,7 +48,7 @@ def _find_workload_mistakes(workload: object) -> Iterator[str]:
     elif workload.quiet_after and type(workload.quiet_after) not in (int, float):
         yield "quiet_after must be a number of virtual seconds"
     else:
-        for field in ("stop", "idle", "finish"):
+        for field in ("stop", "idle", "finish", "run"):
             if not _accepts_arguments(getattr(workload, field), count=1):
                 yield f"{field} of a workload must be a function that takes a device"
         for name, request in workload.requests.items():

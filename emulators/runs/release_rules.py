@@ -73,9 +73,10 @@ def _candidate_options(recorded: Recorded) -> list[str]:
 
     # Up to the fifth release, a swap left times in the unit of the other timing model, a link
     # could not be exempted from a scenario's FIFO channels, and deadlocks were noticed differently.
-    has_swap = any(Action.parse(action).kind == "swap" for action in header.actions)
+    # The devices of a live run ended after one election.
+    has_action = any(Action.parse(action).kind in ("swap", "live") for action in header.actions)
     links = (header.options.get("network") or {}).get("link", ())
-    if has_swap or recorded.has_deadlock or any(link.get("fifo") is False for link in links):
+    if has_action or recorded.has_deadlock or any(link.get("fifo") is False for link in links):
         candidates.append("fifth_release")
 
     # Up to the third release, a device that the user crashed lost no messages, and servers did not

@@ -140,6 +140,11 @@ class Workload(NamedTuple):
     as registering with a master. A run that is live from the start opens at the first step at which
     this is true, or at which it waits for the user. The user can still step back into the set-up.
     """
+    run: Callable[[Any], object] | None = None
+    """A function that each device runs in place of its `run` if it starts or restarts in a live
+    run. Use it to repeat an algorithm that ends, such as an election. `live.keeps_running` says
+    whether the run is still live.
+    """
 
     @property
     def disables_automatic_work(self) -> bool:

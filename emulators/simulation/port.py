@@ -103,6 +103,8 @@ if TYPE_CHECKING:  # These parts import this module, so a port knows them only b
         @property
         def in_rounds(self) -> bool: ...
         @property
+        def live_main(self) -> Callable[[Any], object] | None: ...
+        @property
         def ids(self) -> list[int]: ...
         def neighbors(self, index: int) -> list[int]: ...
         def now(self) -> float: ...
@@ -324,8 +326,9 @@ class Port:
     def run_main(self) -> None:
         """Run the device from its beginning. This is the body of its main task."""
         self.has_started = True
+        run = self.simulation.live_main or run_device
         try:
-            run_device(self.device)
+            run(self.device)
         except SystemExit as exit_request:
             # `sys.exit` ends only this device. Python would print a text that is passed to it.
             if isinstance(exit_request.code, str):

@@ -6,6 +6,7 @@ import sys
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import AbstractContextManager, nullcontext
+from functools import cached_property
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.errors import Failure, StudentError, UsageError
@@ -453,6 +454,17 @@ class Simulation(EmulatorStub):
         Only in a `SteppingEmulator` can the user make requests.
         """
         return []
+
+    @property
+    def live_main(self) -> Callable[[Any], object] | None:
+        """What a device that starts now runs in place of its `run`, if anything."""
+        if not self.is_live or self.fifth_release:
+            return None
+        return self._declared_main
+
+    @cached_property
+    def _declared_main(self) -> Callable[[Any], object] | None:
+        return self.workload().run  # Loading a workload validates it, and devices ask every round.
 
     def workload(self) -> Workload:
         """Return the requests and automatic clients that the lecture declares, if any."""

@@ -75,6 +75,9 @@ def _build_menus(step: Step, cache: _MenuCache) -> tuple[_Menu, ...]:
     refusals_by_device: defaultdict[int, list[Refusal]] = defaultdict(list)
     for refusal in step.refusals:
         refusals_by_device[refusal.device].append(refusal)
+    for request in step.requests:
+        if request.also_offered_at is not None:
+            refusals_by_device[request.also_offered_at] += refusals_by_device[request.device]
     menus = []
     for view in step.devices:
         key = (view.index, view.flags, tuple(refusals_by_device[view.index]))

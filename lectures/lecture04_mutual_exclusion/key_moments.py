@@ -311,6 +311,8 @@ class _BullyNarrator:
         device = turn.actor
         if any(receipt.envelope.sender > device for receipt in turn.received()):
             self._outranked_devices.add(device)
+        if any(send.envelope.destination > device for send in turn.sent()):  # a new election
+            self._outranked_devices.discard(device)
         if not _has_become_leader(turn):
             return
         if device == len(turn.devices) - 1:

@@ -264,6 +264,7 @@ _TOO_FEW_GRANTS = "it has only {left} of {right} grants"
 
 PICTURE = Picture(
     key_moments=_create_key_moments,
+    unique_roles={"one_leader": "leader"},
     places=_arrange_devices,
     partners=_find_partners,
     marks=_annotate_device,

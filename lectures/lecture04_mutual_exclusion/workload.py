@@ -1,15 +1,19 @@
 """The requests with which a user starts an election in a live run, in lectures 4 and 7.
 
+The programs end after one election. A live run keeps their devices, and runs the same code from its
+initial state for each further election, so that a leader can crash, be replaced, and come back.
+
 Mutual exclusion needs no workload here, because every `WorkerDevice` accepts the request `enter`.
 """
 
 from typing import Any
 
-from emulators.api.lectures import ClientRequest, Workload, attribute, index_of, live
+from emulators.api.lectures import ClientRequest, Workload, attribute, index_of, live, peek
 
 # Values of the constant `STARTER` that are not the index of a device.
 _ALL_DEVICES = -1
 _NO_DEVICE = -2
+_REELECTION = -3  # No device starts by itself, and one that knows its leader takes part again.
 
 
 def _can_start_alone(device: object) -> bool:
@@ -18,13 +22,37 @@ def _can_start_alone(device: object) -> bool:
     return has_start_method and live.defines(device, "STARTER")
 
 
+def _allow_reelections(device: Any) -> None:
+    """Turn all devices into servers, since none can tell which election will be the last."""
+    live.set_constant(device, "STARTER", _REELECTION)
+    type(device).serves = True
+
+
+def _has_reelections(device: object) -> bool:
+    return bool(live.defined(device, "STARTER") == _REELECTION)
+
+
+def _can_repeat(device: object) -> bool:
+    """Return whether a device can take part in a further election."""
+    has_methods = _can_start_alone(device) and hasattr(device, "handle_vote")
+    return has_methods and (live.keeps_running(device) or _has_reelections(device))
+
+
+def _knows_leader(device: object) -> bool:
+    return attribute(device, "leader") is not None
+
+
+def _forget_election(device: Any) -> None:
+    type(device).__init__(device, index_of(device), peek.number_of_devices(device), device.medium)
+
+
 def _explain_refusal(device: object) -> str:
     """Say why a device cannot start an election now, or return an empty string if it can."""
     index = index_of(device)
     if live.defines(device, "FAILED") and live.defined(device, "FAILED") == index:
         return f"device {index} does nothing, because FAILED is set to its index"
-    if attribute(device, "leader") is not None:
-        return f"device {index} already knows its leader"
+    if _knows_leader(device):
+        return "" if _can_repeat(device) else f"device {index} already knows its leader"
     if attribute(device, "election") is True or attribute(device, "participated") is True:
         return f"device {index} is already taking part in an election"
     return ""
@@ -32,7 +60,12 @@ def _explain_refusal(device: object) -> str:
 
 def _start_election(device: Any) -> None:
     """Make a device start an election, and keep the others from starting one by themselves."""
-    live.set_constant(device, "STARTER", _NO_DEVICE)
+    if _knows_leader(device):
+        _forget_election(device)
+        _allow_reelections(device)
+    elif not _has_reelections(device):
+        live.set_constant(device, "STARTER", _NO_DEVICE)
+
     if hasattr(device, "start_election"):
         device.start_election()
     else:  # `ChangRoberts` has no such method, so do what its `run` does.
@@ -43,6 +76,45 @@ def _start_election(device: Any) -> None:
 
 def _start_all_devices(device: object) -> None:
     live.set_constant(device, "STARTER", _ALL_DEVICES)
+
+
+def _run_elections(device: Any) -> None:
+    """Run a device's program once for each election. A restarted device starts one."""
+    if _can_repeat(device) and live.has_crashed_before(device) and not _explain_refusal(device):
+        _allow_reelections(device)
+        _start_election(device)
+    device.run()
+    # A device that ends without a leader has failed, and stays out.
+    while _knows_leader(device) and _await_election(device):
+        device.run()
+
+
+def _await_election(device: Any) -> bool:
+    """Wait until a device has joined another election. Return False if the run is to end first."""
+    while _can_repeat(device):
+        device.medium.wait_for_next_round()
+        if not _knows_leader(device):  # The user has made it start an election.
+            return True
+        votes = [vote for vote in device.medium.receive_all() if _reopens_election(device, vote)]
+        if votes:
+            _forget_election(device)
+            for vote in votes:
+                device.handle_vote(vote)
+            return True
+    return False
+
+
+def _reopens_election(device: Any, vote: Any) -> bool:
+    """Return whether a vote concerns a device that knows its leader.
+
+    Late votes of the first election do not, so that it takes the same course as in any other run.
+    """
+    if not _has_reelections(device):
+        return False
+    if attribute(vote, "_decided"):
+        return bool(attribute(vote, "_vote") != attribute(device, "leader"))
+    is_bully_answer = hasattr(device, "start_election") and vote.source > index_of(device)
+    return not is_bully_answer
 
 
 ELECTION_WORKLOAD = Workload(
@@ -58,4 +130,5 @@ ELECTION_WORKLOAD = Workload(
         "start": ClientRequest(_start_all_devices, words="let all devices start", begins_run=True),
     },
     from_start=True,
+    run=_run_elections,
 )

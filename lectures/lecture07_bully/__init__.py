@@ -30,6 +30,11 @@ def _load_workload() -> Workload:
     return ELECTION_WORKLOAD
 
 
+def _load_single_election() -> Workload:
+    """Return the workload for a program that simulates a failure by ending."""
+    return _load_workload()._replace(run=None)
+
+
 def _label_vote(vote: Any) -> str:
     """Return the label of a `Vote`, which uses the textbook's name for that kind of message.
 
@@ -57,7 +62,9 @@ _REASONS: dict[str, str | Callable[[int, Any, Any], str | None]] = {
 
 LECTURE = Lecture(
     "Replication: the Bully algorithm",
-    algorithms={"BullyWithLateFailure": Algorithm(("termination",))},
+    algorithms={
+        "BullyWithLateFailure": Algorithm(("termination",), workload=_load_single_election)
+    },
     promises=("leader_known", "one_leader", "largest_leads", "election_ends", "election_rules"),
     survives=("crash",),
     assumes=Assumptions(
@@ -79,6 +86,7 @@ LECTURE = Lecture(
         sentences=ELECTION_SENTENCES,
         reasons=_REASONS,
         key_moments=BullyMoments,
+        unique_roles={"one_leader": "leader"},
         labels={"Vote": _label_vote},
     ),
 )

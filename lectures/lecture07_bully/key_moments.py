@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 
-from emulators.api.lectures import Event, KeyMoments, Turn, words
+from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 
 
 class BullyMoments(KeyMoments):
@@ -15,6 +15,11 @@ class BullyMoments(KeyMoments):
         self._addressees: defaultdict[int, set[int]] = defaultdict(set)
         self._responders: defaultdict[int, set[int]] = defaultdict(set)
         self._leaders: set[int] = set()
+        self._returning_devices: set[int] = set()  # restarted, and still without a leader
+
+    def read(self, device: object) -> int | None:
+        """Return the leader that a device knows."""
+        return peek.whole(peek.attribute(device, "leader"))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
         """Track the votes of a turn, and yield captions for a retried election and a new leader.
@@ -46,6 +51,19 @@ class BullyMoments(KeyMoments):
         if announcements and device not in self._leaders:
             yield announcements[-1], self._explain_announcement(turn)
             self._leaders.add(device)
+        yield from self._track_role(turn)
+
+    def _track_role(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+        """Note who is back and who no longer leads, and yield a caption if a leader gives way."""
+        device = turn.actor
+        if turn.of_kind("restart"):
+            self._returning_devices.add(device)
+        elif turn.after is not None:
+            self._returning_devices.discard(device)
+        if turn.before == device and turn.after != device:
+            self._leaders.discard(device)
+            if turn.after is not None and turn.after > device:
+                yield turn.last, f"device {device} gives way: device {turn.after} is larger"
 
     def _start_election(self, turn: Turn, sends: list[Event]) -> Iterator[tuple[Event, str]]:
         """Record whom a device asks in a new election, and yield a caption if it is a retry.
@@ -56,7 +74,7 @@ class BullyMoments(KeyMoments):
         device = turn.actor
         earlier_responders = self._responders.pop(device, set())
         self._addressees[device] = {event.envelope.destination for event in sends}
-        has_timed_out = not turn.received()
+        has_timed_out = turn.before is None and not turn.received()
         if earlier_responders and has_timed_out and not self._leaders:
             reason = f"{words.devices(earlier_responders)} answered, but no leader has followed"
             yield sends[-1], f"device {device} starts again: {reason}"
@@ -74,6 +92,8 @@ class BullyMoments(KeyMoments):
             reason = f"it got no answer from {words.devices(addressees)}"
         else:
             return f"device {device} claims the lead without asking the larger devices"
+        if device in self._returning_devices:
+            return f"device {device} is back, and claims the lead: {reason}"
         if self._leaders:
             return f"device {device} leads as well as {words.devices(self._leaders)}: {reason}"
         return f"device {device} becomes the leader: {reason}"

@@ -90,6 +90,17 @@ def await_answer(device: Any, fits: Callable[[Any], bool], rounds: int) -> Any:
     return None
 
 
+def keeps_running(device: Any) -> bool:
+    """Return whether `Workload.run` should keep a device running, because the run is live."""
+    # In a search, the device has an emulator of its own, which is never live.
+    return getattr(device._medium._emulator, "live_main", None) is not None
+
+
+def has_crashed_before(device: Any) -> bool:
+    """Return whether a device has been restarted after a crash."""
+    return bool(device._medium._emulator.lifecycle.crash_counts[device._id])
+
+
 def others(device: Any) -> list[int]:
     """Return the indices of the other devices, the most distant first, as suggestions for a
     request.

@@ -6,7 +6,7 @@ an early step. The status of one property is called a *light*.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import IntEnum, auto
 from functools import partial
 from typing import NamedTuple
@@ -48,6 +48,7 @@ from emulators.visualization.failure.failures import (
     FailureDescriber,
     format_property_title,
 )
+from emulators.visualization.failure.indicators import flag_shared_roles
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.sentences import build_event_sentence, collect_device_names
 
@@ -69,6 +70,8 @@ class RunFindings(NamedTuple):
     """The event that completes the failure, unless that is a message."""
     violation: Violation | None = None
     """The failure in the form that `emulators.explanation` can explain."""
+    unique_roles: Mapping[str, str] = {}
+    """The lecture's `Picture.unique_roles`."""
 
 
 class _FailureRank(IntEnum):
@@ -106,7 +109,9 @@ def collect_findings(
         Light(light.name, _word_as_holding(light.title), holds=None, text=judgement.sentence)
         for light, judgement in zip(lights, judgements, strict=True)
     )
-    findings = RunFindings(lights, undecided_lights, verdict=verdict)
+    findings = RunFindings(
+        lights, undecided_lights, verdict=verdict, unique_roles=narrator.picture.unique_roles
+    )
 
     candidates = _list_failure_candidates(result, describer, judgements, verdict)
     if not candidates:
@@ -291,7 +296,8 @@ def apply_findings(step: Step, findings: RunFindings) -> Step:
         step = _lead_with_event(step, findings.completing_event)
     if step.is_end and findings.verdict is not None:
         return replace(_apply_verdict(step, findings.verdict), lights=findings.lights)
-    return replace(step, lights=_select_lights(findings, step.number))
+    lights = _select_lights(findings, step.number)
+    return replace(step, lights=flag_shared_roles(lights, step.devices, findings.unique_roles))
 
 
 def _lead_with_event(step: Step, event: EventRow) -> Step:

@@ -6,8 +6,10 @@ and is only mentioned in the list of all properties.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from emulators.base.outcomes import (
     BAD,
@@ -26,7 +28,7 @@ from emulators.base.outcomes import (
     describe_violated,
     outcome_name,
 )
-from emulators.visualization.description import ERROR, Failure, Light
+from emulators.visualization.description import ERROR, DeviceView, Failure, Light
 from emulators.visualization.failure.failures import DEADLOCK, NO_FAILURE, format_property_title
 
 
@@ -49,6 +51,29 @@ def classify_light(light: Light, has_ended: bool) -> str:
     if light.outcome == NOTHING_TO_JUDGE:
         return NEUTRAL
     return OPEN if has_ended or light.outcome else GOOD
+
+
+def flag_shared_roles(
+    lights: tuple[Light, ...], devices: Sequence[DeviceView], unique_roles: Mapping[str, str]
+) -> tuple[Light, ...]:
+    """Return the lights, with an open outcome for each whose unique role several devices show.
+
+    That is not a violation yet, since one of them may give way before the run ends.
+    """
+    for property_name, role in unique_roles.items():
+        count = sum(_shows_role(view, role) for view in devices if "crashed" not in view.flags)
+        if count < 2:
+            continue
+        name = format_property_title(property_name)
+        outcome = f"there are {count} now"
+        lights = tuple(
+            replace(light, outcome=outcome) if light.name == name else light for light in lights
+        )
+    return lights
+
+
+def _shows_role(view: DeviceView, role: str) -> bool:
+    return any(mark.kind == "role" and mark.text == role for mark in view.marks)
 
 
 def list_indicator_labels(

@@ -181,6 +181,11 @@ class Narrator(Observer, ProgramRewriter):
             self._describe_step(0, open_step=None)
 
     @property
+    def picture(self) -> Picture:
+        """How the lecture wants the run to be drawn."""
+        return self._layout.picture
+
+    @property
     def last_settled_step(self) -> int:
         """The last step whose description can no longer change."""
         first_unsettled_step = min(
