@@ -190,8 +190,11 @@ _LEGACY_PROPERTIES = {
 
 
 def serves(device: object) -> bool:
-    """Return whether the class of a device declares it a server, which need not terminate."""
-    return getattr(type(device), "serves", False) is True
+    """Return whether a device is a server, which need not terminate."""
+    if getattr(type(device), "serves", False) is True:
+        return True
+    medium = getattr(device, "_medium", None)
+    return isinstance(medium, Medium) and medium._serves
 
 
 def lingers(server: object) -> float:

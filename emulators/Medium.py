@@ -80,6 +80,7 @@ class Medium:
     """
 
     _in_seconds = False  # whether the device's class sets `time_unit = "seconds"`
+    _serves = False  # whether a live run has made the device a server
     _clock: DriftingClock | None = None  # the device's clock, if it deviates from the true time
     _roles: tuple[type, ...] = ()  # in a `System`, the class of each device
 

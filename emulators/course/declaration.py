@@ -317,6 +317,8 @@ class Picture(NamedTuple):
     sentence is used, in which `{left}` and `{right}` are the values of the two sides. An empty
     sentence leaves the fact out. Note that `"* in seen"` also matches `x not in seen`, so declare
     `"* not in seen"` before it. The sentence must be true of any code that matches its key.
+    The picture shows the device after it has acted, so use the past tense for a fact that the
+    action changes, as in "it had not voted".
 
     In place of a sentence, a function gets the index of the device and the two values, and returns
     a sentence or None. Numbers, strings and tuples are passed as they are, other values as text.

@@ -22,6 +22,7 @@ class GossipMoments(KeyMoments):
     def __init__(self) -> None:
         self._message_count = 0
         self._informed_devices: set[int] = set()
+        self._has_named_first = False
 
     def read(self, device: Any) -> bool:
         """Return whether a device knows every secret.
@@ -62,6 +63,7 @@ class GossipMoments(KeyMoments):
         messages = words.plural(self._message_count, "message")
         if len(self._informed_devices) == size:
             return f"device {device} is the last to learn all {size} secrets, after {messages}"
-        if len(self._informed_devices) == 1:
+        if len(self._informed_devices) == 1 and not self._has_named_first:
+            self._has_named_first = True
             return f"device {device} is the first to know all {size} secrets, after {messages}"
         return ""

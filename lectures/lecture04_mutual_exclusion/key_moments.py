@@ -156,6 +156,11 @@ class _MaekawaNarrator:
         grants = _filter_by_type(turn.sent(), "GRANT")
         if grants:
             self._holders[device] = grants[-1].envelope.destination
+        for loss in _filter_by_type(turn.of_kind("lose"), "GRANT"):
+            self._holders.pop(loss.envelope.sender, None)
+        for crashed_device in turn.crashed:
+            self._holders.pop(crashed_device, None)
+            self._forget_holder(crashed_device)
 
         if turn.of_kind("enter") or turn.of_kind("crash"):
             self._has_reported_cycle = False
@@ -187,7 +192,7 @@ class _MaekawaNarrator:
             self._has_reported_cycle = True
             # It is not called a deadlock, because a student's voters may ask for their votes back.
             holder = "the other" if len(cycle) == 2 else "another of them"
-            yield event, f"{words.devices(cycle)} each wait for a vote that {holder} has"
+            yield event, f"{words.devices(cycle)} each wait for a vote that went to {holder}"
 
     def _find_cycle(self, voter: int) -> list[int]:
         """Return the sorted devices of a cycle in which each waits for a vote that another holds.
@@ -223,10 +228,11 @@ def _describe_grants(turn: Turn) -> Moments:
     queue = turn.before.waiting + [request.envelope.sender for request in requests]
     for grant in _filter_by_type(turn.sent(), "GRANT"):
         receiver = grant.envelope.destination
+        action = f"device {turn.actor} sends the grant to device {receiver}"
         if queue == [receiver]:
-            yield grant, f"device {receiver} gets the grant: no other request is waiting"
+            yield grant, f"{action}: no other was waiting"
         elif queue and queue[0] == receiver:
-            yield grant, f"device {receiver} gets the grant: its request arrived first"
+            yield grant, f"{action}: its request arrived first"
 
 
 def _describe_entries(turn: Turn) -> Moments:

@@ -208,10 +208,10 @@ def _describe_grant_holder(device: int, granted: object, _: object) -> str | Non
     parameters are unused, but every callback in `Picture.reasons` receives them.
     """
     if isinstance(granted, bool):
-        return "it has the grant" if granted else "it does not have the grant"
+        return "it had the grant" if granted else "it does not have the grant"
     if granted is None:
-        return "no device has the grant"
-    return f"device {granted} has the grant" if type(granted) is int else None
+        return "the grant was free"
+    return f"it has let device {granted} enter" if type(granted) is int else None
 
 
 def describe_known_leader(device: int, leader: object, _: object) -> str | None:
@@ -221,7 +221,7 @@ def describe_known_leader(device: int, leader: object, _: object) -> str | None:
     has tested. Only the left side, `leader`, is needed.
     """
     if leader is None:
-        return "it knows no leader"
+        return "it knew no leader"
     if type(leader) is not int:
         return None
     if leader == device:
@@ -261,6 +261,7 @@ ELECTION_SENTENCES = {
     "gave up": "{device} gives up: a larger device has answered",
 }
 _TOO_FEW_GRANTS = "it has only {left} of {right} grants"
+_TOO_FEW_VOTES = "it has only {left} of {right} votes"
 
 PICTURE = Picture(
     key_moments=_create_key_moments,
@@ -296,21 +297,21 @@ PICTURE = Picture(
         "mine >= theirs": explain_request_order,
         "grants != number_of_devices - 1": _TOO_FEW_GRANTS,
         "grants < number_of_devices - 1": _TOO_FEW_GRANTS,
-        "grants != len(voting_set)": _TOO_FEW_GRANTS,
-        "grants < len(voting_set)": _TOO_FEW_GRANTS,
+        "grants != len(voting_set)": _TOO_FEW_VOTES,
+        "grants < len(voting_set)": _TOO_FEW_VOTES,
         "granted is *": _describe_grant_holder,
         "waiting is []": "no request is waiting",
         "waiting is [*": "",
         "voted is True": "it has already voted",
-        "voted is False": "it has not voted",
+        "voted is False": "it had not voted",
         "token is None": "it has no token",
         "has_token is False": "it has no token",
-        "has_token is True": "it has the token",
+        "has_token is True": "it had the token",
         "requested is True": "it wants to enter itself",
         "is_open(*) is True": "that request has not been served yet",
         "is_open(*) is False": "that request has already been served",
         "participated is True": "it has already put forward a candidate",
-        "participated is False": "it has not put forward a candidate yet",
+        "participated is False": "it had not put forward a candidate",
         "message.vote() > index": "{left} is larger than its own number",
         "leader == index": describe_known_leader,
         "leader != index": describe_known_leader,

@@ -22,12 +22,6 @@ def _can_start_alone(device: object) -> bool:
     return has_start_method and live.defines(device, "STARTER")
 
 
-def _allow_reelections(device: Any) -> None:
-    """Turn all devices into servers, since none can tell which election will be the last."""
-    live.set_constant(device, "STARTER", _REELECTION)
-    type(device).serves = True
-
-
 def _has_reelections(device: object) -> bool:
     return bool(live.defined(device, "STARTER") == _REELECTION)
 
@@ -62,7 +56,7 @@ def _start_election(device: Any) -> None:
     """Make a device start an election, and keep the others from starting one by themselves."""
     if _knows_leader(device):
         _forget_election(device)
-        _allow_reelections(device)
+        live.set_constant(device, "STARTER", _REELECTION)
     elif not _has_reelections(device):
         live.set_constant(device, "STARTER", _NO_DEVICE)
 
@@ -81,7 +75,7 @@ def _start_all_devices(device: object) -> None:
 def _run_elections(device: Any) -> None:
     """Run a device's program once for each election. A restarted device starts one."""
     if _can_repeat(device) and live.has_crashed_before(device) and not _explain_refusal(device):
-        _allow_reelections(device)
+        live.set_constant(device, "STARTER", _REELECTION)
         _start_election(device)
     device.run()
     # A device that ends without a leader has failed, and stays out.
@@ -92,6 +86,8 @@ def _run_elections(device: Any) -> None:
 def _await_election(device: Any) -> bool:
     """Wait until a device has joined another election. Return False if the run is to end first."""
     while _can_repeat(device):
+        if _has_reelections(device):
+            live.make_server(device)  # It cannot tell which election will be the last.
         device.medium.wait_for_next_round()
         if not _knows_leader(device):  # The user has made it start an election.
             return True

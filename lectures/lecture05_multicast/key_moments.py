@@ -95,6 +95,9 @@ class MulticastMoments(KeyMoments):
         The caption explains the turn's first notable delivery. If there is none, it explains why a
         payload is held back.
         """
+        if turn.of_kind("restart"):  # Its history begins anew, and so do the names of its payloads.
+            self._next_causes.pop(turn.actor, None)
+            self._delivered_payloads.pop(turn.actor, None)
         history = peek_history(turn.device) or []
         captions = []
         for entry in history[turn.before.history_length :]:

@@ -176,7 +176,7 @@ def _compare_with_promise(_device: int, number: object, promised_number: object)
     if promised_number == _NO_NUMBER:
         return "it had promised nothing"
     if number == promised_number:
-        return f"it has promised #{number}"
+        return f"it had promised #{number}"
     return f"it had promised only #{promised_number}"
 
 
@@ -210,7 +210,7 @@ PICTURE = Picture(
         "*.uid >= promised_id": _compare_with_promise,
         "*.uid < promised_id": "it has promised #{right}",
         "*.uid <= promised_id": "it has promised #{right}",
-        "*.uid != proposed_id": "it has moved on to #{right}",
+        "*.uid != proposed_id": "it is no longer trying #{left}",
         "has_proposed is True": "it has already proposed",
         "len(*) < network.majority": "it has {left} of the {right} it needs",
     },

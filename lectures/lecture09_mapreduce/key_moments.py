@@ -19,6 +19,8 @@ class MapReduceMoments(KeyMoments):
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
         """Yield captions for a reducer's report, and for a map task that backs up a slow mapper."""
+        if turn.of_kind("restart"):
+            self._answer_counts.pop(turn.actor, None)
         for receipt in turn.received():
             sender = receipt.envelope.sender
             if receipt.envelope.is_a("MappingDoneMessage"):

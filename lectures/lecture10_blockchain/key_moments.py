@@ -89,7 +89,7 @@ def _describe_fork(turn: Turn) -> Iterator[tuple[Event, str]]:
         return
     for index, device in enumerate(turn.devices):
         rival_chain = _peek_chain(device)
-        if len(rival_chain) <= height or _is_prefix(chain, rival_chain):
+        if index in turn.crashed or len(rival_chain) <= height or _is_prefix(chain, rival_chain):
             continue
         if _shares_block(chain, rival_chain, height - 1):
             new_block = f"device {turn.actor} mines block {_name_block(chain[height])}"

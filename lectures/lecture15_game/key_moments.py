@@ -130,14 +130,16 @@ class RegisterMoments(KeyMoments):
 
     def _describe_write(self, turn: Turn, value: object, nodes: list[int]) -> str:
         """Return a caption if a majority stores the value that a node confirms, or else ""."""
-        holders = [node for node in nodes if self.read(turn.devices[node]) == value]
+        running_nodes = [node for node in nodes if node not in turn.crashed]
+        holders = [node for node in running_nodes if self.read(turn.devices[node]) == value]
         if 2 * len(holders) <= len(nodes):
             return ""  # This need not be a bug, because a later write may have replaced the value.
         if len(holders) == len(nodes):
             share = "every node"
         else:
             share = f"a majority, {len(holders)} of {len(nodes)},"
-        return f"device {turn.actor} confirms the write: {share} stores {value}"
+        # This is not given as its reason, since the node may have heard from fewer.
+        return f"device {turn.actor} confirms the write of {value}, which {share} stores"
 
     def _describe_read(self, turn: Turn, request: _OpenRequest, answer: Event) -> str:
         """Return a caption if a node answers a read with a value that it got from other nodes.

@@ -99,7 +99,7 @@ PICTURE = Picture(
     key_moments=VoteMoments,
     labels=dict.fromkeys(MESSAGE_KINDS, _label_message),
     reasons={
-        "candidate is None": "it has not voted",
+        "candidate is None": "it had not voted",
         "request < candidate": explain_request_order,
         "request >= candidate": explain_request_order,
         "inquired is True": "it has already asked for its vote back",

@@ -112,7 +112,8 @@ class RpcMoments(KeyMoments):
             return  # The old primary has just pinged, so it was not replaced for being silent.
         silence = turn.last.seconds - self._last_ping_times.get(old_primary, 0.0)
         reason = f"no ping from device {old_primary} for {silence:.1f} s"
-        yield announcements[-1], f"device {new_primary} becomes the primary: {reason}"
+        action = f"device {turn.actor} makes device {new_primary} the primary"
+        yield announcements[-1], f"{action}: {reason}"
 
 
 def _describe_duplicate(receipt: Event, reaction: Sequence[Event]) -> _Captions:

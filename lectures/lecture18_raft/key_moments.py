@@ -5,7 +5,7 @@ Captions are also shown for wrong programs, so nothing here assumes that a serve
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -39,6 +39,8 @@ class RaftMoments(KeyMoments):
         """The servers whose votes a candidate has received, by candidate and term."""
         self._unreached_followers: defaultdict[tuple[int, Entry], set[int]] = defaultdict(set)
         """The followers to which an entry was lost, by its index and the entry."""
+        self._confirmed_indices: defaultdict[tuple[int, int], Counter[int]] = defaultdict(Counter)
+        """The highest index that each follower has confirmed, by leader and term."""
         self._committed_terms: dict[int, int] = {}
         """The term of the committed entry at each index."""
 
@@ -60,7 +62,7 @@ class RaftMoments(KeyMoments):
         self._record_votes(turn)
         self._record_commits(turn)
         yield from self._describe_role_change(turn)
-        yield from _describe_commit(turn)
+        yield from self._describe_commit(turn)
         yield from _describe_hasty_commit(turn)
         yield from self._describe_overwriting(turn)
         yield from _describe_lost_commit(turn)
@@ -116,6 +118,33 @@ class RaftMoments(KeyMoments):
             return f"{victory} and leads, although no other server has voted for it"
         return f"{victory} with the votes of {vote_count} of {len(turn.device.servers)} servers"
 
+    def _describe_commit(self, turn: Turn) -> _Captions:
+        """Record a leader's confirmations, and yield a caption if they let it commit an entry.
+
+        More servers may have the entry by now, but the leader acts on what it knows.
+        """
+        term = turn.after.term
+        confirmed_indices = self._confirmed_indices[turn.actor, term]
+        replies = turn.received("AppendReply")
+        for receipt in replies:
+            reply = receipt.envelope
+            if reply.field("success") and reply.field("term") == term:
+                match_index = peek.whole(reply.field("match_index")) or 0
+                confirmed_indices[reply.sender] = max(confirmed_indices[reply.sender], match_index)
+
+        index = turn.after.commit_index
+        entry = turn.after.last_committed_entry
+        has_committed = turn.after.is_leader and index > turn.before.commit_index
+        if not has_committed or entry is None or not replies:
+            return
+        followers = {server for server, last in confirmed_indices.items() if last >= index}
+        # A wrong follower may confirm what it has not stored.
+        known_count = min(len(followers | {turn.actor}), _count_replicas(turn, index, entry))
+        server_count = len(turn.device.servers)
+        if 2 * known_count > server_count:
+            reason = f"it knows that {known_count} of {server_count} servers have it, a majority"
+            yield replies[-1], f"device {turn.actor} commits {entry}: {reason}"
+
     def _describe_overwriting(self, turn: Turn) -> _Captions:
         """Yield a caption if a follower replaces an entry that no server has committed."""
         receipts = turn.received("AppendEntries")
@@ -148,6 +177,10 @@ class RaftMoments(KeyMoments):
         if turn.actor in unreached or _peek_entry(turn.device, index) == entry:
             return
         unreached.add(turn.actor)
+        # A later message may have reached some of them.
+        unreached -= {
+            server for server in unreached if _peek_entry(turn.devices[server], index) == entry
+        }
 
         server_count = len(turn.device.servers)
         reachable_count = server_count - len(unreached)
@@ -166,6 +199,8 @@ def _find_pending_entry(turn: Turn, loss: Event) -> tuple[int, Entry] | None:
     envelope = loss.envelope
     if not envelope.is_a("AppendEntries") or not envelope.field("entries"):
         return None
+    if envelope.sender in turn.crashed:
+        return None
     sender = turn.devices[envelope.sender]
     summary = _summarize_server(sender)
     if summary is None or not summary.is_leader or not summary.uncommitted_entries:
@@ -174,22 +209,6 @@ def _find_pending_entry(turn: Turn, loss: Event) -> tuple[int, Entry] | None:
     if entry is None or entry not in envelope.field("entries"):
         return None
     return summary.last_index, entry
-
-
-def _describe_commit(turn: Turn) -> _Captions:
-    """Yield a caption if a reply lets a leader commit an entry that a majority has."""
-    index = turn.after.commit_index
-    if index <= turn.before.commit_index or not turn.after.is_leader:
-        return
-    entry = _peek_entry(turn.device, index)
-    replies = turn.received("AppendReply")
-    if entry is None or not replies:
-        return
-    replica_count = _count_replicas(turn, index, entry)
-    server_count = len(turn.device.servers)
-    if 2 * replica_count > server_count:
-        reason = f"{replica_count} of {server_count} servers have it, a majority"
-        yield replies[-1], f"device {turn.actor} commits {entry}: {reason}"
 
 
 def _describe_hasty_commit(turn: Turn) -> _Captions:

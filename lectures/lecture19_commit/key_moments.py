@@ -106,7 +106,11 @@ class CommitMoments(KeyMoments):
             if waiting_banks := self._list_waiting_banks(turn):
                 subject = _format_banks(waiting_banks, turn)
                 verb = "is" if len(waiting_banks) == 1 else "are"
-                yield crash, f"the coordinator crashes: {subject} {verb} uncertain and must wait"
+                caption = f"the coordinator crashes: {subject} {verb} uncertain"
+                # Any other bank that is up may be able to tell them the outcome.
+                if len(waiting_banks) + len(turn.crashed | {COORDINATOR}) == len(turn.devices):
+                    caption += " and must wait"
+                yield crash, caption
 
     # -- the banks
 

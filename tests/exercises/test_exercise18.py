@@ -128,7 +128,7 @@ def test_the_captioned_run_tells_commits_and_the_entry_that_is_overwritten():
     headlines = [
         to_plain_text(step.sentence) for step in load_captioned_run(BUILTIN_COURSE[18]).steps
     ]
-    assert "Server 0 commits A: 3 of 3 servers have it, a majority" in headlines
+    assert "Server 0 commits A: it knows that 2 of 3 servers have it, a majority" in headlines
     assert "Server 0 overwrites its uncommitted B with the new leader's D" in headlines
 
 

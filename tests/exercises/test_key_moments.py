@@ -56,7 +56,7 @@ def test_the_token_says_why_it_overtakes_an_earlier_request():
 def test_maekawa_names_the_devices_that_wait_for_each_other():
     requests = ("hold from 0 to 1", "request 0 enter", "request 1 enter", 8, "release", 20)
     assert key_moments(solved(4, "Maekawa", "sync", 2), *requests) == [
-        "Devices 0 and 1 each wait for a vote that the other has"
+        "Devices 0 and 1 each wait for a vote that went to the other"
     ]
 
 
@@ -86,6 +86,16 @@ def test_paxos_rejects_a_proposal_chooses_a_value_and_adopts_it():
 def test_an_acceptor_that_breaks_its_promise_is_not_said_to_reject(tmp_path):
     config = edited(PAXOS, tmp_path, "if msg.uid >= self._promised_id:", "if True:")
     assert not any("rejects Accept" in sentence for sentence in key_moments(config, *DUEL))
+
+
+def test_bully_names_each_leader_and_the_one_that_gives_way():
+    actions = ("request 0 elect", 40, "crash 3", "request 1 elect", 40, "restart 3", 40)
+    assert key_moments(solved(7, "Bully", "sync", 4), *actions) == [
+        "Device 3 becomes the leader: no device is larger",
+        "Device 2 becomes the leader: it got no answer from device 3",
+        "Device 3 is back, and claims the lead: no device is larger",
+        "Device 2 gives way: device 3 is larger",
+    ]
 
 
 CHORD = solved(11, "ChordNetwork", "sync", 8)
@@ -131,7 +141,7 @@ def test_a_stale_leader_cannot_commit_and_loses_its_entry():
         "Server 0 wins term 1 with the votes of 2 of 3 servers",
         "Server 0 cannot commit X for now: it reaches only 1 of 3 servers",
         "Server 1 wins term 2, but server 0 still acts as leader of term 1",
-        "Server 1 commits Y: 2 of 3 servers have it, a majority",
+        "Server 1 commits Y: it knows that 2 of 3 servers have it, a majority",
         "Server 0 steps down: it led term 1, and now sees term 2",
         "Server 0 overwrites its uncommitted X with the new leader's Y",
     ]
@@ -164,6 +174,12 @@ def test_two_phase_commit_says_why_it_blocks():
         "All banks are blocked: they voted yes, and the coordinator is down",
         "The coordinator decides to abort: it crashed before announcing a decision",
     ]
+
+
+def test_a_bank_is_not_said_to_wait_if_another_can_tell_it_the_decision():
+    actions = ("lose Decision to 3", "request 0 begin", 17, "crash 0", 1)
+    moments = key_moments(solved(19, "CooperativeCommit", "async", 4), *actions)
+    assert "The coordinator crashes: bank 3 is uncertain" in moments
 
 
 SET = solved(20, "SharedSet", "async", 3)

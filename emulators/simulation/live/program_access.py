@@ -96,6 +96,11 @@ def keeps_running(device: Any) -> bool:
     return getattr(device._medium._emulator, "live_main", None) is not None
 
 
+def make_server(device: Any) -> None:
+    """Exempt a device from having to terminate, as if its class had set `serves`."""
+    device._medium._serves = True
+
+
 def has_crashed_before(device: Any) -> bool:
     """Return whether a device has been restarted after a crash."""
     return bool(device._medium._emulator.lifecycle.crash_counts[device._id])

@@ -295,8 +295,10 @@ def apply_findings(step: Step, findings: RunFindings) -> Step:
     if findings.completing_event is not None and not step.is_end:
         step = _lead_with_event(step, findings.completing_event)
     if step.is_end and findings.verdict is not None:
-        return replace(_apply_verdict(step, findings.verdict), lights=findings.lights)
-    lights = _select_lights(findings, step.number)
+        step = _apply_verdict(step, findings.verdict)
+        lights = findings.lights
+    else:
+        lights = _select_lights(findings, step.number)
     return replace(step, lights=flag_shared_roles(lights, step.devices, findings.unique_roles))
 
 

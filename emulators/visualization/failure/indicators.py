@@ -58,7 +58,7 @@ def flag_shared_roles(
 ) -> tuple[Light, ...]:
     """Return the lights, with an open outcome for each whose unique role several devices show.
 
-    That is not a violation yet, since one of them may give way before the run ends.
+    That need not be a violation: one of them may still give way, or be exempt after a restart.
     """
     for property_name, role in unique_roles.items():
         count = sum(_shows_role(view, role) for view in devices if "crashed" not in view.flags)
@@ -67,7 +67,10 @@ def flag_shared_roles(
         name = format_property_title(property_name)
         outcome = f"there are {count} now"
         lights = tuple(
-            replace(light, outcome=outcome) if light.name == name else light for light in lights
+            replace(light, holds=None, outcome=outcome)
+            if light.name == name and light.holds is not False
+            else light
+            for light in lights
         )
     return lights
 

@@ -41,6 +41,10 @@ def compose_aside(
     if draft.cause is not None:
         notes.append(build_event_sentence(draft.cause, draft.names, _WHILE_HANDLING))
     notes.extend(event_notes)
+    if draft.silence is not None:
+        for send in draft.pending_handovers:
+            template = "it is about to send {message} to {to}"
+            notes.append(build_event_sentence(send, draft.names, template))
     notes.append(_describe_losses(losses, draft))
     notes.append(_describe_dequeued_messages(draft.dequeued_messages, draft.names))
     notes.append(_describe_later_work(draft))

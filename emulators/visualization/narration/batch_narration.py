@@ -89,13 +89,11 @@ class BatchNarrator:
         else:
             steps = self._rewrite_single_receipt()
 
-        views = [step.devices[self._actor] for step, _ in steps]
-        events = [_find_step_event(step, draft) for step, draft in steps]
         view_before = self._batch.views_before[self._actor]
-        final_views = _keep_items_until_sent(view_before, views, events)
-        if not self._checkpoints and final_views == views:
+        final_steps = _keep_items_until_sent(view_before, steps)
+        if not self._checkpoints and final_steps == steps:
             return steps
-        return self._replace_actor_views(steps, final_views)
+        return self._note_visible_changes(final_steps)
 
     def _rewrite_single_receipt(self) -> list[DraftedStep]:
         """Return the steps of a batch of one message, adding what the device has dequeued."""
@@ -289,18 +287,17 @@ class BatchNarrator:
                 last_end = end
         return last_end
 
-    def _replace_actor_views(
-        self, steps: Sequence[DraftedStep], views: Sequence[DeviceView]
-    ) -> list[DraftedStep]:
-        """Give each step its new view of the device, and recompute its `changes_mark`."""
+    def _note_visible_changes(self, steps: Sequence[DraftedStep]) -> list[DraftedStep]:
+        """Recompute the `changes_mark` of each step, and give its draft the view of the device."""
         previous_devices = self._batch.views_before
         # Only at the first step can any other device have changed as well.
         indices_to_compare: Sequence[int] = range(len(previous_devices))
         new_steps = []
-        for (step, draft), view in zip(steps, views, strict=True):
-            devices = _replace_view(step.devices, view)
+        for step, draft in steps:
+            devices = step.devices
+            view = devices[self._actor]
             changes_annotation = has_visible_change(previous_devices, devices, indices_to_compare)
-            new_step = replace(step, devices=devices, changes_mark=changes_annotation)
+            new_step = replace(step, changes_mark=changes_annotation)
             new_draft = draft._replace(
                 actor=view,
                 mark_templates=self._templates if changes_annotation else None,
@@ -325,23 +322,31 @@ def _replace_view(views: Sequence[DeviceView], new_view: DeviceView) -> tuple[De
 
 
 def _keep_items_until_sent(
-    view_before: DeviceView, views: Sequence[DeviceView], events: Sequence[EventRow]
-) -> list[DeviceView]:
-    """Return a device's views, changed so that it holds an item until the step that sends it on.
+    view_before: DeviceView, steps: Sequence[DraftedStep]
+) -> list[DraftedStep]:
+    """Return the steps of a batch, changed so that its device holds an item until it sends it on.
 
-    Otherwise a token would vanish from the picture between its receipt and its send. `views` and
-    `events` have one entry for each step of a batch, and `view_before` precedes them.
+    Otherwise a token would vanish from the picture between its receipt and its send. `view_before`
+    is the device before the batch.
     """
-    new_views = list(views)
+    actor = view_before.index
+    views = [step.devices[actor] for step, _ in steps]
+    events = [_find_step_event(step, draft) for step, draft in steps]
+    new_steps = list(steps)
     for send_index, event in enumerate(events):
         if event.kind != "send":
             continue
         for item in _list_held_items(event.marks):
             gap_start = _find_gap_start(item, view_before, views[:send_index], events[:send_index])
             for index in range(gap_start, send_index):
-                view = new_views[index]
-                new_views[index] = replace(view, marks=(item, *view.marks))
-    return new_views
+                step, draft = new_steps[index]
+                view = step.devices[actor]
+                view = replace(view, marks=(item, *view.marks))
+                new_steps[index] = DraftedStep(
+                    replace(step, devices=_replace_view(step.devices, view)),
+                    draft._replace(pending_handovers=(*draft.pending_handovers, event)),
+                )
+    return new_steps
 
 
 def _find_gap_start(

@@ -55,7 +55,8 @@ def describe_outcome(draft: HeadlineDraft) -> Sentence:
     """
     if draft.actor is None:
         return ()
-    silence = draft.silence
+    # A reason from after a handover, such as "it has no token", would contradict the picture.
+    silence = None if draft.pending_handovers else draft.silence
     # That a device defers a message, or waits for more, says more than any annotation.
     prefers_silence = silence is not None and silence.template != NO_ANSWER
     if draft.mark_templates and not prefers_silence:
@@ -88,7 +89,7 @@ def describe_send(send: EventRow, draft: HeadlineDraft) -> Sentence:
     is_for_other_device = send.destination != send.device
     if reason.startswith("it ") and subject.device == send.device and is_for_other_device:
         # After "… to device 1:", a reader would take "it" for device 1. So the reason comes first:
-        # "Device 0 has the token, so it sends …".
+        # "Device 0 had the token, so it sends …".
         reason_clause = highlight_devices(f"{reason.removeprefix('it')}, so it", draft.names)
         return (subject, *reason_clause, *predicate)
     return _append_reason(sentence, reason, draft.names)

@@ -28,6 +28,9 @@ class HeadlineDraft(NamedTuple):
     device_count: int = 0
     silence: Silence | None = None
     """What the device does instead of answering."""
+    pending_handovers: Sequence[EventRow] = ()
+    """Later sends of items, such as a token, that the picture still shows at the device, although
+    its code has already given them away."""
     batch: Sequence[EventRow] = ()
     """The receipts that are shown as one group, including those of later steps."""
     cause: EventRow | None = None

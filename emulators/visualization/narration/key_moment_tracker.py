@@ -113,6 +113,8 @@ class KeyMomentTracker:
             turn.is_suspended = False
         elif kind == "restart":
             self._crashed_devices -= {device}
+            # What the device has forgotten must not count as the effect of its next messages.
+            self._end_turn(device)
 
     def set_suspended(self, device: int, is_suspended: bool) -> None:
         """Note whether a device that has stopped running is still in the middle of its turn."""

@@ -8,6 +8,7 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.captioned_run import load_captioned_run
 from emulators.runs.run import RunConfig, in_steps
 from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.visualization.device_menu import list_offers
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import to_plain_text
 
@@ -65,7 +66,7 @@ def test_a_send_is_told_with_its_reason_and_a_loop_counter_is_not_mentioned():
     config = RunConfig(16, "Sanders", "async", 4, 1)
     steps = live_steps(config, "request 0 enter", "request 3 enter", 20)
     headlines = [to_plain_text(step.sentence) for step in steps]
-    assert any(line.startswith("Device 1 has not voted, so it sends ") for line in headlines)
+    assert any(line.startswith("Device 1 had not voted, so it sends ") for line in headlines)
     assert not any("it changes current" in to_plain_text(step.above) for step in steps)
 
 
@@ -84,3 +85,24 @@ def test_the_sends_of_a_broadcast_are_told_as_one():
 
 def test_an_outcome_is_told_with_the_message_that_has_led_to_it():
     assert "Device 1 receives Prepare #0 and promises #0" in paxos_headlines()
+
+
+def test_a_device_that_is_shown_with_the_token_is_not_said_to_lack_it():
+    config = RunConfig(4, "SuzukiKasami", "sync", 4, 1, SOLUTIONS)
+    steps = live_steps(config, "request 1 enter", "request 2 enter", 12)
+    (step,) = (step for step in steps if "is about to send Token" in to_plain_text(step.above))
+    assert any(mark.kind == "holds" for mark in step.devices[0].marks)
+    assert to_plain_text(step.sentence).startswith("Device 0 receives REQUEST")
+
+
+def test_a_step_with_nothing_to_add_has_no_second_line():
+    steps = live_steps(RunConfig(2, "RipCommunication", "sync", 4, 1, SOLUTIONS), 2)
+    assert steps[1].above == ()
+
+
+def test_the_newcomer_of_chord_offers_to_join_until_it_has_been_asked():
+    config = RunConfig(11, "ChordNetwork", "sync", 6, 1, SOLUTIONS)
+    first, *_, last = live_steps(config, "request 0 join", 5)
+    offer = list_offers(first, 1)[0]
+    assert (offer.line, offer.refusal) == ("request 0 join", "")
+    assert list_offers(last, 1)[0].refusal

@@ -1,0 +1,87 @@
+"""A live run holds one election after another, with programs that end after the first."""
+
+from contextlib import closing
+
+import pytest
+
+from emulators.base.outcomes import BAD, GOOD, OPEN
+from emulators.runs.prepared_run import replay_silently
+from emulators.runs.recording_reader import read_recording
+from emulators.runs.run import EXERCISES, RunConfig, prepared
+from emulators.scenarios.actions import Action
+from emulators.visualization.failure.indicators import list_indicator_labels
+from emulators.visualization.lookahead import Lookahead
+from tests.exercises.workloads.cases import Case, played
+from tests.running import SOLUTIONS
+
+pytestmark = pytest.mark.content
+ELECTED = "live; request 0 elect; wait"
+REPLACED = f"{ELECTED}; crash 3; request 1 elect; wait"
+SPLIT = f"{ELECTED}; isolate 3; request 0 elect; wait"
+
+
+def election(lecture=7, algorithm="Bully", network="sync"):
+    folder = EXERCISES if lecture == 4 else SOLUTIONS
+    return Case(lecture, algorithm, 4, "", bool, network, exercises=folder).config()
+
+
+def leaders(run):
+    return [device._leader for device in run.devices]
+
+
+def indicator(run):
+    with closing(Lookahead()) as lookahead:
+        step = lookahead.describe_step(run.config, run.stepper, run.stepper.position)
+    return list_indicator_labels(step.lights, step.is_end)[0]
+
+
+@pytest.mark.parametrize(("lecture", "network"), [(7, "sync"), (7, "async"), (4, "sync")])
+def test_a_crashed_leader_is_replaced_and_bullies_its_way_back(lecture, network):
+    with played(election(lecture, network=network), REPLACED) as run:
+        assert leaders(run)[:3] == [2, 2, 2]
+        run.play("restart 3; wait")
+        assert leaders(run) == [3, 3, 3, 3]
+        run.stepper.finish()
+        assert run.verdict.tone == GOOD
+
+
+def test_a_restarted_device_of_a_ring_finds_its_leader_again():
+    with played(election(4, "ChangRoberts"), f"{ELECTED}; crash 1; restart 1; wait") as run:
+        assert leaders(run) == [3, 3, 3, 3]
+
+
+def test_ending_the_run_lets_the_second_election_finish():
+    with played(election(), f"{ELECTED}; crash 3; request 0 elect") as run:
+        run.stepper.finish()
+        assert leaders(run)[:3] == [2, 2, 2]
+        assert run.verdict.tone == GOOD
+
+
+def test_the_indicator_is_not_green_while_two_devices_lead():
+    with played(election(), SPLIT) as run:
+        assert indicator(run)[:2] == ("○ one leader: there are 2 now", OPEN)
+        run.play("heal; request 0 elect; wait")
+        assert indicator(run).tone == GOOD
+
+
+def test_two_leaders_at_the_end_are_a_violation():
+    with played(election(), SPLIT) as run:
+        run.stepper.finish()
+        assert run.verdict.tone == BAD
+
+
+def test_a_crashed_leader_does_not_count_as_a_second_one():
+    with played(election(), REPLACED) as run:
+        assert indicator(run).tone == GOOD
+
+
+def test_a_recording_in_which_the_devices_ended_after_one_election_still_replays(tmp_path):
+    path = tmp_path / "run.jsonl"
+    actions = (Action(0, "live"), Action(0, "request", method="elect"), Action(20, "restart", 3))
+    config = RunConfig(7, "Bully", "stepping", 4, 1, SOLUTIONS, actions=actions, fifth_release=True)
+    with prepared(config, quiet=True, record=path) as run:
+        run.run_and_record()
+    path.write_bytes(path.read_bytes().replace(b',"fifth_release":true', b""))
+    with closing(read_recording(path, SOLUTIONS)) as recorded:
+        assert recorded.header.options["fifth_release"]
+        assert replay_silently(recorded, SOLUTIONS) == (recorded.event_count, "")
