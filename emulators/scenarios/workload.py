@@ -142,8 +142,8 @@ class Workload(NamedTuple):
     """
     run: Callable[[Any], object] | None = None
     """A function that each device runs in place of its `run` if it starts or restarts in a live
-    run. Use it to repeat an algorithm that ends, such as an election. `live.keeps_running` says
-    whether the run is still live.
+    run. Use it to repeat an algorithm that ends, such as an election. If it never returns, it
+    should call `live.make_server`.
     """
 
     @property

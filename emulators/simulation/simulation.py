@@ -458,13 +458,14 @@ class Simulation(EmulatorStub):
     @property
     def live_main(self) -> Callable[[Any], object] | None:
         """What a device that starts now runs in place of its `run`, if anything."""
-        if not self.is_live or self.fifth_release:
+        has_been_live = self.critical_section.is_manual
+        if not has_been_live or self.fifth_release:
             return None
         return self._declared_main
 
     @cached_property
     def _declared_main(self) -> Callable[[Any], object] | None:
-        return self.workload().run  # Loading a workload validates it, and devices ask every round.
+        return self.workload().run  # Loading a workload validates it, and menus ask at each step.
 
     def workload(self) -> Workload:
         """Return the requests and automatic clients that the lecture declares, if any."""

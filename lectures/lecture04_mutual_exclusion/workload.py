@@ -29,7 +29,7 @@ def _has_reelections(device: object) -> bool:
 def _can_repeat(device: object) -> bool:
     """Return whether a device can take part in a further election."""
     has_methods = _can_start_alone(device) and hasattr(device, "handle_vote")
-    return has_methods and (live.keeps_running(device) or _has_reelections(device))
+    return has_methods and live.is_run_replaced(device)
 
 
 def _knows_leader(device: object) -> bool:
@@ -74,30 +74,29 @@ def _start_all_devices(device: object) -> None:
 
 def _run_elections(device: Any) -> None:
     """Run a device's program once for each election. A restarted device starts one."""
-    if _can_repeat(device) and live.has_crashed_before(device) and not _explain_refusal(device):
+    can_repeat = _can_repeat(device)
+    if can_repeat and live.has_crashed_before(device) and not _explain_refusal(device):
         live.set_constant(device, "STARTER", _REELECTION)
         _start_election(device)
     device.run()
     # A device that ends without a leader has failed, and stays out.
-    while _knows_leader(device) and _await_election(device):
+    while can_repeat and _knows_leader(device):
+        live.make_server(device)  # It cannot tell which election will be the last.
+        _await_election(device)
         device.run()
 
 
-def _await_election(device: Any) -> bool:
-    """Wait until a device has joined another election. Return False if the run is to end first."""
-    while _can_repeat(device):
-        if _has_reelections(device):
-            live.make_server(device)  # It cannot tell which election will be the last.
+def _await_election(device: Any) -> None:
+    """Wait until a device that knows its leader has joined another election."""
+    votes: list[Any] = []
+    while not votes:
         device.medium.wait_for_next_round()
         if not _knows_leader(device):  # The user has made it start an election.
-            return True
+            return
         votes = [vote for vote in device.medium.receive_all() if _reopens_election(device, vote)]
-        if votes:
-            _forget_election(device)
-            for vote in votes:
-                device.handle_vote(vote)
-            return True
-    return False
+    _forget_election(device)
+    for vote in votes:
+        device.handle_vote(vote)
 
 
 def _reopens_election(device: Any, vote: Any) -> bool:

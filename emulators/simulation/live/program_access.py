@@ -90,8 +90,8 @@ def await_answer(device: Any, fits: Callable[[Any], bool], rounds: int) -> Any:
     return None
 
 
-def keeps_running(device: Any) -> bool:
-    """Return whether `Workload.run` should keep a device running, because the run is live."""
+def is_run_replaced(device: Any) -> bool:
+    """Return whether a device runs `Workload.run` in place of its own `run`."""
     # In a search, the device has an emulator of its own, which is never live.
     return getattr(device._medium._emulator, "live_main", None) is not None
 
