@@ -293,6 +293,8 @@ class Step(Struct, frozen=True):
     devices: tuple[DeviceView, ...] = ()
     network: Network = Network()
     lights: tuple[Light, ...] = ()
+    is_rule: bool = False
+    """Nothing sets or reads this field, but it is a released key of the JSON of a story."""
     changes_mark: bool = False
     """Whether an annotation changes in this step. A key moment counts as such a change."""
     is_inner: bool = False
