@@ -64,6 +64,10 @@ class ClientRequest(NamedTuple):
     """Like `refuses`, but a function of the device alone, for a reason that holds whatever the
     values are. Menus then also disable the form in which the user would type other values.
     """
+    also_offered_at: int | None = None
+    """The index of another device whose menu lists the request too, because it is about that
+    device.
+    """
 
     def refusal(self, device: object, values: Sequence[object]) -> str:
         """Return why a device cannot carry out the request with some values, or an empty string."""
@@ -135,6 +139,11 @@ class Workload(NamedTuple):
     """A function of the list of devices that returns whether they have finished their set-up, such
     as registering with a master. A run that is live from the start opens at the first step at which
     this is true, or at which it waits for the user. The user can still step back into the set-up.
+    """
+    run: Callable[[Any], object] | None = None
+    """A function that each device runs in place of its `run` if it starts or restarts in a live
+    run. Use it to repeat an algorithm that ends, such as an election. If it never returns, it
+    should call `live.make_server`.
     """
 
     @property
