@@ -35,6 +35,8 @@ class WhyStep(msgspec.Struct, frozen=True):
     """The lines that run in this step, as indices into `Why.lines`."""
     printed: tuple[str, ...] = ()
     """What the program printed in this step."""
+    messages: tuple[int, ...] = ()
+    """The serial numbers of all messages that the step sends or receives."""
 
 
 class WhyLine(msgspec.Struct, frozen=True):

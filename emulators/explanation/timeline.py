@@ -137,7 +137,9 @@ class Timeline:
                 and (draft.is_fault or selection.is_worth_a_line(other))
             }
             printed: list[str] = []
+            transfers = []
             if step := traced_steps.get(draft):
+                transfers = [event for event in step.events if event.kind in ("send", "receive")]
                 excerpt = selection.excerpts.get(step, {})
                 printed = self._list_printed(step)
                 if step in hidden_changes:
@@ -154,6 +156,7 @@ class Timeline:
                 is_fault=draft.is_fault,
                 lines=tuple(range(first_index, len(lines))),
                 printed=tuple(printed),
+                messages=tuple(event.envelope[SERIAL] for event in transfers),
             )
             steps.append(finished_step)
         return Why(steps=tuple(steps), lines=tuple(lines))

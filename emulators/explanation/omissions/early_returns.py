@@ -153,14 +153,20 @@ def _list_partners(graph: DependenceGraph, stuck_devices: Sequence[int]) -> list
         )
         return bool(conditions)
 
+    def has_reacted_to_last_message(device: int) -> bool:
+        sends = find_events(history, device, "send")
+        receipts = find_events(history, device, "receive")
+        return bool(sends and receipts) and sends[-1].number > receipts[-1].number
+
     # The best signs are that a device has exchanged messages with a stuck one, or skipped a send.
     partners = [device for device in ended_devices if has_ignored_stuck_device(device)]
-    partners += [
+    contacts = [
         receiver
         for sender, receiver in routes
         if sender in stuck_devices and receiver in ended_devices
     ]
-    partners += [sender for sender, receiver in routes if receiver in stuck_devices]
+    contacts += [sender for sender, receiver in routes if receiver in stuck_devices]
+    partners += sorted(dict.fromkeys(contacts), key=has_reacted_to_last_message)
     partners += [device for device in ended_devices if has_skipped_send(device)]
     # A device that has never sent anything comes last, because it may be one that only listens.
     partners += [sender for sender, _ in routes]
