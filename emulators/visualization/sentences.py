@@ -188,7 +188,8 @@ def format_user_action(event: EventRow) -> str:
     if event.kind == "request":
         return f"you: {event.text}"
     if event.kind in _LABELED_ACTIONS:
-        return f"you: {wording_of(event.kind).label}"
+        label = f"you: {wording_of(event.kind).label}"
+        return f"{label} {event.text}" if event.message else label
     return ""
 
 
