@@ -171,7 +171,8 @@ def _draw_failure(history: EventIndex, end: Step, max_width: float) -> list[_Pan
     if end.failure is None or focus is None:
         return []
     width = min(max_width, _MAX_FAILURE_WIDTH)
-    height = _FAILURE_EXTRA_HEIGHT + _LANE_HEIGHT * len(focus.lanes)
+    lane_count = len(focus.lanes) + 1 if history.is_crowd else len(end.devices)
+    height = _FAILURE_EXTRA_HEIGHT + _LANE_HEIGHT * lane_count
     sentence = f"{SIGNS[BAD]} {to_plain_text(end.failure.sentence)}"
     grid = build_grid(history, end, Viewport(width, height))
     diagram = Diagram(history, end, grid, DiagramChoices())

@@ -219,7 +219,7 @@ class Light(Struct, frozen=True):
 
 
 class Focus(Struct, frozen=True):
-    """The `rows` and the `lanes` that the diagram of a failure shows."""
+    """The `rows` that the diagram of a failure highlights, and the `lanes` that it never folds."""
 
     rows: tuple[int, ...]
     lanes: tuple[int, ...]
@@ -228,7 +228,7 @@ class Focus(Struct, frozen=True):
     decisive: int = NO_ROW
     """The row that completes the failure: an event of a message, or the answer to an operation."""
     folded: str = ""
-    """A text that counts what is not shown."""
+    """Only stories of earlier releases have this text, and no view reads it."""
     notes: tuple[tuple[int, str], ...] = ()
     """Pairs of a row and a few words on what happens there, such as ``fits no order``."""
 

@@ -32,7 +32,9 @@ LOST = "lost"
 UNDELIVERABLE = "nobody"
 
 MIN_CROWD_SIZE = 13
-"""With at least this many devices, a diagram folds those that are not involved into one lane."""
+"""With at least this many devices, the pictures summarize."""
+_MAX_LANES = 32
+"""With more devices than this, a diagram folds those that are not involved into one lane."""
 _INITIALLY_UNFOLDED = (0, 1, 2, 3, 4, 5)
 _NO_DEVICE = -1
 _NO_PARTITION = Partition()
@@ -127,10 +129,8 @@ class EventIndex:
         self.times: list[str] = []
         self.columns = ColumnLayout()
 
-        # These three have an item for each number of events, starting with none.
-        self.unfolded_devices: list[tuple[int, ...]] = [_INITIALLY_UNFOLDED]
-        self._folding_orders: list[tuple[int, ...]] = [_INITIALLY_UNFOLDED[::-1]]
-        """The unfolded devices again, with the one that was involved least recently first."""
+        # These two have an item for each number of events, starting with none.
+        self.unfolded_devices: list[tuple[int, ...]] = [_INITIALLY_UNFOLDED[::-1]]
         self._open_spans: list[tuple[Span, ...]] = [()]
 
         self._arrow_by_message: dict[int, Arrow] = {}
@@ -285,24 +285,15 @@ class EventIndex:
     def _update_unfolded_devices(self, row: int, event: EventRow) -> None:
         """Record which devices of a crowd have their own lanes after an event.
 
-        A device at either end of a message takes over the lane of the device that was involved
-        least recently. No other lane moves.
+        A device at either end of a message replaces the one that was involved least recently,
+        which comes first in the tuple.
         """
-        unfolded_devices = self.unfolded_devices[-1]
-        folding_order = self._folding_orders[-1]
+        devices = self.unfolded_devices[-1]
         if event.kind in MESSAGE_STEP_KINDS and self.is_crowd:
             involved_devices = self._list_involved_devices(row, event)
-            # `folding_order` lists the unfolded devices, the least recently involved first.
-            other_devices = [device for device in folding_order if device not in involved_devices]
-            lanes = list(unfolded_devices)
-            for device in involved_devices:
-                if device not in lanes:
-                    folded_device = other_devices.pop(0)
-                    lanes[lanes.index(folded_device)] = device
-            unfolded_devices = tuple(lanes)
-            folding_order = (*other_devices, *involved_devices)
-        self.unfolded_devices.append(unfolded_devices)
-        self._folding_orders.append(folding_order)
+            other_devices = [device for device in devices if device not in involved_devices]
+            devices = (*other_devices, *involved_devices)[-len(devices) :]
+        self.unfolded_devices.append(devices)
 
     def _list_involved_devices(self, row: int, event: EventRow) -> list[int]:
         """Return the devices that need a lane for a message. A broadcast unfolds one receiver."""
@@ -324,7 +315,6 @@ class EventIndex:
         del self.rows[count:]
         del self.times[count:]
         del self.unfolded_devices[count + 1 :]
-        del self._folding_orders[count + 1 :]
         for rows in (self.rounds, *self.lanes):
             del rows[bisect_left(rows, count) :]
         self._truncate_spans(count)
@@ -369,7 +359,7 @@ class EventIndex:
     @property
     def is_crowd(self) -> bool:
         """Whether there are so many devices that a diagram folds most of them into one lane."""
-        return len(self.lanes) >= MIN_CROWD_SIZE
+        return len(self.lanes) > _MAX_LANES
 
     @property
     def folded_lane_names(self) -> tuple[str, ...]:

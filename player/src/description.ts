@@ -164,7 +164,7 @@ export interface IndicatorLabel {
   tone: string;
 }
 
-/** The part of a run that the diagram of a failure shows. */
+/** The part of a run that the diagram of a failure highlights. */
 export interface Focus {
   rows: number[];
   lanes: number[];
@@ -172,7 +172,7 @@ export interface Focus {
   guilty: number[];
   /** The row that completes the failure, or -1. */
   decisive: number;
-  /** Says how much is hidden. */
+  /** Only stories of earlier releases have this text, and no view reads it. */
   folded: string;
   notes: [row: number, text: string][];
 }

@@ -6,7 +6,7 @@
  */
 
 import { minBy } from "./collections";
-import type { Step } from "./description";
+import type { Arrow, Step } from "./description";
 import { EventLabeler, type DiagramContent } from "./diagram_event_labels";
 import { ArrowPainter } from "./diagram_arrow_shapes";
 import { getMidpoint, layOutArrows, type PlacedArrow } from "./diagram_arrows";
@@ -17,6 +17,7 @@ import {
 import {
   clusterEvents, drawBar, drawCluster, drawSnapshotCut, layOutBar, locateEvents, locateSnapshotCuts,
 } from "./diagram_events";
+import { buildCountLabel, collectArrowsByColumn, drawFans } from "./diagram_fans";
 import { type Grid, HEADING_HEIGHT } from "./diagram_grid";
 import { LabelPlacer } from "./diagram_labels";
 import { type DiagramOptions, VisibleEvents } from "./diagram_visible";
@@ -34,6 +35,7 @@ export class Diagram {
   readonly shapes: Shape[] = [];
   readonly content: DiagramContent;
   private readonly labelPlacer: LabelPlacer;
+  private readonly fannedArrows: Map<number, Arrow[]>;
 
   constructor(step: Step, readonly grid: Grid, options: DiagramOptions) {
     const visible = new VisibleEvents(step, grid, options);
@@ -44,6 +46,7 @@ export class Diagram {
       bars: visible.operations.map((operation) => layOutBar(visible, operation)),
       snapshotCuts: locateSnapshotCuts(visible),
     };
+    this.fannedArrows = collectArrowsByColumn(visible);
     const left = grid.left + LABEL_MARGIN;
     const width = grid.width - left - LABEL_MARGIN;
     this.labelPlacer = new LabelPlacer([left, HEADING_HEIGHT, width, grid.bottom - HEADING_HEIGHT]);
@@ -52,6 +55,7 @@ export class Diagram {
     this.drawBackground(visible);
     this.drawContent(visible);
     new EventLabeler(visible, this.labelPlacer, this.content).labelAll();
+    for (const [column, sent] of this.fannedArrows) this.labelPlacer.placeLabel(buildCountLabel(visible, column, sent));
     this.shapes.push(...this.labelPlacer.shapes, ...drawLaneNames(grid, options.selectedDevice), ...drawBanner(grid));
   }
 
@@ -67,7 +71,10 @@ export class Diagram {
       shapes.push(drawPartitionBorder(start, end));
       labelPlacer.addObstacle(start, end, COST_OF_COVERING_PARTITION);
     }
-    if (grid.axis instanceof ScrollingAxis && grid.axis.isDense) shapes.push(...drawDensities(grid, grid.axis));
+    for (const [column, arrows] of this.fannedArrows) shapes.push(...drawFans(visible, column, arrows));
+    if (grid.axis instanceof ScrollingAxis && grid.axis.isDense && this.fannedArrows.size === 0) {
+      shapes.push(...drawDensities(grid, grid.axis));
+    }
   }
 
   private drawContent(visible: VisibleEvents): void {

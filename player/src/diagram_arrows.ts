@@ -92,7 +92,7 @@ function assignEmphases(visible: VisibleEvents): Map<number, Emphasis> {
     }
   };
   // A stronger emphasis overwrites a weaker one.
-  emphasize(focus.guilty, Emphasis.Involved);
+  emphasize([...focus.guilty, ...visible.causes], Emphasis.Involved);
   if (!grid.isFitted) emphasize(listCurrentRows(visible), Emphasis.Current);
   emphasize([focus.decisive], Emphasis.Decisive);
   return emphases;
@@ -110,28 +110,27 @@ function placeArrow(visible: VisibleEvents, arrow: Arrow, emphasis: Emphasis): P
   const hasEnded = arrow.end !== null && arrow.end < grid.axis.rowCount;
   const latestRow = hasEnded ? arrow.end! : arrow.start;
   // The story knows the final fate, but until the message has ended, it is shown as in transit.
-  let fate = hasEnded || arrow.fate === "nobody" ? arrow.fate : "flying";
+  const fate = hasEnded || arrow.fate === "nobody" ? arrow.fate : "flying";
   const isOnOneLane = staysOnOneLane(visible, arrow);
   if (isOnOneLane && emphasis === Emphasis.None && isClutter(visible, arrow, fate)) return null;
 
   const ends = computeEnds(visible, arrow, fate, latestRow);
   if (!ends) return null;
   const [tail, tip] = ends;
-  const [tailX] = tail;
+  const [tailX, tailY] = tail;
   const [tipX] = tip;
   if (tipX <= grid.left || tailX >= grid.width) return null;
 
-  // The diagram of a failure may omit the receiver's lane. The arrow then has nowhere to arrive.
-  const isReceiverHidden = grid.isFitted && grid.findLaneY(arrow.destination) === null;
-  if (fate === "received" && isReceiverHidden) fate = "flying";
   const relation = getMessageRelation(visible, arrow, fate);
   const hasTail = tailX >= grid.left;
   const hasTip = tipX <= grid.width;
+  // An arrow from before the left edge still leaves its sender's lane, and not mid-air.
+  const clippedTail: Point = hasTail ? tail : [grid.left, tailY];
   return {
     arrow,
     fate,
-    tail: hasTail ? tail : findPointAtX(tail, tip, grid.left),
-    tip: hasTip ? tip : findPointAtX(tail, tip, grid.width),
+    tail: clippedTail,
+    tip: hasTip ? tip : findPointAtX(clippedTail, tip, grid.width),
     hasTail,
     hasTip,
     arcHeight: isOnOneLane && fate === "received" ? chooseArcHeight(emphasis, grid.laneSpacing) : 0,
@@ -259,7 +258,7 @@ function getMessageRelation(visible: VisibleEvents, arrow: Arrow, fate: Fate): C
 
 /** Return the opacity of an arrow whose latest event is in `latestRow`. Ordinary arrows fade with age. */
 function chooseOpacity(
-  { grid, eventIndex }: VisibleEvents,
+  { grid, eventIndex, causes }: VisibleEvents,
   latestRow: number,
   fate: Fate,
   relation: CausalRelation,
@@ -268,6 +267,7 @@ function chooseOpacity(
   if (relation === "concurrent") return CONCURRENT_OPACITY;
   if (relation !== "" || emphasis !== Emphasis.None) return 1;
   if (grid.isFitted) return OPACITY_BY_AGE[0]!;
+  if (causes.length > 0) return OPACITY_BY_AGE.at(-1)!;
   if (fate === "flying") return IN_TRANSIT_OPACITY;
   const newestColumn = grid.axis.visibleColumns.at(-1) ?? 0;
   const age = newestColumn - eventIndex.getColumn(latestRow);

@@ -8,14 +8,18 @@ import type { Span } from "./description";
 import { type EventIndex, positionToColumn } from "./diagram_event_index";
 import { BOLD, measureText } from "./text_layout";
 
+/** With narrower columns, only emphasized messages get a label. */
+export const MIN_LABELED_COLUMN_WIDTH = 3;
 const MAX_COLUMN_WIDTH = 8.5;
 /** Margins, in columns. The one after the last column holds the messages in transit. */
 const COLUMNS_BEFORE = 0.4;
 const COLUMNS_AFTER = 0.99;
 /** The columns that fit at the usual zoom, however narrow the diagram is: four message delays, and the margins. */
 const MIN_COLUMNS_IN_VIEW = 5.4;
-/** With more events in view or narrower columns, the diagram shows the density of events instead of arrows. */
+/** With more events in view or narrower columns, the diagram summarizes its arrows. */
 const MAX_DETAILED_ROWS = 1500;
+const MAX_COLUMN_ROWS_PER_DEVICE_OF_CROWD = 5;
+const MIN_CROWD_SIZE = 13;
 const MIN_DETAILED_COLUMN_WIDTH = 0.4;
 
 /** The distances on a fitted axis before it is stretched: between points of one column, and between columns. */
@@ -89,9 +93,11 @@ export class ScrollingAxis {
 
   private hasTooManyRows(): boolean {
     if (this.columnWidth < MIN_DETAILED_COLUMN_WIDTH) return true;
-    const { rowsByColumn } = this.eventIndex;
+    const { rowsByColumn, story } = this.eventIndex;
     const rowCounts = this.visibleColumns.map((column) => countBelow(rowsByColumn[column]!, this.rowCount));
-    return sum(rowCounts) > MAX_DETAILED_ROWS;
+    const deviceCount = story.steps.at(-1)!.devices.length;
+    const isBusy = Math.max(...rowCounts) > MAX_COLUMN_ROWS_PER_DEVICE_OF_CROWD * deviceCount;
+    return sum(rowCounts) > MAX_DETAILED_ROWS || (isBusy && deviceCount >= MIN_CROWD_SIZE);
   }
 
   /** Return the rows that a column has so far. */
@@ -127,9 +133,9 @@ export class ScrollingAxis {
     return positions.reduce((a, b) => Math.max(a, b));
   }
 
-  /** Return the factor by which to zoom so that the run so far just fits into view. */
-  computeZoomToFit(): number {
-    return this.widthInColumns / (this.columnCount + COLUMNS_BEFORE + COLUMNS_AFTER);
+  /** Return the factor by which to zoom so that some columns, or all of them, just fit into view. */
+  computeZoomToFit(columns = this.columnCount): number {
+    return this.widthInColumns / (columns + COLUMNS_BEFORE + COLUMNS_AFTER);
   }
 }
 

@@ -108,12 +108,13 @@ function getColumnX(grid: Grid, column: number): number {
 }
 
 /**
- * Return the round or time at which a column began, as text. Events with a negative position, such as a partition
- * before the first round, are ignored unless the column has no other events yet.
+ * Return the round or time of a column's first event on a lane, or else of its latest. Events with a negative position,
+ * such as a partition before the first round, are ignored unless the column has no other events yet.
  */
 function formatColumnStart({ eventIndex, grid }: VisibleEvents, column: number): string {
   const rows = eventIndex.rowsByColumn[column]!;
-  const firstRow = rows.find((row) => eventIndex.getPosition(row) >= 0 && row < grid.axis.rowCount) ?? rows[0]!;
+  const rowsSoFar = rows.filter((row) => eventIndex.getPosition(row) >= 0 && row < grid.axis.rowCount);
+  const firstRow = rowsSoFar.find((row) => eventIndex.getEvent(row).device !== null) ?? rowsSoFar.at(-1) ?? rows[0]!;
   return eventIndex.story.times[firstRow]!;
 }
 

@@ -5,12 +5,13 @@
 
 import { compareTrueFirst } from "./collections";
 import type { PlacedArrow } from "./diagram_arrows";
+import { MIN_LABELED_COLUMN_WIDTH } from "./diagram_axis";
 import type { OperationBar } from "./diagram_events";
 import type { Grid } from "./diagram_grid";
 import { combinePositions, proposeAroundBox, proposeAroundPoint, proposeBetween } from "./diagram_label_positions";
 import { HIGH_COST_LIMIT, type LabelPlacer, type LabelStyle, LOW_COST_LIMIT, MAX_LABEL_WIDTH } from "./diagram_labels";
 import { FAILURE_STYLE, MessageLabeler } from "./diagram_message_labels";
-import { MIN_LABELED_COLUMN_WIDTH, type VisibleEvents } from "./diagram_visible";
+import type { VisibleEvents } from "./diagram_visible";
 import type { Point } from "./geometry";
 import { BOLD, measureText } from "./text_layout";
 
@@ -121,7 +122,7 @@ export class EventLabeler {
     const positions = proposeBetween(left + 0.1, right, y, alignments);
     if (!labelPlacer.placeLabel({ text, style, positions, container: box })) return false;
 
-    if (!isFinished && this.grid.isFitted) {
+    if (!isFinished && this.visible.isProminent(bar.span)) {
       const atRightEnd = proposeBetween(left, right, y, [1]);
       const note = { text: UNFINISHED_NOTE, style: { ...style, bold: false }, positions: atRightEnd, container: box };
       if (!labelPlacer.placeLabel(note)) {
@@ -134,7 +135,7 @@ export class EventLabeler {
   /** Write the text of an operation above or below its bar. */
   private labelBesideBar(bar: OperationBar): void {
     const positions = proposeAroundBox(bar.box, [0.15, 0.8]);
-    const isEssential = this.grid.isFitted || bar.rows.includes(this.visible.currentRow);
+    const isEssential = this.visible.isProminent(bar.span) || bar.rows.includes(this.visible.currentRow);
     this.labelPlacer.placeLabel({
       text: this.formatBarText(bar),
       style: { color: bar.color, bold: true },
@@ -142,7 +143,7 @@ export class EventLabeler {
       maxCost: HIGH_COST_LIMIT,
       anchor: isEssential ? getTopCenter(bar) : undefined,
     });
-    if (!bar.isFinished && this.grid.isFitted) {
+    if (!bar.isFinished && this.visible.isProminent(bar.span)) {
       this.labelPlacer.placeLabel({ text: UNFINISHED_NOTE, style: MUTED_STYLE, positions });
     }
   }
@@ -233,14 +234,15 @@ export class EventLabeler {
     for (const [row, point] of [...this.content.eventPoints].reverse()) {
       const event = this.visible.eventIndex.getEvent(row);
       const action = event.kind === "request" ? event.text : ACTION_LABELS[event.kind];
-      const key = `${event.step} ${action}`;
+      const text = event.message ? `you: ${action} ${event.text}` : `you: ${action}`;
+      const key = `${event.step} ${text}`;
       if (!event.by_person || action === undefined || labeledKeys.has(key)) continue;
 
       const isOptional = labeledKeys.size >= MAX_FORCED_ACTION_LABELS && !this.grid.isFitted;
       // A label with an anchor is moved away, with a leader line, rather than being left out.
       const limits = isOptional ? { maxCost: HIGH_COST_LIMIT } : { anchor: point, maxCoveringCost };
       const positions = proposeAroundPoint(point, 0.5);
-      this.labelPlacer.placeLabel({ text: `you: ${action}`, style: ACTION_STYLE, positions, ...limits });
+      this.labelPlacer.placeLabel({ text, style: ACTION_STYLE, positions, ...limits });
       labeledKeys.add(key);
     }
   }
@@ -260,7 +262,7 @@ export class EventLabeler {
     const { spans, focus, eventIndex } = this.visible;
     for (const span of spans) {
       if (span.kind !== "crashed") continue;
-      const hasFailureNote = grid.isFitted && focus.guilty.includes(span.start);
+      const hasFailureNote = this.content.eventPoints.has(span.start) && focus.guilty.includes(span.start);
       const hasActionLabel = eventIndex.getEvent(span.start).by_person && this.content.eventPoints.has(span.start);
       const [left, right] = grid.getExtent(span);
       const width = right - left;

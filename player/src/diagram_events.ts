@@ -223,7 +223,7 @@ export function layOutBar(visible: VisibleEvents, span: Span): OperationBar {
   const isFinished = result !== null;
   const rows = isFinished ? [span.start, span.end!] : [span.start];
   const isWrong = rows.includes(focus.decisive);
-  const standsOut = grid.isFitted || currentRow === span.start || currentRow === span.end;
+  const standsOut = visible.isProminent(span) || currentRow === span.start || currentRow === span.end;
   // An operation with a result to show, or a wrong one, keeps a plain background.
   const isFilled = standsOut && !result && !isWrong;
   return { span, box, rows, isFinished, isWrong, isFilled, color: isWrong ? "bad" : getDeviceColor(span.device) };

@@ -5,7 +5,7 @@
 
 import { clamp, pairwise, sortNumbers } from "./collections";
 import { type Focus, NOBODY, type Span, type Step, type Story } from "./description";
-import { FittedAxis, ScrollingAxis } from "./diagram_axis";
+import { FittedAxis, MIN_LABELED_COLUMN_WIDTH, ScrollingAxis } from "./diagram_axis";
 import { type EventIndex, getEventIndex } from "./diagram_event_index";
 import { LINE_HEIGHT } from "./diagram_labels";
 import type { Box } from "./geometry";
@@ -37,7 +37,7 @@ export interface Viewport {
   /** The first column in view, or null to show the newest ones. */
   first: number | null;
   zoom: number;
-  /** Whether a failure is shown among all events, instead of only those that lead to it. */
+  /** Whether a failure is shown among all events even if its causes then do not fit into view. */
   is_unfolded: boolean;
   /** If the lanes continue the rows of a table, the y of each device's row. */
   lane_ys: Record<number, number> | null;
@@ -71,7 +71,7 @@ export class Grid {
   readonly laneNames: string[] = [];
   readonly laneSpacing: number;
   readonly nameSize: number;
-  readonly axis: ScrollingAxis | FittedAxis;
+  axis: ScrollingAxis | FittedAxis;
   readonly isFitted: boolean;
   private readonly laneYs: Map<number, number>;
 
@@ -87,7 +87,7 @@ export class Grid {
       if (content.bannerText && coversLane) this.banner = layOutTopBanner(content.bannerText, viewport);
     } else {
       this.laneYs = spreadLanes(content.lanes, this.banner.lanesBottom);
-      this.laneNames = nameLanes(eventIndex.story, step, content.lanes, width);
+      this.laneNames = nameLanes(step, content.lanes, width);
     }
     this.lanes = [...this.laneYs.keys()];
     this.bottom = this.banner.lanesBottom;
@@ -165,19 +165,37 @@ export class Grid {
   }
 }
 
-/** Return the grid for a step. The selected device gets a lane of its own, even among many devices. */
+/**
+ * Return the grid for a step. The selected device gets a lane of its own, even among many devices.
+ *
+ * A failure keeps the usual grid if its causes are in view. Otherwise the view goes back to the first cause, with
+ * narrower columns if necessary. Only as a last resort are other events folded.
+ */
 export function createGrid(story: Story, step: Step, viewport: Viewport, selectedDevice: number): Grid {
   const eventIndex = getEventIndex(story);
-  const focus = findFocus(step);
-  if (focus && !viewport.is_unfolded) {
-    const fittedRows = sortNumbers(focus.rows.filter((row) => row < step.rows));
-    const lanes = orderByPartition(story, focus.lanes, fittedRows.at(-1)!);
-    const bannerText = `▸ ${focus.folded || "Unfold"}`;
-    return new Grid(eventIndex, step, viewport, { lanes, bannerText, fittedRows });
-  }
   const lastRow = estimateLastVisibleRow(eventIndex, step, viewport);
   const lanes = chooseLanes(story, step, lastRow, selectedDevice);
-  return new Grid(eventIndex, step, viewport, { lanes, bannerText: focus ? "◂ Back to the failure" : "" });
+  const grid = new Grid(eventIndex, step, viewport, { lanes, bannerText: "" });
+  const focus = findFocus(step);
+  if (!focus) return grid;
+
+  const rows = sortNumbers(focus.rows.filter((row) => row < step.rows));
+  const columns = rows.map((row) => eventIndex.getColumn(row));
+  const firstCause = rows[columns.indexOf(Math.min(...columns))]!;
+  const createAxis = (zoom: number, first: number | null) =>
+    createScrollingAxis(eventIndex, { ...step, event: firstCause }, { ...viewport, zoom, first }, grid.left);
+  const zoom = Math.min(1, createAxis(1, null).computeZoomToFit(Math.max(...columns) - Math.min(...columns)));
+  const axis = createAxis(zoom, null);
+  if (!axis.isDense && axis.columnWidth >= MIN_LABELED_COLUMN_WIDTH) {
+    grid.axis = createAxis(zoom * viewport.zoom, viewport.first);
+    return grid;
+  }
+
+  if (viewport.is_unfolded) return new Grid(eventIndex, step, viewport, { lanes, bannerText: "◂ Back to the failure" });
+  const shownArrows = new Set(rows.map((row) => eventIndex.findArrow(row, step.rows)));
+  const count = story.arrows.filter((arrow) => arrow.start <= rows.at(-1)! && !shownArrows.has(arrow)).length;
+  const hint = count > 0 ? `Folded: ${count.toLocaleString("en")} ${count === 1 ? "message" : "messages"}` : "Unfold";
+  return new Grid(eventIndex, step, viewport, { lanes, bannerText: `▸ ${hint}`, fittedRows: rows });
 }
 
 /** Return the part of the run that explains the failure, if this step concentrates on a failure. */
@@ -216,9 +234,9 @@ function chooseLanes(story: Story, step: Step, lastRow: number, selectedDevice: 
   if (!hasSharedLane) return orderByPartition(story, [...step.devices.keys()], lastRow);
   const currentRow = step.event >= 0 ? Math.min(lastRow, step.event) : lastRow;
   // `unfolded` lists the devices that have their own lane, by the number of events so far.
-  const devices = [...story.unfolded[currentRow + 1]!];
+  const devices = [...(findFocus(step)?.lanes ?? story.unfolded[currentRow + 1]!)];
   if (step.devices[selectedDevice] && !devices.includes(selectedDevice)) devices.push(selectedDevice);
-  return [...orderByPartition(story, devices, lastRow), SHARED_LANE];
+  return [...orderByPartition(story, sortNumbers(devices), lastRow), SHARED_LANE];
 }
 
 /** Return lanes in the order that the latest partition up to a row has given them, so that groups stay together. */
@@ -253,18 +271,14 @@ function measureLaneSpacing(laneYs: number[]): number {
 }
 
 /** Return the text in front of each lane: the names of the devices, or their short labels if a name is too wide. */
-function nameLanes(story: Story, step: Step, lanes: number[], diagramWidth: number): string[] {
+function nameLanes(step: Step, lanes: number[], diagramWidth: number): string[] {
   const devices = lanes.filter((lane) => lane !== SHARED_LANE).map((lane) => step.devices[lane]!);
   const namesFit = devices.every(({ name }) => measureText(name, BOLD) <= MAX_NAME_SHARE * diagramWidth);
   const names = devices.map(({ name, label, flags }) => {
     const text = namesFit && name ? name : label;
     return flags.includes("liar") ? `${text} (liar)` : text;
   });
-  if (lanes.includes(SHARED_LANE)) {
-    // The name of the shared lane depends on how many devices have left it since the start of the run.
-    const addedLaneCount = devices.length - story.unfolded[0]!.length;
-    names.push(story.others[addedLaneCount]!);
-  }
+  if (lanes.includes(SHARED_LANE)) names.push(`${step.devices.length - devices.length} others`);
   return names;
 }
 

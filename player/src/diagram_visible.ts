@@ -3,17 +3,16 @@
  * The Python counterpart is `emulators/visualization/diagram/visible.py`.
  */
 
-import { clamp, range, sortNumbers } from "./collections";
+import { clamp, sortNumbers } from "./collections";
 import type { Focus, Span, Step } from "./description";
+import { MIN_LABELED_COLUMN_WIDTH } from "./diagram_axis";
 import type { EventIndex } from "./diagram_event_index";
 import type { Grid } from "./diagram_grid";
 import type { Point } from "./geometry";
 import type { CausalRelation } from "./run";
 
-/** With narrower columns, only emphasized messages get a label. */
-export const MIN_LABELED_COLUMN_WIDTH = 3;
-/** The number of latest events that even a dense diagram draws individually. */
-const DETAILED_ROW_COUNT = 40;
+/** How many events of the acting device a dense diagram draws. */
+const DETAILED_ROW_COUNT = 64;
 const MIN_MARKER_RADIUS = 0.11;
 const MAX_MARKER_RADIUS = 0.3;
 const MAX_BAR_HALF_HEIGHT = 1.1;
@@ -32,6 +31,8 @@ export interface DiagramOptions {
 export class VisibleEvents {
   readonly eventIndex: EventIndex;
   readonly focus: Focus;
+  /** The rows of the focus, at the steps that concentrate on the failure. */
+  readonly causes: number[];
   /** The row that is highlighted, or -1. */
   readonly currentRow: number;
   /** The radius of an event's marker. */
@@ -46,6 +47,7 @@ export class VisibleEvents {
     const { axis, eventIndex } = grid;
     this.eventIndex = eventIndex;
     this.focus = step.failure?.focus ?? NO_FOCUS;
+    this.causes = step.is_focused ? this.focus.rows : [];
     this.currentRow = grid.isFitted ? this.focus.decisive : step.event;
     const fittingRadius = Math.min(0.1 * axis.columnWidth, 0.2 * grid.laneSpacing);
     this.markerRadius = clamp(fittingRadius, MIN_MARKER_RADIUS, MAX_MARKER_RADIUS);
@@ -57,12 +59,17 @@ export class VisibleEvents {
     this.operations = axis.isDense ? [] : this.spans.filter((span) => span.kind === "operation");
   }
 
-  /** Return the few rows that a dense diagram still draws: the one that completes a failure, and the latest ones. */
+  /** Return the few rows that a dense diagram still draws: what the acting device has just done. */
   private selectRowsOfDenseDiagram(): number[] {
     const { axis } = this.grid;
-    const hasWideColumns = axis.columnWidth >= MIN_LABELED_COLUMN_WIDTH;
-    const latestRows = hasWideColumns ? range(axis.rowCount - DETAILED_ROW_COUNT, axis.rowCount) : [];
-    const rows = new Set(latestRows).add(this.focus.decisive);
+    const { eventIndex, currentRow } = this;
+    const rows = new Set([this.focus.decisive]);
+    if (axis.columnWidth >= MIN_LABELED_COLUMN_WIDTH && axis.showsRow(currentRow)) {
+      const columnRows = eventIndex.rowsByColumn[eventIndex.getColumn(currentRow)]!;
+      for (const row of columnRows.filter((other) => other <= currentRow).slice(-DETAILED_ROW_COUNT)) {
+        if (eventIndex.getEvent(row).device === eventIndex.getEvent(currentRow).device) rows.add(row);
+      }
+    }
     return sortNumbers(rows).filter((row) => axis.showsRow(row));
   }
 
@@ -91,12 +98,17 @@ export class VisibleEvents {
     return this.options.getRelation?.(row) ?? "";
   }
 
+  /** Return whether an operation is drawn in full: as a cause, or in a fitted diagram. */
+  isProminent({ start, end }: Span): boolean {
+    return this.grid.isFitted || this.causes.some((row) => row === start || row === end);
+  }
+
   /** Return half the height of an operation's bar. An operation that finishes at once gets a low bar. */
   getBarHalfHeight(operation: Span): number {
     const { grid } = this;
     const halfHeight = Math.min(MAX_BAR_HALF_HEIGHT, 0.3 * grid.laneSpacing);
     const isInstant = grid.hasEnded(operation) && grid.axis.getEndRow(operation) === operation.start + 1;
-    return isInstant && !grid.isFitted ? Math.min(halfHeight, INSTANT_BAR_HALF_HEIGHT) : halfHeight;
+    return isInstant && !this.isProminent(operation) ? Math.min(halfHeight, INSTANT_BAR_HALF_HEIGHT) : halfHeight;
   }
 
   /**

@@ -66,7 +66,8 @@ export class Player implements NetworkListener, WhyListener {
     this.clock = new Clock(this.run);
     this.timeRate = this.clock.defaultRate;
     this.networkView = new NetworkView(getElement<SVGSVGElement>("#network svg"), this.run, this.clock, this);
-    this.spaceTimeView = new SpaceTimeView(getElement<SVGSVGElement>("#spacetime svg"), this.run, goToStep);
+    const diagramSvg = getElement<SVGSVGElement>("#spacetime svg");
+    this.spaceTimeView = new SpaceTimeView(diagramSvg, this.run, goToStep, failureExplanation);
     this.indicator = new PropertyIndicator(this.menu, goToStep);
     this.whyCard = new WhyCard(this.run, this, failureExplanation);
     this.footer = new Footer(this.run);

@@ -30,9 +30,6 @@ import type { StepFilter } from "./step_filter";
 import { Tour } from "./tour";
 import { isEmptyAnswer, type Why, type WhyLine } from "./why";
 
-/** A diagram has space for this many messages, so a failure among them is not folded. */
-const MAX_UNFOLDED_MESSAGES = 8;
-
 /** A move that has led past the edge of a page, and that the next page completes. */
 interface PendingMove {
   direction: Direction;
@@ -102,7 +99,6 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     if (opening.view) this.restoreView(JSON.parse(opening.view));
     // The Why card takes the place of the diagram, so it opens by itself only for a new run that it can explain.
     this.whyCard.isOpen = failureExplanation !== null && !isEmptyAnswer(failureExplanation) && !opening.view;
-    if (story.arrows.length <= MAX_UNFOLDED_MESSAGES) this.spaceTimeView.unfoldFailuresByDefault();
     this.hideUnavailableControls();
     this.setShowsFailure(!opening.verdictShowsFailure);
     document.body.classList.toggle("tabled", story.boards.some((board) => board.tables.length > 0));

@@ -1,5 +1,6 @@
 /** The view of the space-time diagram. It renders the events up to a step, and goes to the event that is clicked. */
 
+import { focusOnChain } from "./chain_focus";
 import { clamp } from "./collections";
 import type { Step } from "./description";
 import { Diagram } from "./diagram";
@@ -8,6 +9,7 @@ import { createGrid, findFocus, type Grid, type Viewport } from "./diagram_grid"
 import { chooseFontSize, renderShape } from "./drawing";
 import { containsPoint, type Point } from "./geometry";
 import type { Run } from "./run";
+import type { Why } from "./why";
 
 const DESCRIPTION = "A lane for each device, an arrow for each message";
 /** When the diagram scrolls back to a failure, it shows this many earlier columns too. */
@@ -27,7 +29,6 @@ export class SpaceTimeView {
   private showsWholeRun = false;
   /** Whether a failure is shown among all events, instead of only those that lead to it. */
   private isUnfolded = false;
-  private isUnfoldedByDefault = false;
   /** What is on the screen, with its font size in pixels. */
   private rendering?: { scene: SpaceTimeScene; diagram: Diagram; em: number };
 
@@ -35,14 +36,9 @@ export class SpaceTimeView {
     private readonly svg: SVGSVGElement,
     private readonly run: Run,
     private readonly goToStep: (stepNumber: number) => void,
+    private readonly failureExplanation: Why | null,
   ) {
     svg.addEventListener("click", (event) => this.handleClick(event));
-  }
-
-  /** Show failures among all events from the start, instead of only those that lead to them. */
-  unfoldFailuresByDefault(): void {
-    this.isUnfoldedByDefault = true;
-    this.isUnfolded = true;
   }
 
   /** Unfold a failure if it is folded. Otherwise, zoom out to the whole run or back in. The next `show` applies it. */
@@ -61,11 +57,12 @@ export class SpaceTimeView {
     const { svg, run } = this;
     const { width, height } = svg.getBoundingClientRect();
     if (width === 0 || height === 0) return;
-    const { step, selectedDevice, showsCauses, mergesBroadcasts, tableRowYs } = scene;
-    if (!findFocus(step)) this.isUnfolded = this.isUnfoldedByDefault;
+    const { selectedDevice, showsCauses, mergesBroadcasts, tableRowYs } = scene;
+    const step = focusOnChain(scene.step, run.story.rows, this.failureExplanation);
+    if (!findFocus(step)) this.isUnfolded = false;
 
     const em = chooseFontSize(width, height, parseFloat(getComputedStyle(svg).fontSize));
-    const grid = this.chooseGrid(scene, {
+    const grid = this.chooseGrid(step, selectedDevice, {
       width: width / em,
       height: height / em,
       first: null,
@@ -86,7 +83,7 @@ export class SpaceTimeView {
   /**
    * Return the grid for a viewport, zoomed out to the whole run or scrolled back to a failure if that is called for.
    */
-  private chooseGrid({ step, selectedDevice }: SpaceTimeScene, viewport: Viewport): Grid {
+  private chooseGrid(step: Step, selectedDevice: number, viewport: Viewport): Grid {
     const { story } = this.run;
     const grid = createGrid(story, step, viewport, selectedDevice);
     if (!(grid.axis instanceof ScrollingAxis)) return grid;

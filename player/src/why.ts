@@ -14,6 +14,8 @@ export interface WhyStep {
   /** Indices into `Why.lines`. Earlier releases did not store these, nor the output. */
   lines?: number[];
   printed?: string[];
+  /** The serial numbers of all messages that it sends or receives. Earlier releases did not store these. */
+  messages?: number[];
 }
 
 /** A line of the program that matters for the answer. */

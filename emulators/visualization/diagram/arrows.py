@@ -103,7 +103,7 @@ def _assign_weights(visible: VisibleEvents) -> dict[int, int]:
     current_rows = () if grid.is_fitted else visible.step.get_current_rows(choices.together)
     # The weights ascend, so a message ends up with the highest one that applies.
     rows_by_weight = {
-        OFFENDING: visible.focus.guilty,
+        OFFENDING: (*visible.focus.guilty, *visible.causes),
         CURRENT: current_rows,
         DECISIVE: (visible.focus.decisive,),
     }
@@ -138,16 +138,15 @@ def _lay_out_arrow(visible: VisibleEvents, arrow: Arrow, weight: int) -> ArrowLi
     if tip.x <= grid.left or tail.x >= grid.width:
         return None
 
-    if fate == RECEIVED and grid.is_fitted and destination_y is None:
-        fate = IN_TRANSIT  # The picture of a failure has left out the receiver's lane.
     relation = _find_relation(visible, arrow, fate) if visible.choices.relation else ""
     opacity = _choose_opacity(visible, last_row, fate, relation, weight)
     rise = _compute_arc_rise(grid.spacing, weight) if is_level and fate == RECEIVED else 0.0
 
     has_tail = tail.x >= grid.left
     has_tip = tip.x <= grid.width
-    clipped_tail = tail if has_tail else interpolate_at_x(tail, tip, grid.left)
-    clipped_tip = tip if has_tip else interpolate_at_x(tail, tip, grid.width)
+    # An arrow from before the left edge still leaves its sender's lane, and not mid-air.
+    clipped_tail = tail if has_tail else Point(grid.left, tail.y)
+    clipped_tip = tip if has_tip else interpolate_at_x(clipped_tail, tip, grid.width)
     return ArrowLine(
         arrow, fate, clipped_tail, clipped_tip, rise, relation, weight, opacity, has_tail, has_tip
     )
@@ -294,6 +293,8 @@ def _choose_opacity(
         return 1.0
     if visible.grid.is_fitted:
         return _OPACITY_BY_AGE[0]
+    if visible.causes:
+        return OLDEST_OPACITY
     if fate == IN_TRANSIT:
         return _IN_TRANSIT_OPACITY
     age = max(0, visible.newest_column - visible.row_to_column(last_row))

@@ -15,9 +15,11 @@ from typing import NamedTuple
 from emulators.visualization.description import NO_ROW
 from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.drawing import measure_text
-from emulators.visualization.history import EventIndex, Span
+from emulators.visualization.history import MIN_CROWD_SIZE, EventIndex, Span
 
 MAX_ZOOM = 3.5
+MIN_LABELED_COLUMN_WIDTH = 3.0
+"""In narrower columns, only what stands out gets a label."""
 
 _MAX_COLUMN_WIDTH = 8.5
 _LEADING_COLUMNS = 0.4
@@ -27,8 +29,9 @@ _TRAILING_COLUMNS = 0.99
 _MIN_COLUMNS_IN_VIEW = 5.4
 """What fits at the usual zoom, however narrow the diagram is: four message delays and margins."""
 
-# With more events in view, or with narrower columns, the diagram shows densities instead of arrows.
+# With more events in view, or with narrower columns, the diagram summarizes its arrows.
 _MAX_ROWS_IN_VIEW = 1500
+_MAX_COLUMN_ROWS_PER_DEVICE_OF_CROWD = 5
 _MIN_COLUMN_WIDTH = 0.4
 
 # The distances on a fitted axis, before it is stretched to the width of the diagram.
@@ -69,6 +72,7 @@ class ScrollingAxis:
         current_row: int = NO_ROW,
     ) -> None:
         self._layout = history.columns
+        self._device_count = len(history.lanes)
         self.row_count = row_count
         self.column_count = self._layout.count_columns(row_count)
         self.left, self.right = extent
@@ -104,8 +108,9 @@ class ScrollingAxis:
         if self.column_width < _MIN_COLUMN_WIDTH:
             return True
         rows_by_column = self._layout.rows_by_column
-        counts = (bisect_left(rows_by_column[column], self.row_count) for column in self.columns)
-        return sum(counts) > _MAX_ROWS_IN_VIEW
+        counts = [bisect_left(rows_by_column[column], self.row_count) for column in self.columns]
+        is_busy = max(counts) > _MAX_COLUMN_ROWS_PER_DEVICE_OF_CROWD * self._device_count
+        return sum(counts) > _MAX_ROWS_IN_VIEW or (is_busy and self._device_count >= MIN_CROWD_SIZE)
 
     def _list_rows_in_view(self) -> list[int]:
         rows: list[int] = []
@@ -150,9 +155,11 @@ class ScrollingAxis:
         rows = self.list_column_rows(self.column_count - 1)
         return max((self._layout.positions[row] for row in rows), default=0)
 
-    def compute_zoom_to_fit(self) -> float:
-        """Return the factor by which to change the zoom so that the whole run just fits."""
-        return self._width_in_columns / (self.column_count + _LEADING_COLUMNS + _TRAILING_COLUMNS)
+    def compute_zoom_to_fit(self, columns: int | None = None) -> float:
+        """Return the factor by which to zoom so that some columns, or all of them, just fit."""
+        if columns is None:
+            columns = self.column_count
+        return self._width_in_columns / (columns + _LEADING_COLUMNS + _TRAILING_COLUMNS)
 
 
 class FittedAxis:

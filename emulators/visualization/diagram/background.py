@@ -171,14 +171,18 @@ def _find_heading_x(visible: VisibleEvents, column: int) -> float:
 
 
 def _get_column_time(visible: VisibleEvents, column: int) -> str:
-    """Return the text for the round or the time at which a column began."""
+    """Return the round or the time of a column's first event on a lane, or else of its latest."""
     history = visible.history
     row_count = visible.grid.axis.row_count
     # A partition before the first round has a negative position, and does not begin column 0.
-    for row in history.columns.rows_by_column[column]:
+    rows = history.columns.rows_by_column[column]
+    heading_row = rows[0]
+    for row in rows:
         if row < row_count and history.columns.positions[row] >= 0:
-            return history.times[row]
-    return history.times[history.columns.get_first_row(column)]
+            heading_row = row
+            if history.rows[row].device is not None:
+                break
+    return history.times[heading_row]
 
 
 def _draw_skipped_rounds(headings: Iterable[_Heading]) -> Iterator[Shape]:

@@ -160,7 +160,7 @@ class EventLabeler:
         style = LabelStyle(color, fill="", bold=True, is_one_line=True)
         if self._labels.add(LabelRequest(text, style, places, container=box)) is None:
             return False
-        if not is_finished and self._grid.is_fitted:
+        if not is_finished and self._visible.is_prominent(bar.span):
             self._label_as_unfinished(box, right, style._replace(bold=False))
         return True
 
@@ -173,13 +173,13 @@ class EventLabeler:
 
     def _label_bar_outside(self, bar: OperationBar) -> None:
         """Write an operation above or below its bar. An essential one may go farther away."""
-        is_essential = self._grid.is_fitted or self._visible.current_row in bar.rows
+        is_essential = self._visible.is_prominent(bar.span) or self._visible.current_row in bar.rows
         anchor = Point(bar.box.center.x, bar.box.y) if is_essential else None
         text = self._format_bar(bar)
         style = LabelStyle(bar.color, bold=True)
         places = place_around(bar.box, _NEAR_GAP_TO_BAR, _FAR_GAP_TO_BAR)
         self._labels.add(LabelRequest(text, style, places, MAX_COST_IF_DESIRABLE, anchor))
-        if bar.answer is None and self._grid.is_fitted:
+        if bar.answer is None and self._visible.is_prominent(bar.span):
             self._labels.add(LabelRequest(_NOT_FINISHED, LabelStyle("muted"), places))
 
     # -- failures
@@ -307,7 +307,7 @@ class EventLabeler:
 
     def _has_crash_label(self, crash_row: int) -> bool:
         """Return whether a crash is already labeled, as part of a failure or as a user's action."""
-        has_failure_note = self._grid.is_fitted and crash_row in self._visible.focus.guilty
+        has_failure_note = crash_row in self._points and crash_row in self._visible.focus.guilty
         has_action_label = self._events[crash_row].by_person and crash_row in self._points
         return has_failure_note or has_action_label
 

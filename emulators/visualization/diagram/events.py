@@ -296,7 +296,8 @@ def _lay_out_bar(visible: VisibleEvents, operation: Span) -> OperationBar:
     answer = find_answer(visible.history, operation, grid.axis.row_count)
     answer_row = None if answer is None else operation.end
     is_wrong = visible.focus.decisive in (operation.start, answer_row)
-    stands_out = grid.is_fitted or visible.current_row in (operation.start, operation.end)
+    is_current = visible.current_row in (operation.start, operation.end)
+    stands_out = is_current or visible.is_prominent(operation)
     is_filled = stands_out and not answer and not is_wrong
     return OperationBar(operation, box, answer, is_wrong, is_filled)
 

@@ -9,8 +9,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
+from emulators.base.phrases import plural
 from emulators.visualization.description import NOBODY, DeviceView, Focus, Step
-from emulators.visualization.diagram.axis import Extent, FittedAxis, ScrollingAxis
+from emulators.visualization.diagram.axis import (
+    MIN_LABELED_COLUMN_WIDTH,
+    Extent,
+    FittedAxis,
+    ScrollingAxis,
+)
+from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import EventIndex, Span, find_lane_order
@@ -63,7 +70,7 @@ class Viewport(NamedTuple):
     """The first column in view. None makes the diagram follow the run."""
     zoom: float = 1.0
     is_unfolded: bool = False
-    """Whether to show the whole run at a failure, instead of only the events that matter to it."""
+    """Whether to show all events at a failure even if its causes then do not fit into view."""
     lane_ys: Mapping[int, float] | None = None
     """The y of each device's row in a table beside the diagram. If all devices have one, the lanes
     continue those rows and have no names."""
@@ -224,22 +231,42 @@ def find_failure_focus(step: Step) -> Focus | None:
 
 
 def build_grid(history: EventIndex, step: Step, viewport: Viewport, selected: int = NOBODY) -> Grid:
-    """Return the grid for a step. The `selected` device gets a lane of its own even in a crowd."""
-    focus = find_failure_focus(step)
-    if focus and not viewport.is_unfolded:
-        rows = sorted(row for row in focus.rows if row < step.rows)
-        lanes = order_by_partition(history, focus.lanes, rows[-1])
-        hint = focus.folded or "Unfold"
-        return Grid(history, step, viewport, lanes, strip=f"▸ {hint}", fitted_rows=rows)
+    """Return the grid for a step. The `selected` device gets a lane of its own even in a crowd.
 
+    A failure keeps the usual grid if its causes are in view. Otherwise the view goes back to the
+    first cause, with narrower columns if necessary. Only as a last resort are other events folded.
+    """
+    focus = find_failure_focus(step)
     last_row = _estimate_last_row_in_view(history, step, viewport)
     if history.is_crowd:
-        devices = _select_unfolded_devices(history, step, last_row, selected)
-        lanes = [*order_by_partition(history, devices, last_row), FOLDED_LANE]
+        devices = focus.lanes if focus else _select_unfolded_devices(history, step, last_row)
+        if 0 <= selected < len(step.devices):
+            devices = (*devices, selected)
+        lanes = [*order_by_partition(history, sorted(set(devices)), last_row), FOLDED_LANE]
     else:
         lanes = order_by_partition(history, range(len(step.devices)), last_row)
-    strip = "◂ Back to the failure" if focus else ""
-    return Grid(history, step, viewport, lanes, strip)
+    if focus is None:
+        return Grid(history, step, viewport, lanes)
+
+    rows = sorted(row for row in focus.rows if row < step.rows)
+    columns = [position_to_column(history.columns.positions[row]) for row in rows]
+    first_cause = rows[columns.index(min(columns))]
+    grid = Grid(history, step, viewport, lanes)
+    extent = Extent(grid.left, grid.width)
+    usual_axis = ScrollingAxis(history, step.rows, extent, zoom=1, first_column=None)
+    zoom = min(1, usual_axis.compute_zoom_to_fit(max(columns) - min(columns)))
+    axis = ScrollingAxis(history, step.rows, extent, zoom, None, first_cause)
+    if not axis.is_dense and axis.column_width >= MIN_LABELED_COLUMN_WIDTH:
+        zoom *= viewport.zoom
+        grid.axis = ScrollingAxis(history, step.rows, extent, zoom, viewport.first, first_cause)
+        return grid
+
+    if viewport.is_unfolded:
+        return Grid(history, step, viewport, lanes, strip="◂ Back to the failure")
+    message_count = sum(arrow.start <= rows[-1] for arrow in history.arrows)
+    folded_count = message_count - len(history.find_arrows(rows))
+    hint = f"Folded: {plural(folded_count, 'message')}" if folded_count else "Unfold"
+    return Grid(history, step, viewport, lanes, strip=f"▸ {hint}", fitted_rows=rows)
 
 
 def _estimate_last_row_in_view(history: EventIndex, step: Step, viewport: Viewport) -> int:
@@ -257,16 +284,11 @@ def _estimate_last_row_in_view(history: EventIndex, step: Step, viewport: Viewpo
     return step.rows - 1
 
 
-def _select_unfolded_devices(
-    history: EventIndex, step: Step, last_row: int, selected_device: int
-) -> list[int]:
-    """Return the devices of a crowd that get lanes of their own, including the selected one."""
+def _select_unfolded_devices(history: EventIndex, step: Step, last_row: int) -> tuple[int, ...]:
+    """Return the devices of a crowd that were involved last, and so get lanes of their own."""
     row = min(last_row, step.event) if step.event >= 0 else last_row
     # The history has an entry for each number of events, starting with none.
-    devices = list(history.unfolded_devices[row + 1])
-    if 0 <= selected_device < len(step.devices) and selected_device not in devices:
-        devices.append(selected_device)
-    return devices
+    return history.unfolded_devices[row + 1]
 
 
 def order_by_partition(history: EventIndex, lanes: Iterable[int], row: int) -> list[int]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 
 from emulators.visualization.description import Step, is_step_row
-from emulators.visualization.diagram import background, events
+from emulators.visualization.diagram import background, events, fans
 from emulators.visualization.diagram.arrow_shapes import draw_arrows
 from emulators.visualization.diagram.arrows import ArrowLine, lay_out_arrows
 from emulators.visualization.diagram.axis import ScrollingAxis
@@ -56,6 +56,7 @@ class Diagram:
         bars = events.lay_out_bars(visible)
         self.bars = {row: bar.box for row, bar in events.index_bars_by_row(bars).items()}
         cuts = events.locate_cuts(visible)
+        self._fanned_arrows = fans.collect_arrows_by_column(visible)
 
         # Drawing tells the placer what labels must avoid, so the labels have to come last.
         self.labels = LabelPlacer(_compute_label_area(grid))
@@ -67,6 +68,8 @@ class Diagram:
 
         self._message_labeler = MessageLabeler(visible, self.labels, self.lines)
         EventLabeler(visible, self.labels, self.points, bars, self._message_labeler).write_all(cuts)
+        for column, arrows in self._fanned_arrows.items():
+            self.labels.add(fans.build_count_label(visible, column, arrows))
         self.shapes += self.labels.leaders
         self.shapes += self.labels.shapes
         self.shapes += background.draw_lane_names(grid, choices.device)
@@ -85,7 +88,9 @@ class Diagram:
                 start = Point(start_x, start_y)
                 end = Point(end_x, end_y)
                 self.labels.obstacles.append(Obstacle(start, end, _COST_OF_COVERING_PARTITION))
-        if isinstance(grid.axis, ScrollingAxis) and grid.axis.is_dense:
+        for column, arrows in self._fanned_arrows.items():
+            self.shapes += fans.draw_fans(visible, column, arrows)
+        if isinstance(grid.axis, ScrollingAxis) and grid.axis.is_dense and not self._fanned_arrows:
             self.shapes += background.draw_densities(visible, grid.axis)
         for y in grid.lane_ys.values():
             lane = Obstacle(Point(0, y), Point(grid.width, y), _COST_OF_COVERING_LANE)

@@ -5,21 +5,21 @@ player/src/diagram_visible.ts does the same for the HTML page.
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from emulators.visualization.causes import SELECTED
 from emulators.visualization.description import NO_ROW, NOBODY, Focus, Step
+from emulators.visualization.diagram.axis import MIN_LABELED_COLUMN_WIDTH
 from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.diagram.geometry import clamp
 from emulators.visualization.diagram.grid import Grid
 from emulators.visualization.history import EventIndex, Span
 from emulators.visualization.shapes import Point
 
-_MIN_LABELED_COLUMN_WIDTH = 3.0
-"""In narrower columns, only what stands out gets a label."""
-_DETAILED_ROW_COUNT = 40
-"""How many events a dense diagram draws around the selected or the latest one."""
+_DETAILED_ROW_COUNT = 64
+"""How many events of the acting device a dense diagram draws."""
 _NO_FOCUS = Focus(rows=(), lanes=())
 
 _MIN_MARKER_RADIUS = 0.11
@@ -51,7 +51,8 @@ class VisibleEvents:
     """The `rows`, `spans` and `partitions` that a grid shows of the events up to a step.
 
     `current_row` is the event whose column is highlighted. `focus` says which events belong to the
-    step's failure, and is empty if there is no failure.
+    step's failure, and is empty if there is no failure. `causes` are its rows, at the steps that
+    concentrate on the failure.
     """
 
     def __init__(
@@ -67,11 +68,12 @@ class VisibleEvents:
         self.focus = _NO_FOCUS
         if step.failure is not None and step.failure.focus is not None:
             self.focus = step.failure.focus
+        self.causes = self.focus.rows if step.is_focused else ()
         self.current_row = self.focus.decisive if grid.is_fitted else step.event
 
         axis = grid.axis
         self.newest_column = axis.columns[-1] if axis.columns else 0
-        self.has_room_for_labels = grid.is_fitted or axis.column_width >= _MIN_LABELED_COLUMN_WIDTH
+        self.has_room_for_labels = grid.is_fitted or axis.column_width >= MIN_LABELED_COLUMN_WIDTH
         self.marker_radius = _compute_marker_radius(grid)
         self.rows = self._select_detailed_rows() if axis.is_dense else axis.rows
 
@@ -81,15 +83,16 @@ class VisibleEvents:
         self._select_spans()
 
     def _select_detailed_rows(self) -> Sequence[int]:
-        """Return the few rows that a dense diagram draws individually."""
+        """Return the few rows that a dense diagram draws: what the acting device has just done."""
         axis = self.grid.axis
-        selected_row = self.choices.row
-        rows = {selected_row, self.focus.decisive}
-        if axis.column_width >= _MIN_LABELED_COLUMN_WIDTH:
-            end = axis.row_count
-            if selected_row >= 0:
-                end = selected_row + _DETAILED_ROW_COUNT // 2
-            rows.update(range(end - _DETAILED_ROW_COUNT, end))
+        rows = {self.choices.row, self.focus.decisive}
+        center = self.current_row if self.choices.row < 0 else self.choices.row
+        if self.has_room_for_labels and axis.is_in_view(center):
+            events = self.history.rows
+            column_rows = self.history.columns.rows_by_column[self.row_to_column(center)]
+            end = bisect_right(column_rows, center)
+            recent_rows = column_rows[max(0, end - _DETAILED_ROW_COUNT) : end]
+            rows.update(row for row in recent_rows if events[row].device == events[center].device)
         return sorted(row for row in rows if axis.is_in_view(row))
 
     def _select_spans(self) -> None:
@@ -141,13 +144,17 @@ class VisibleEvents:
             return set()
         return {self.find_relation(row) for row in rows}
 
+    def is_prominent(self, operation: Span) -> bool:
+        """Return whether an operation is drawn in full: as a cause, or in a fitted diagram."""
+        return self.grid.is_fitted or operation.start in self.causes or operation.end in self.causes
+
     def compute_bar_half_height(self, operation: Span) -> float:
         """Return half the height of an operation's bar. One that is answered at once is lower."""
         grid = self.grid
         half_height = min(_MAX_BAR_HALF_HEIGHT, _BAR_HALF_HEIGHT_PER_LANE_SPACING * grid.spacing)
         end_row = grid.axis.find_end_row(operation)
         is_instant = end_row == operation.start + 1 and end_row < grid.axis.row_count
-        if is_instant and not grid.is_fitted:
+        if is_instant and not self.is_prominent(operation):
             return min(half_height, _MAX_INSTANT_BAR_HALF_HEIGHT)
         return half_height
 

@@ -1,6 +1,6 @@
-"""Focuses the diagram of a failure on the chain of steps that explains it.
+"""Adds the messages and the faults of a failure's report to what its diagram highlights.
 
-This is for a failure that names no offending events itself, such as a wrong result at the end.
+player/src/chain_focus.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
@@ -9,48 +9,29 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from emulators.events.event_text import shorten
 from emulators.explanation.answer import Why
-from emulators.visualization.description import EventRow, Step, is_step_row
-from emulators.visualization.failure.failures import DEADLOCK
-from emulators.visualization.failure.focus import Clue, build_focus
-from emulators.visualization.failure.past_events import PastEvents
+from emulators.visualization.description import EventRow, Step
 
-_MAX_NOTE_LENGTH = 48
+_FAULT_KINDS = ("lose", "duplicate", "corrupt", "crash", "restart")
 
 
 def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
-    """Return a step whose failure shows the messages of an explanation, with the effect of each.
-
-    A deadlock, and a failure with offending events of its own, keep the focus that they have.
-    """
+    """Return a step whose failure also highlights the events that its explanation uses."""
     failure = step.failure
-    if failure is None or failure.title == DEADLOCK:
+    if failure is None or failure.focus is None:
         return step
-    if failure.focus is not None and failure.focus.guilty:
-        return step
-
-    past = PastEvents(rows, failure.step, len(step.devices))
-    effects = _collect_effects(why)
-    clues = [
-        Clue(row, shorten(effects[row.step, row.device]))
-        for row in past.rows
-        if is_step_row(row) and (row.step, row.device) in effects
-    ]
-    focus = build_focus(past, guilty=[], beside=clues, named=failure.devices, is_missing=True)
-    if focus is None:
-        return step
-    return replace(step, failure=replace(failure, focus=focus))
-
-
-def _collect_effects(why: Why) -> dict[tuple[int, int | None], str]:
-    """Return a short effect, or an empty text, for each step number and device of an explanation.
-
-    One step of the run may be explained in several parts. The first with a short effect counts.
-    """
-    effects: dict[tuple[int, int | None], str] = {}
+    fault_steps = {part.step for part in why.steps if part.is_fault}
+    faults = [row for row in rows if row.step in fault_steps and row.kind in _FAULT_KINDS]
+    messages = {fault.message for fault in faults}
     for part in why.steps:
-        key = (part.step, part.device)
-        if not part.is_fault and not effects.get(key):
-            effects[key] = part.effect if len(part.effect) <= _MAX_NOTE_LENGTH else ""
-    return effects
+        messages.update([part.message, *part.messages])
+    events = faults + [row for row in rows if row.message and row.message in messages]
+
+    used_rows = {event.row for event in events if event.step <= failure.step}
+    devices = {part.device for part in why.steps if part.device is not None}
+    focus = replace(
+        failure.focus,
+        rows=tuple(sorted(used_rows.union(failure.focus.rows))),
+        lanes=tuple(sorted(devices.union(failure.focus.lanes))),
+    )
+    return replace(step, failure=replace(failure, focus=focus))

@@ -24,20 +24,16 @@ from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import setbacks_of
 from emulators.visualization.description import ERROR, NO_ROW, Failure, Focus, Sentence
-from emulators.visualization.failure.clues import (
-    MAX_FOLLOWED_DEVICES,
+from emulators.visualization.failure.focus import (
+    Clue,
+    build_focus,
     find_invocations,
     find_last_events,
-    find_last_reply,
-    find_open_requests,
-    find_subject_events,
 )
-from emulators.visualization.failure.focus import Clue, build_focus
 from emulators.visualization.failure.past_events import PastEvents
 from emulators.visualization.failure.waits import (
+    RequestLog,
     Wait,
-    build_wait_graph,
-    find_wait_cycle,
     select_waits_hit_by,
 )
 from emulators.visualization.narration.narrator import Narrator
@@ -114,7 +110,7 @@ class FailureDescriber:
         if offending:
             context = find_invocations(past, offending, self._names)
         else:
-            context = find_subject_events(past, violation, blamed_devices)
+            context = find_last_events(past, blamed_devices)
 
         # A violation at the end means that something never happened, which a fault may explain.
         if violation.at_end:
@@ -155,15 +151,13 @@ class FailureDescriber:
         return None if loss is None else Clue(loss, WORDINGS["lose"].note)
 
     def _append_shown_faults(self, text: str, focus: Focus) -> str:
-        """Add to a text the decisive loss and the Byzantine senders that a diagram shows."""
+        """Add to a text the loss that has decided a failure, and the Byzantine devices."""
         if focus.decisive != NO_ROW:
             decisive = self._rows[focus.decisive]
             if decisive.kind == "lose":
                 was_lost = WORDINGS["lose"].past
                 text += f", after {decisive.text} from device {decisive.source} {was_lost}"
-        shown_rows = [self._rows[row] for row in focus.rows]
-        senders = [row.source for row in shown_rows if row.kind == "receive"]
-        return self._append_byzantine_devices(text, senders)
+        return self._append_byzantine_devices(text)
 
     # -- an error
 
@@ -177,10 +171,9 @@ class FailureDescriber:
         past = self._index_events(step)
         blamed_devices = self._select_devices([error.device])
         fail_event = next((row for row in past.lanes[error.device] if row.kind == "fail"), None)
-        focus = None
         if blamed_devices and fail_event is not None:
             focus = build_focus(past, guilty=[Clue(fail_event, WORDINGS["fail"].note)])
-        if focus is None:
+        else:
             focus = build_focus(past, guilty=[], beside=find_last_events(past, blamed_devices))
         sentence = self._make_sentence(_word_error(error))
         return Failure(ERROR, sentence, step, blamed_devices, focus)
@@ -190,53 +183,29 @@ class FailureDescriber:
     def describe_deadlock(self) -> Failure:
         """Describe the end of a run in which devices wait forever."""
         past = self._index_events(self.end_step)
-        graph = build_wait_graph(self._run, self._rows)
-        waiting_devices = self._select_devices(graph or self._run.standing)
-        all_waits = [(device, other) for device, others in graph.items() for other in others]
+        requests = RequestLog(self._run, self._rows)
+        waiting_devices = self._select_devices(requests.waiting_devices or self._run.standing)
         faults = setbacks_of(self._result, self._run.standing)
+        cycle = [] if faults else requests.find_cycle()
 
-        # The key waits explain the deadlock: those that a fault has hit, or else a cycle.
-        key_waits = select_waits_hit_by(faults, all_waits) if faults else find_wait_cycle(graph)
-        if faults:
-            text = _word_waiting(waiting_devices, past.device_count)
-        elif key_waits:
-            text = _word_cycle(key_waits)
+        # The waits that explain the deadlock are a cycle, or else those that a fault has hit.
+        if cycle:
+            waits = [wait for wait, _ in cycle]
+            text = _word_cycle(waits)
         else:
-            text = f"{_word_waiting(waiting_devices, past.device_count)}, and no message can arrive"
+            waits = select_waits_hit_by(faults, requests.list_waits())[:_MAX_SHOWN_WAITS]
+            text = _word_waiting(waiting_devices, past.device_count)
+            if not faults:
+                text += ", and no message can arrive"
         sentence = self._make_sentence(self._append_faults(text, faults))
+        blamed_devices = self._select_devices(device for device, _ in waits) or waiting_devices
+        if not waits:
+            waits = requests.list_waits()[:_MAX_SHOWN_WAITS]
 
-        key_devices = self._select_devices(device for device, _ in key_waits)
-        blamed_devices = key_devices or waiting_devices
-        relevant_waits = key_waits or all_waits
-        focus = self._focus_on_deadlock(past, blamed_devices, relevant_waits, faults)
-        shown_waits = all_waits
-        if len(all_waits) > _MAX_SHOWN_WAITS:
-            shown_waits = relevant_waits[:_MAX_SHOWN_WAITS]
-        return Failure(DEADLOCK, sentence, self.end_step, blamed_devices, focus, tuple(shown_waits))
-
-    def _focus_on_deadlock(
-        self,
-        past: PastEvents,
-        blamed_devices: Sequence[int],
-        waits: Sequence[Wait],
-        faults: Sequence[FaultSummary],
-    ) -> Focus | None:
-        """Focus on where a few devices began to wait, and on the faults or votes behind it."""
-        followed_devices = blamed_devices[:MAX_FOLLOWED_DEVICES]
-        context = []
-        for device in followed_devices:
-            context += find_open_requests(past, device, waits)
-        offending = [clue for clue in context if clue.row.kind == "ask"]
-
-        # If nobody has asked for the critical section, show where each device stopped. If some have
-        # asked and no fault is to blame, their last replies show who holds which vote.
-        if not offending:
-            context += find_last_events(past, followed_devices, note="waits from here on")
-        elif not faults:
-            replies = [find_last_reply(past, device) for device in followed_devices]
-            context += [reply for reply in replies if reply is not None]
-        offending += self._find_fault_events(past, faults)
-        return build_focus(past, offending, context, is_missing=True)
+        offending = [Clue(event) for _, event in cycle] + self._find_fault_events(past, faults)
+        context = [] if cycle else find_last_events(past, blamed_devices, "waits from here on")
+        focus = build_focus(past, offending, context, is_missing=True)
+        return Failure(DEADLOCK, sentence, self.end_step, blamed_devices, focus, tuple(waits))
 
     # -- for all of them
 
@@ -282,12 +251,11 @@ class FailureDescriber:
         """Add to a text the faults of the run, and its Byzantine devices."""
         if faults:
             text += f", after {' and '.join(fault.text for fault in faults)}"
-        return self._append_byzantine_devices(text, self._run.liars)
+        return self._append_byzantine_devices(text)
 
-    def _append_byzantine_devices(self, text: str, candidates: Iterable[int | None]) -> str:
-        """Add to a text which of some devices are Byzantine, unless it mentions them already."""
-        byzantine_devices = self._run.liars.intersection(candidates)
-        unmentioned_devices = byzantine_devices.difference(devices_mentioned_in(text))
+    def _append_byzantine_devices(self, text: str) -> str:
+        """Add to a text which devices are Byzantine, unless it mentions them already."""
+        unmentioned_devices = self._run.liars.difference(devices_mentioned_in(text))
         if not unmentioned_devices:
             return text
         return f"{text}, with {devices(unmentioned_devices)} {BYZANTINE_LABEL} in the run"

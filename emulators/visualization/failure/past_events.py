@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
@@ -14,7 +13,6 @@ _ARROW_KINDS = frozenset({"send", "undeliverable", "duplicate", "corrupt", "rece
 """The events that make up the arrow of a message in a diagram."""
 _INITIATIVE_KINDS = frozenset({"ask", "leave", "invoke", "restart"})
 """Events after which a device acts on its own initiative, whatever it has received before."""
-_LEADING_LETTERS = re.compile(r"[^\W\d]*")
 
 
 class PastEvents:
@@ -49,11 +47,6 @@ class PastEvents:
         for index in reversed(range(_count_before(lane, row))):
             yield lane[index]
 
-    def list_after(self, event: EventRow) -> list[EventRow]:
-        """Return the later events of an event's device, in order."""
-        lane = self.lanes[event.device]
-        return lane[_count_before(lane, event.row + 1) :]
-
     def find_nearest(self, device: int, row: int, time: int) -> EventRow | None:
         """Return the event that stands in for an action without a row, such as a method call.
 
@@ -70,13 +63,6 @@ class PastEvents:
             return following
         return previous
 
-    def find_last_receipt_from(self, source: int, row: EventRow) -> EventRow | None:
-        """Return the last message from `source` that an event's device has received by then."""
-        for event in self.iter_before(row.device, row.row + 1):
-            if event.kind == "receive" and event.source == source:
-                return event
-        return None
-
     def find_missed_message(self, device: int | None, row: int) -> EventRow | None:
         """Return the latest loss of a message to a device before a row number.
 
@@ -91,36 +77,16 @@ class PastEvents:
                 return None
         return None
 
-    def iter_recent_receipts(self, row: EventRow) -> Iterator[EventRow]:
-        """Yield the receipts that may have led a device to an event, the latest first.
-
-        These are its last receipt, and earlier ones of the same kind from other senders, such as
-        the votes of one election. The search ends at a second message from the same sender, because
-        that belongs to an earlier election.
-        """
-        senders: set[int | None] = set()
-        last_kind = None
+    def find_trigger(self, row: EventRow) -> EventRow | None:
+        """Return a device's last receipt up to an event, unless it has acted on its own since."""
         for event in self.iter_before(row.device, row.row + 1):
             if event.kind in _INITIATIVE_KINDS:
-                return
-            if event.kind != "receive":
-                continue
-            if last_kind is None:
-                last_kind = _get_message_kind(event)
-            if _get_message_kind(event) == last_kind:
-                if event.source in senders:
-                    return
-                senders.add(event.source)
-                yield event
+                return None
+            if event.kind == "receive":
+                return event
+        return None
 
 
 def _count_before(lane: Sequence[EventRow], row: int) -> int:
     """Return how many events of a lane come before a row number."""
     return bisect_left(lane, row, key=lambda event: event.row)
-
-
-def _get_message_kind(event: EventRow) -> tuple[str, str]:
-    """Return the class of a message and the first word of its text, which may tell kinds apart."""
-    match = _LEADING_LETTERS.match(event.text)
-    first_word = match.group() if match else ""
-    return event.type, first_word

@@ -6,7 +6,7 @@ A run shows for whom a device waits only if it has asked for the critical sectio
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping
 from itertools import islice, pairwise
 
 from emulators.events.envelopes import SENDER
@@ -21,66 +21,78 @@ _MAX_CYCLE_STARTS = 32
 """From how many devices a cycle is searched."""
 
 
-class _RequestLog:
+class RequestLog:
     """Works out from the events of a run who has answered each device's latest request to enter.
 
     A device's requests are the messages that it sends between asking for the critical section and
     its next receipt. Any message that comes back, other than a request, counts as an answer.
     """
 
-    def __init__(self, events: Iterable[EventRow]) -> None:
-        self._missing_answers: defaultdict[int | None, set[int | None]] = defaultdict(set)
-        self._received_answers: defaultdict[int | None, set[int | None]] = defaultdict(set)
-        self._requesting_devices: set[int | None] = set()
-        self._request_messages: set[int] = set()
+    def __init__(self, run: Simulation, events: Iterable[EventRow]) -> None:
+        requests = run.critical_section.requests
+        self.waiting_devices = sorted(requests.waiting_devices) if requests else []
+        # Both of these are by the requesting device, and then by the device that it has asked.
+        self._open_requests: defaultdict[int, dict[int, EventRow]] = defaultdict(dict)
+        self._answers: defaultdict[int, dict[int, EventRow]] = defaultdict(dict)
+
+        requesting_devices = set()
+        request_messages = set()
         for event in events:
-            self._add(event)
+            device = event.device
+            if device is None:
+                continue
+            open_requests = self._open_requests[device]
+            if event.kind == "ask":
+                open_requests.clear()
+                self._answers[device].clear()
+                requesting_devices.add(device)
+            elif event.kind == "send" and device in requesting_devices:
+                assert event.destination is not None
+                open_requests.setdefault(event.destination, event)
+                request_messages.add(event.message)
+            elif event.kind in ("receive", "enter"):
+                requesting_devices.discard(device)
+                if event.source in open_requests and event.message not in request_messages:
+                    del open_requests[event.source]
+                    self._answers[device][event.source] = event
 
-    def _add(self, event: EventRow) -> None:
-        """Take the next event of the run into account."""
-        device = event.device
-        if event.kind == "ask":
-            self._missing_answers[device].clear()
-            self._received_answers[device].clear()
-            self._requesting_devices.add(device)
-        elif event.kind == "send" and device in self._requesting_devices:
-            self._missing_answers[device].add(event.destination)
-            self._request_messages.add(event.message)
-        elif event.kind in ("receive", "enter"):
-            self._requesting_devices.discard(device)
-            is_request = event.message in self._request_messages
-            if event.source in self._missing_answers[device] and not is_request:
-                self._missing_answers[device].remove(event.source)
-                self._received_answers[device].add(event.source)
-
-    def is_waiting_for(self, device: int, other: int, waiting_devices: Collection[int]) -> bool:
-        """Return whether a device that wants to enter is held up by another one."""
-        if other == device:
-            return False
-        missing_answers = self._missing_answers[device]
-        if other in missing_answers:
-            return True
-        # A device that lacks its own vote waits for whoever has got that vote and still waits.
-        holds_its_vote = other in waiting_devices and device in self._received_answers[other]
-        return device in missing_answers and holds_its_vote
-
-
-def build_wait_graph(run: Simulation, events: Iterable[EventRow]) -> dict[int, list[int]]:
-    """Return, for each device that waits to enter the critical section, those that it waits for."""
-    requests = run.critical_section.requests
-    if not requests:
-        return {}
-    waiting_devices = requests.waiting_devices
-    log = _RequestLog(events)
-    graph = {}
-    for device in waiting_devices:
-        graph[device] = [
-            other for other in run.ids if log.is_waiting_for(device, other, waiting_devices)
+    def list_waits(self) -> list[Wait]:
+        """Pair each device that waits to enter with every other that has not answered it."""
+        return [
+            (device, other)
+            for device in self.waiting_devices
+            for other in sorted(self._open_requests[device])
+            if other != device
         ]
-    return graph
+
+    def find_cycle(self) -> list[tuple[Wait, EventRow]]:
+        """Return a short cycle of waits, each with the message that it began with.
+
+        A device waits for a voter that has not answered its request. The voter in turn waits for
+        the device that holds its vote. No device is said to wait for itself.
+        """
+        # For a device and a rival that holds it up, this has the voter between the two.
+        voters: dict[int, dict[int, int]] = {device: {} for device in self.waiting_devices}
+        for device in self.waiting_devices:
+            for voter in sorted(self._open_requests[device]):
+                if voter in voters and voter not in self._open_requests[voter]:
+                    voters[device][voter] = voter  # It wants to enter first.
+                    continue
+                for holder in self.waiting_devices:
+                    if voter in self._answers[holder]:
+                        voters[device].setdefault(holder, voter)
+
+        cycle = []
+        for device, holder in find_wait_cycle(voters):
+            voter = voters[device][holder]
+            if voter != device:
+                cycle.append(((device, voter), self._open_requests[device][voter]))
+            if voter != holder:
+                cycle.append(((voter, holder), self._answers[holder][voter]))
+        return cycle
 
 
-def find_wait_cycle(waits: Mapping[int, Sequence[int]]) -> list[Wait]:
+def find_wait_cycle(waits: Mapping[int, Collection[int]]) -> list[Wait]:
     """Return the edges of a short cycle in a wait-for graph, or an empty list if it has none."""
     cycles = []
     for start in islice(waits, _MAX_CYCLE_STARTS):
@@ -90,7 +102,7 @@ def find_wait_cycle(waits: Mapping[int, Sequence[int]]) -> list[Wait]:
     return min(cycles, key=len, default=[])
 
 
-def _find_path_back(start: int, waits: Mapping[int, Sequence[int]]) -> list[int]:
+def _find_path_back(start: int, waits: Mapping[int, Collection[int]]) -> list[int]:
     """Return the shortest path from a device back to itself, or an empty list if there is none."""
     paths = deque([[start]])
     visited = set()

@@ -1,8 +1,8 @@
 """The canvas of the space-time diagram: it paints, scrolls, zooms, and follows the newest event.
 
 `emulators.visualization.diagram` decides where things are, and `spacetime_view` adds the handling
-of mouse and keys. At a failure the diagram is *folded*: it shows only the events that matter to
-the failure, and does not scroll until the user unfolds it.
+of mouse and keys. If the causes of a failure do not fit into view, the diagram is *folded*: it
+shows only those, and does not scroll until the user unfolds it.
 """
 
 from __future__ import annotations

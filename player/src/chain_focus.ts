@@ -1,0 +1,32 @@
+/**
+ * Adds the messages and the faults of a failure's report to what its diagram highlights.
+ * The Python counterpart is `emulators/visualization/failure/chain_focus.py`.
+ */
+
+import { sortNumbers } from "./collections";
+import type { EventRow, Step } from "./description";
+import type { Why } from "./why";
+
+const FAULT_KINDS = ["lose", "duplicate", "corrupt", "crash", "restart"];
+
+/** Return a step whose failure also highlights the events that its explanation uses. */
+export function focusOnChain(step: Step, rows: EventRow[], why: Why | null): Step {
+  const { failure } = step;
+  if (!why || !step.is_focused || !failure?.focus) return step;
+  const faultSteps = why.steps.filter((part) => part.is_fault).map((part) => part.step);
+  const faults = rows.filter((row) => faultSteps.includes(row.step) && FAULT_KINDS.includes(row.kind));
+  const messages = new Set([
+    ...faults.map((fault) => fault.message),
+    ...why.steps.flatMap((part) => [part.message, ...(part.messages ?? [])]),
+  ]);
+  const events = [...faults, ...rows.filter((row) => row.message && messages.has(row.message))];
+
+  const usedRows = events.filter((event) => event.step <= failure.step).map((event) => event.row);
+  const devices = why.steps.map((part) => part.device).filter((device) => device !== null);
+  const focus = {
+    ...failure.focus,
+    rows: sortNumbers(new Set([...usedRows, ...failure.focus.rows])),
+    lanes: sortNumbers(new Set([...devices, ...failure.focus.lanes])),
+  };
+  return { ...step, failure: { ...failure, focus } };
+}
