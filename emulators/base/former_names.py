@@ -3847,14 +3847,11 @@ RENAMED = {
         "PastEvents.arrow": "get_message_events",
         "PastEvents.before": "iter_before",
         "PastEvents.has": "has_device",
-        "PastEvents.heard": "iter_recent_receipts",
-        "PastEvents.last_from": "find_last_receipt_from",
         "PastEvents.missed": "find_missed_message",
         "PastEvents.near": "find_nearest",
     },
     "visualization.failure.waits": {
         "circle_in": "find_wait_cycle",
-        "waits_of": "build_wait_graph",
     },
     "visualization.history": {
         "CROWD": "MIN_CROWD_SIZE",

@@ -39,7 +39,7 @@ const MAX_COST_OF_FAINT_LINES = 3.2;
 /** The cost of leaving out a whole text. Leaving out a part of it costs a share of this. */
 const TRUNCATION_COST = 2;
 /** The extra cost of truncating a text that could be written in full. */
-export const NEEDLESS_TRUNCATION_COST = 12;
+const NEEDLESS_TRUNCATION_COST = 12;
 /** Costs that differ by less than this count as equal, so that rounding never decides between two positions. */
 const COST_TOLERANCE = 0.001;
 

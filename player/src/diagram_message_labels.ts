@@ -10,19 +10,16 @@ import type { Grid } from "./diagram_grid";
 import {
   combinePositions, type PositionSource, proposeAlongArrow, proposeAroundBox, proposeAroundPoint,
 } from "./diagram_label_positions";
-import {
-  HIGH_COST_LIMIT, type Label, type LabelPlacer, type LabelStyle, LOW_COST_LIMIT, NEEDLESS_TRUNCATION_COST,
-} from "./diagram_labels";
+import { HIGH_COST_LIMIT, type Label, type LabelPlacer, type LabelStyle, LOW_COST_LIMIT } from "./diagram_labels";
 import type { VisibleEvents } from "./diagram_visible";
 import { getDeviceColor } from "./drawing";
 import { splitWords } from "./text_layout";
 
 export const FAILURE_STYLE: LabelStyle = { color: "on_color", fill: "bad", outline: "bad", bold: true };
 
-const MAX_EMPHASIZED_LABELS = 3;
-const MAX_EMPHASIZED_LABELS_AT_FAILURE = 10;
-
 // These limits apply to a scrolling diagram. A fitted one has few arrows, and labels all that it can.
+const MAX_EMPHASIZED_LABELS = 3;
+const MAX_EMPHASIZED_LABELS_AT_FAILURE = 6;
 const MAX_ATTEMPTS = 10;
 const MAX_ATTEMPTS_IF_CROWDED = 4;
 /** Once there are this many labels, only broadcasts get further ones. */
@@ -85,7 +82,7 @@ export class MessageLabeler {
     const limit = this.visible.causes.length > 0 ? MAX_EMPHASIZED_LABELS_AT_FAILURE : MAX_EMPHASIZED_LABELS;
     const labeledKeys = new Set<string>();
     for (const { placedArrow, fan } of this.listEmphasizedArrows()) {
-      if (labeledKeys.size >= limit) return;
+      if (!this.grid.isFitted && labeledKeys.size >= limit) return;
       // Equal messages of one broadcast share a label, and so do equal messages of the current step.
       const group = placedArrow.emphasis === Emphasis.Current ? 0 : placedArrow.arrow.group;
       const key = `${group} ${this.formatMessage(placedArrow)}`;
@@ -111,14 +108,11 @@ export class MessageLabeler {
   private labelEmphasizedMessage(placedArrow: PlacedArrow, fan: Fan): void {
     const message = this.formatMessage(placedArrow);
     const describesWholeFan = fan.every((other) => this.formatMessage(other) === message);
-    // Many messages can be involved, and leader lines would be a tangle.
-    const isInvolved = placedArrow.emphasis === Emphasis.Involved;
-    const limits = isInvolved ? { maxCost: NEEDLESS_TRUNCATION_COST } : { anchor: getMidpoint(placedArrow) };
     this.placeLabel(placedArrow, {
       text: placedArrow.emphasis === Emphasis.Decisive ? `✗ ${message}` : message,
       style: chooseEmphasizedStyle(placedArrow),
       positions: proposeForArrow(placedArrow, describesWholeFan),
-      ...limits,
+      anchor: getMidpoint(placedArrow),
     });
   }
 

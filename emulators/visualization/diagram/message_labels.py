@@ -17,7 +17,6 @@ from emulators.visualization.diagram.arrows import (
     CURRENT,
     DECISIVE,
     MAX_UNCROWDED_ARROWS,
-    OFFENDING,
     ORDINARY,
     ArrowLine,
 )
@@ -35,7 +34,6 @@ from emulators.visualization.diagram.labels import (
     LabelRequest,
     LabelStyle,
 )
-from emulators.visualization.diagram.line_breaking import COST_OF_NEEDLESS_TRUNCATION
 from emulators.visualization.diagram.visible import VisibleEvents
 from emulators.visualization.drawing import get_device_color
 from emulators.visualization.history import RECEIVED
@@ -43,10 +41,9 @@ from emulators.visualization.shapes import Box
 
 FAILURE_STYLE = LabelStyle("on_color", fill="bad", outline="bad", bold=True)
 
-_MAX_PROMINENT_LABELS = 3
-_MAX_PROMINENT_LABELS_AT_FAILURE = 10
-
 # These limits only apply to a diagram that scrolls.
+_MAX_PROMINENT_LABELS = 3
+_MAX_PROMINENT_LABELS_AT_FAILURE = 6
 _MAX_ATTEMPTS = 10
 _MAX_ATTEMPTS_IF_CROWDED = 4
 _ENOUGH_LABELS = 6
@@ -160,7 +157,7 @@ class MessageLabeler:
         limit = _MAX_PROMINENT_LABELS_AT_FAILURE if self._visible.causes else _MAX_PROMINENT_LABELS
         seen_keys: set[tuple[str, int]] = set()
         for line, is_fan_uniform in sorted(self._separate_prominent_arrows(), key=rank):
-            if len(seen_keys) >= limit:
+            if len(seen_keys) >= limit and not self._grid.is_fitted:
                 break
             # Equal current messages share one label, and so do those of any other broadcast.
             group = 0 if line.weight == CURRENT else line.arrow.group
@@ -203,11 +200,7 @@ class MessageLabeler:
         else:
             style = LabelStyle(color, outline=color)
         places = _propose_places(line, prefer_send_point=is_fan_uniform)
-        if line.weight == OFFENDING:  # There can be many, and leader lines would be a tangle.
-            label = LabelRequest(text, style, places, max_cost=COST_OF_NEEDLESS_TRUNCATION)
-        else:
-            label = LabelRequest(text, style, places, anchor=line.middle)
-        self._place_label(line, label)
+        self._place_label(line, LabelRequest(text, style, places, anchor=line.middle))
 
     # -- other messages
 

@@ -183,7 +183,8 @@ class FailureDescriber:
     def describe_deadlock(self) -> Failure:
         """Describe the end of a run in which devices wait forever."""
         past = self._index_events(self.end_step)
-        requests = RequestLog(self._run, self._rows)
+        pending = self._run.critical_section.requests
+        requests = RequestLog(pending.waiting_devices if pending else (), self._rows)
         waiting_devices = self._select_devices(requests.waiting_devices or self._run.standing)
         faults = setbacks_of(self._result, self._run.standing)
         cycle = [] if faults else requests.find_cycle()
@@ -203,7 +204,7 @@ class FailureDescriber:
             waits = requests.list_waits()[:_MAX_SHOWN_WAITS]
 
         offending = [Clue(event) for _, event in cycle] + self._find_fault_events(past, faults)
-        context = [] if cycle else find_last_events(past, blamed_devices, "waits from here on")
+        context = [] if cycle else find_last_events(past, blamed_devices, "waits")
         focus = build_focus(past, offending, context, is_missing=True)
         return Failure(DEADLOCK, sentence, self.end_step, blamed_devices, focus, tuple(waits))
 

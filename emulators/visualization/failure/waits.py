@@ -11,7 +11,6 @@ from itertools import islice, pairwise
 
 from emulators.events.envelopes import SENDER
 from emulators.properties.fault_log import FaultSummary
-from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import EventRow
 
 Wait = tuple[int, int]
@@ -28,9 +27,8 @@ class RequestLog:
     its next receipt. Any message that comes back, other than a request, counts as an answer.
     """
 
-    def __init__(self, run: Simulation, events: Iterable[EventRow]) -> None:
-        requests = run.critical_section.requests
-        self.waiting_devices = sorted(requests.waiting_devices) if requests else []
+    def __init__(self, waiting_devices: Iterable[int], events: Iterable[EventRow]) -> None:
+        self.waiting_devices = sorted(waiting_devices)
         # Both of these are by the requesting device, and then by the device that it has asked.
         self._open_requests: defaultdict[int, dict[int, EventRow]] = defaultdict(dict)
         self._answers: defaultdict[int, dict[int, EventRow]] = defaultdict(dict)

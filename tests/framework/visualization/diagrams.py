@@ -115,10 +115,13 @@ TALK = story(
     *talk(5, 40),
     *(("respond", 2, "7"), ("end", 3)),
 )
-CROWD = story(25, *talk(25, 60))
+CROWD = story(40, *talk(40, 60))
+STORM = story(14, *all_to_all(14, 2))
 CONFLICT = failing(
     TALK, Focus((0, *range(45, 59)), (0, 1, 2, 3), (0, 52), 58, "Folded: 9", ((52, "decides A"),))
 )
+NEARBY = failing(TALK, Focus((20, 23, 56, 58), (0, 1, 2, 3), (58,), 58))
+DISTANT = failing(TALK, Focus((0, 102, 106), (0, 1, 2, 3), (0,), 106))
 REGISTER = failing(
     story(
         4,
@@ -134,8 +137,10 @@ _TWO_FACED = story(
 )
 LIE = replace(_TWO_FACED, rows=(*_TWO_FACED.rows[:-1], replace(_TWO_FACED.rows[-1], text="no")))
 GIVEN_UP = failing(
-    story(2, ("invoke", 1, "write 101"), *[("invoke", 1, "read")] * 2, ("respond", 1, "7")),
-    Focus((0, 2, 3), (1,), (3,), 3),
+    story(
+        2, ("invoke", 1, "write 101"), *relay(20), *[("invoke", 1, "read")] * 2, ("respond", 1, "7")
+    ),
+    Focus((0, 42, 43), (1,), (43,), 43),
 )
 _SPLIT = story(
     5,
@@ -163,6 +168,7 @@ def cases(told):
 
 if __name__ == "__main__":
     lectures = [load_captioned_run(current_course()[number]) for number in range(21)]
-    stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, HEALED, *lectures
+    stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, HEALED
+    stories += STORM, DISTANT, NEARBY, *lectures
     found = [(told, list(cases(told))) for told in stories]
     Path(sys.argv[1]).write_text(json.dumps(msgspec.to_builtins(found)), encoding="utf-8")

@@ -1,11 +1,11 @@
 """What the space-time diagram shows: causes, failures, operations, crowds and labels."""
 
-import itertools
-
 import pytest
+from msgspec.structs import replace
 
 from emulators.export.svg_diagram import render_story_svg
 from emulators.visualization.description import Focus
+from emulators.visualization.diagram.arrows import ORDINARY
 from emulators.visualization.diagram.grid import build_grid
 from emulators.visualization.diagram.label_places import place_around
 from emulators.visualization.diagram.labels import LabelPlacer, LabelRequest, LabelStyle
@@ -15,6 +15,7 @@ from emulators.visualization.shapes import Box
 from tests.framework.visualization.diagrams import (
     CONFLICT,
     CROWD,
+    DISTANT,
     GIVEN_UP,
     HALL,
     HEALED,
@@ -24,6 +25,7 @@ from tests.framework.visualization.diagrams import (
     PHONE,
     PLAYED,
     REGISTER,
+    STORM,
     TALK,
     aligned,
     build_relation_lookup,
@@ -60,11 +62,47 @@ def test_only_a_received_message_is_a_cause(fate, past, relation):
     assert drawn(told, causes=True).lines[0].relation == relation
 
 
-def test_a_failure_is_fitted_with_its_true_rounds_and_its_decisive_message():
-    diagram = drawn(CONFLICT)
-    assert {0, 52, 58} <= diagram.points.keys() <= {0, *range(45, 59)}
-    assert {"round 8", "decides A", "▸ Folded: 9"} <= {*texts(diagram)}
+def test_a_failure_in_view_moves_nothing_and_highlights_its_cause():
+    told = story(3, *relay(3))
+    diagram = drawn(failing(told, Focus((0, 1), (0, 1))))
+    assert diagram.points == drawn(told).points
+    assert [line.weight != ORDINARY for line in diagram.lines[:2]] == [True, False]
+    assert not diagram.grid.strip
+
+
+def test_columns_get_narrower_before_a_failure_is_folded():
+    diagram = drawn(CONFLICT, viewport=HALL._replace(width=50))
+    assert {0, 10, 52, 58} <= diagram.points.keys()
+    assert "decides A" in texts(diagram)
     assert any(text.startswith("✗ Vote 19") for text in texts(diagram))
+
+
+def test_a_failure_that_does_not_fit_keeps_its_lanes_and_counts_what_is_folded():
+    diagram = drawn(DISTANT)
+    assert diagram.points.keys() == {0, 102, 106}
+    assert diagram.grid.lanes == [0, 1, 2, 3, 4]
+    assert {"round 19", "▸ Folded: 38 messages"} <= {*texts(diagram)}
+
+
+def test_a_busy_crowd_has_all_its_lanes_and_one_fan_for_each_broadcast():
+    diagram = drawn(STORM)
+    fans = [shape for shape in diagram.shapes if shape.kind == "polygon" and shape.opacity < 0.1]
+    assert diagram.grid.lanes == [*range(14)]
+    assert len(fans) == 2 * 14
+    assert texts(diagram).count("182 Hi") == 2
+    assert all(13 in (line.arrow.source, line.arrow.destination) for line in diagram.lines)
+
+
+def test_a_heading_has_the_time_of_what_is_drawn_below_it():
+    told = story(2, ("live", None), ("send", 1, 0, 1, "Hi"))
+    start, send = told.rows
+    assert "0.811 s" in texts(drawn(replace(told, rows=(start, replace(send, time=811_000)))))
+
+
+def test_a_loss_by_the_user_names_the_message():
+    told = story(2, ("send", 1, 0, 1, "Hi"), ("lose", 1))
+    send, loss = told.rows
+    assert "you: lose Hi" in texts(drawn(replace(told, rows=(send, replace(loss, by_person=True)))))
 
 
 def test_a_message_that_was_changed_says_what_has_arrived():
@@ -109,14 +147,15 @@ def test_operations_are_bars_that_tell_their_results():
 
 
 def test_a_crowd_is_folded_but_for_the_selected_device():
-    assert drawn(CROWD, 0).grid.names == [*"012345", "19 others"]
-    assert drawn(CROWD, 0, device=20).grid.names == [*"012345", "20", "18 others"]
+    assert drawn(CROWD, 0).grid.names == [*"012345", "34 others"]
+    assert drawn(CROWD, 0, device=20).grid.names == [*"012345", "20", "33 others"]
 
 
-def test_the_ends_of_a_message_get_lanes_and_no_other_lane_moves():
-    for event, (before, lanes) in zip(CROWD.rows, itertools.pairwise(CROWD.unfolded), strict=True):
+def test_the_ends_of_a_message_get_lanes_in_the_order_of_the_devices():
+    for event in CROWD.rows[:40]:
+        *lanes, _ = drawn(CROWD, event.step).grid.lanes
         ends = {event.source, event.destination} if event.kind in ("send", "receive") else set()
-        assert {new for old, new in zip(before, lanes, strict=True) if old != new} <= ends
+        assert lanes == sorted(lanes)
         assert ends <= {*lanes}
 
 
@@ -148,13 +187,13 @@ def test_the_current_message_stands_out_and_older_ones_fade():
     assert opacities[-1] == 1
 
 
-def test_an_arrow_from_before_the_left_edge_keeps_its_direction():
+def test_an_arrow_from_before_the_left_edge_begins_on_the_lane_of_its_sender():
     told = story(4, ("send", 1, 0, 3, "Hi"), *relay(9), ("crash", 2), ("receive", 1))
     diagram = drawn(told)
     line = diagram.lines[0]
     grid = diagram.grid
     assert line.tail.x == grid.left
-    assert grid.device_to_y(0) < line.tail.y < grid.device_to_y(3)
+    assert line.tail.y == grid.device_to_y(0)
 
 
 @pytest.mark.parametrize("step", [10, 14, 18, 80])
@@ -212,7 +251,7 @@ def test_the_steps_of_a_round_only_add_to_the_mesh():
 
 
 def test_aligned_lanes_begin_at_the_left_edge_and_have_no_names():
-    viewport = aligned(HALL, 25)
+    viewport = aligned(HALL, 40)
     grid = drawn(CROWD, viewport=viewport).grid
     assert (grid.left, grid.names) == (0, [])
     assert {device: grid.device_to_y(device) for device in grid.lanes} == viewport.lane_ys

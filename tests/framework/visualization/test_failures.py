@@ -1,14 +1,15 @@
 """Every way to fail has its step, one sentence, and a focus; the window and the page agree."""
 
-import re
 from dataclasses import replace
 
 import pytest
 
 from emulators.runs.run import RunConfig
 from emulators.scenarios.network import Network
+from emulators.visualization.failure.waits import RequestLog
 from tests.framework.command_line import ROOT, command
-from tests.framework.export.told_runs import RUNS, in_window, page_of, story_in, words
+from tests.framework.export.told_runs import in_window, page_of, story_in, words
+from tests.framework.visualization import diagrams
 
 PROGRAM = '''
 from emulators.properties.property import Property
@@ -96,6 +97,16 @@ class Answer(MessageStub):
         self.value = value
 
 
+class Swallowing(Relay):
+    def run(self):
+        if self.index == 0:
+            self.pass_on()
+        for _ in range(2 if self.index == 1 else 1):
+            self.medium.wait_for_message()
+            if self.index != 0:
+                self.pass_on()
+
+
 def one_leader(devices):
     return sum(device.leads for device in devices) <= 1
 
@@ -164,15 +175,23 @@ def test_a_light_is_there_from_the_beginning_and_turns_red_at_the_failure(relay,
         assert set(seen[failure.step :]) == {(False, failure)}
 
 
-@pytest.mark.slow
-def test_a_focus_is_small_and_counts_all_that_it_leaves_out():
-    story, failure = opened(replace(RUNS["violation"], devices=12))
-    focus = failure.focus
-    sends = [row.row for row in story.rows if row.kind == "send" and row.step <= failure.step]
-    *messages, devices = map(int, re.findall(r"\d+", focus.folded))
-    assert len(focus.rows) <= 24
-    assert sum(messages) == len(set(sends) - set(focus.rows))
-    assert devices == 12 - len(focus.lanes) >= 4
+def test_a_stuck_run_blames_the_device_that_did_not_pass_the_message_on(relay):
+    file = relay("Swallowing", "none").exercises
+    run = command("--file", file, "--algorithm", "Swallowing", "--type", "async", "--devices", 3)
+    report = " ".join((run.out + run.err).split())
+    assert "from device 2, and returns from run(). It never sent anything after" in report
+
+
+def test_a_cycle_of_waits_leads_through_the_voters():
+    requests = [(0, 1), (0, 2), (3, 1), (3, 2)]
+    told = diagrams.story(
+        4,
+        *(("ask", 0), ("ask", 3)),
+        *(("send", serial, *ends, "request") for serial, ends in enumerate(requests, 1)),
+        *(("send", 5, 1, 0, "grant"), ("send", 6, 2, 3, "grant"), ("receive", 5), ("receive", 6)),
+    )
+    cycle = [(wait, event.text) for wait, event in RequestLog([0, 3], told.rows).find_cycle()]
+    assert cycle == [((0, 2), "request"), ((2, 3), "grant"), ((3, 1), "request"), ((1, 0), "grant")]
 
 
 @pytest.mark.slow
@@ -207,7 +226,7 @@ def test_devices_that_wait_for_each_other_are_named_as_a_circle():
     waiters, awaited = zip(*failure.waits, strict=True)
     assert set(failure.devices) <= set(waiters) & set(awaited)
     assert "each wait for the" in words(failure.sentence)
-    assert any(note.startswith("last reply: to") for _, note in failure.focus.notes)
+    assert awaited == (*waiters[1:], waiters[0])
 
 
 @pytest.mark.parametrize(

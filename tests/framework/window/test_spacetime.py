@@ -13,7 +13,7 @@ from emulators.events.causality import concurrent, happened_before, lamport_cloc
 from emulators.runs.run import prepared
 from emulators.scenarios.network import Network
 from tests.framework.visualization.diagram_defects import defects
-from tests.framework.visualization.diagrams import CONFLICT, build_relation_lookup
+from tests.framework.visualization.diagrams import DISTANT, build_relation_lookup
 from tests.framework.window.pictures import compare, set_font
 from tests.framework.window.walking import TALK, sending, settled
 
@@ -338,9 +338,12 @@ def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
     session = shown.session
     view = shown.spacetime
     step = msgspec.structs.replace(
-        session.snapshot.step, failure=CONFLICT.steps[-1].failure, is_focused=True
+        session.snapshot.step, failure=DISTANT.steps[-1].failure, is_focused=True
     )
     session.snapshot = replace(session.snapshot, step=step)
+    view.setParent(None)
+    view.resize(260, 400)  # too narrow for the causes
+    view.show()
     strip = QPoint(100, view.viewport().height() - 15)
     for unfold in (
         lambda: press(view, Key.Key_0),
@@ -349,7 +352,7 @@ def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
         assert painted(shown).grid.is_fitted
         unfold()
         assert not painted(shown).grid.is_fitted
-        assert 58 in painted(shown).points
+        assert 106 in painted(shown).points
         QTest.mouseClick(view.viewport(), LEFT, pos=strip)
 
 

@@ -225,9 +225,8 @@ def test_a_failure_without_events_shows_the_messages_of_its_chain(opened, tmp_pa
     file.write_text(AT_THE_END, "utf-8")
     shown = opened(OFFERS, checks=(f"{file}:Dear",))
     press(shown, Key.Key_Return)
-    notes = dict(shown.session.snapshot.step.failure.focus.notes)
     (receipt,) = (row.row for row in shown.session.events if row.step == 3 and row.message)
-    assert "best" in notes[receipt]
+    assert receipt in shown.session.snapshot.step.failure.focus.rows
 
 
 @pytest.mark.slow
