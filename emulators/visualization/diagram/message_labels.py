@@ -43,6 +43,7 @@ FAILURE_STYLE = LabelStyle("on_color", fill="bad", outline="bad", bold=True)
 
 # These limits only apply to a diagram that scrolls.
 _MAX_PROMINENT_LABELS = 3
+_MAX_PROMINENT_LABELS_AT_FAILURE = 6
 _MAX_ATTEMPTS = 10
 _MAX_ATTEMPTS_IF_CROWDED = 4
 _ENOUGH_LABELS = 6
@@ -153,9 +154,10 @@ class MessageLabeler:
             """Sort heavier arrows first, and among equal ones the message of the current event."""
             return -arrow.line.weight, arrow.line.arrow.message != current_message
 
+        limit = _MAX_PROMINENT_LABELS_AT_FAILURE if self._visible.causes else _MAX_PROMINENT_LABELS
         seen_keys: set[tuple[str, int]] = set()
         for line, is_fan_uniform in sorted(self._separate_prominent_arrows(), key=rank):
-            if len(seen_keys) >= _MAX_PROMINENT_LABELS and not self._grid.is_fitted:
+            if len(seen_keys) >= limit and not self._grid.is_fitted:
                 break
             # Equal current messages share one label, and so do those of any other broadcast.
             group = 0 if line.weight == CURRENT else line.arrow.group
