@@ -544,17 +544,25 @@ class Stepper:
 
         With `live`, the new run waits for your requests instead of running the automatic clients.
         By default, it is live if the current run has been live at any point so far.
+        Raises `UsageError` if the program cannot be loaded any more, and then stays in the old run.
         """
         if seed is None:
             seed = self.branch.seed
         if live is None:
             live = self.has_been_live
         actions = [LIVE_FROM_START] if live else []
+        previous_branch = self.branch
+        previous_position = self.position
         self.close()
         old_branches = [self.root, *self.root.children]
         new_branch = self._new_branch(self.root, fork_step=0, seed=seed, actions=actions)
         self.branch = new_branch
-        self._start_emulator()
+        try:
+            self._start_emulator()
+        except UsageError:
+            self.root.children.remove(new_branch)
+            self.go_to_branch(previous_branch, previous_position)
+            raise
         # Reuse an equal branch. We can tell only now, because starting has read the files again.
         for branch in old_branches:
             if branch.fork_step == 0 and _is_same_run(branch, seed, actions, new_branch.program):

@@ -137,7 +137,8 @@ def test_going_back_is_exact_though_the_file_was_broken_until_a_restart(shown, t
     assert shown.events == before
     shown.do("restart", False)
     shown.do("step")
-    assert ["exercise1.py, line 1" in told for told in shown.failed.values] == [True, True]
+    assert ["exercise1.py, line 1" in told for told in shown.failed.values] == [True]
+    assert shown.events[:-1] == before  # The old run has gone on.
     config(tmp_path, TALK.replace("range(5)", "range(1)"))
     shown.do("step")
     shown.do("back")
