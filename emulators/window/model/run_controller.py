@@ -272,6 +272,7 @@ class RunController(RunNavigator):
         self.edits = UndoHistory(stepper)
         self.is_loaded = True  # From here on, the window's thread may interrupt the stepper.
         self.snapshot_maker.start_run(stepper)
+        self.snapshot_maker.remember_program(config, stepper.branch)
         self.snapshot_maker.shows_code = not runs_reference_solution(config)
         self.report("config", config)
 

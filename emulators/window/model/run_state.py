@@ -84,8 +84,13 @@ class WindowRunState:
         self._prepare_replay()
         self.output.clear()
         self.lookahead.student_calls.reset()
-        with self.output.capture(), self.edits.editing_run("restart"):
-            self.stepper.restart(seed, live)
+        try:
+            with self.output.capture(), self.edits.editing_run("restart"):
+                self.stepper.restart(seed, live)
+        except UsageError:
+            self.move_to(self.stepper.branch, self.stepper.position)  # This restores the output.
+            raise
+        self.snapshot_maker.remember_program(self.config, self.stepper.branch)
 
     def restart_with_clients(self) -> None:
         """Restart a live run, in which the user makes the requests, with automatic clients."""

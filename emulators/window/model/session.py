@@ -44,7 +44,7 @@ NO_MESSAGE = 0
 FAST_FORWARD_SPEED = 15.0
 """The steps per second of fast-forward, at which the user can still stop where they want."""
 _MOVING_REQUESTS = (*ACTION_REQUESTS, "step", "back", "go_to", "finish")
-_SELECT_DEVICE_NOTE = "Select a device first: click it, or choose it in the list of devices"
+_SELECT_DEVICE_NOTE = "Select a device first: click it, or press the left or right arrow key"
 
 
 class Session(QObject):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from emulators.checklists.program_version import ProgramVersion
 from emulators.runs.stepping.bookmarks import BookmarksView
 from emulators.visualization.description import DeviceView, EventRow, Light, Step
 from emulators.visualization.landmarks import Landmark
@@ -77,6 +78,8 @@ class Snapshot:
     seed: int
     files: Mapping[str, str]
     """The path of each file that the description of the step names."""
+    program: ProgramVersion | None = None
+    """The files as they were when the branch loaded them, or None for a story."""
     title: str = ""
     about: str = ""
     """The subtitle: the number of devices, the kind of network, the seed and the lecture."""

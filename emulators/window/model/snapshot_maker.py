@@ -8,8 +8,9 @@ from msgspec.structs import replace
 
 from emulators.base.device_names import Names, with_names
 from emulators.base.time_units import NEVER
+from emulators.checklists.program_version import ProgramVersion
 from emulators.explanation.answer import Why
-from emulators.runs.config import OWN_CLOCKS_LABEL
+from emulators.runs.config import OWN_CLOCKS_LABEL, exercise_file
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
@@ -39,6 +40,8 @@ class SnapshotMaker:
         """The numbers of the branches that the user has left by Undo."""
         self.shows_code = False
         """Without this, a failure has only its headline, because its report quotes the program."""
+        self._program_versions: dict[int, ProgramVersion] = {}
+        """The source of each branch, by the `id` of its compiled program, which its forks share."""
 
         # What the window knows from the previous snapshots.
         self._previous_rows: Sequence[EventRow] = ()
@@ -51,6 +54,11 @@ class SnapshotMaker:
         self.undone_branches = set()
         self.end_positions = {}
         self._remember_end(stepper)
+
+    def remember_program(self, config: RunConfig, branch: Branch) -> None:
+        """Keep the source of the program that a branch has just loaded, as it may be edited."""
+        file = exercise_file(config).resolve()
+        self._program_versions[id(branch.program)] = ProgramVersion.read(file)
 
     def take_snapshot(
         self, config: RunConfig, stepper: Stepper, output: str, slow: bool
@@ -78,6 +86,7 @@ class SnapshotMaker:
             output=output,
             seed=stepper.branch.seed,
             files=dict(self.lookahead.files),
+            program=self._program_versions.get(id(stepper.branch.program)),
             title=config.algorithm,
             about=_format_subtitle(config, stepper),
             failure_step=NO_STEP if failure is None else failure.step,
