@@ -4262,8 +4262,6 @@ RENAMED = {
         "Strip.spans": "build_spans",
     },
     "window.views.tables": {
-        "DeviceTable.cells": "format_cells",
-        "DeviceTable.color": "get_color",
         "EventTable.cells": "format_cells",
         "EventTable.color": "get_color",
         "EventTable.event_at": "get_event",

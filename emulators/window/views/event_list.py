@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from PyQt6.QtCore import QItemSelectionModel, QModelIndex, QObject, QSortFilterProxyModel, QTimer
+from PyQt6.QtCore import QModelIndex, QObject, QSortFilterProxyModel, QTimer
 from PyQt6.QtWidgets import QComboBox, QHBoxLayout, QLabel, QVBoxLayout, QWidget
 
 from emulators.visualization.description import NOBODY
 from emulators.visualization.sentences import format_event_row
-from emulators.window.model.session import NO_SELECTION, Session
+from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.open_questions import has_pending_question
-from emulators.window.views.tables import EventTable, enable_why_links
+from emulators.window.views.tables import EventTable
 from emulators.window.widgets.item_views import TableView
 from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.text_fields import LineEdit
@@ -21,9 +21,6 @@ _WIDEST_TEXTS = ("10000", "0.123456")
 """Samples by which the columns for the number and the time are measured."""
 _TYPING_DELAY_MILLISECONDS = 150
 _SPACING = 4
-_SELECT_ONLY_THIS_ROW = (
-    QItemSelectionModel.SelectionFlag.ClearAndSelect | QItemSelectionModel.SelectionFlag.Rows
-)
 
 
 class EventFilter(QSortFilterProxyModel):
@@ -87,12 +84,12 @@ class EventView(QWidget):
         self._typing_timer.timeout.connect(self._apply_filter)
         self.text.textChanged.connect(lambda text: self._typing_timer.start())
         session.selected.connect(self.show_row)
+        session.message_selected.connect(self._deselect_other_message)
         session.moved.connect(self._on_moved)
 
     def _create_list(self) -> TableView:
         view = TableView("Events", "All events of the run; select one to see it everywhere", self)
         view.show_model(self.filtered, _WIDEST_TEXTS)
-        enable_why_links(view, self.table, self._get_event_row)
         view.on_enter(lambda index: self.session.go_to_event(self._get_event_row(index)))
         view.on_select(self._on_list_row_selected)
         return view
@@ -130,8 +127,11 @@ class EventView(QWidget):
     def _on_moved(self, snapshot: Snapshot) -> None:
         self._update_device_choices(snapshot)
         self._update_kind_choices(snapshot)
+        self._deselect_other_message()
         if self.session.selected_row == NO_SELECTION:
             self.list.scrollToBottom()
+        else:
+            self.show_row(self.session.selected_row)
 
     # -- the filter
 
@@ -178,16 +178,19 @@ class EventView(QWidget):
     def _on_list_row_selected(self, list_row: int) -> None:
         self.session.select(self._get_event_row(self.filtered.index(list_row, 0)))
 
+    def _deselect_other_message(self) -> None:
+        """Deselect the event if an action would apply to another message than the event's."""
+        session = self.session
+        if session.selected_row == NO_SELECTION or session.selected_message == NO_MESSAGE:
+            return
+        if session.events[session.selected_row].message != session.selected_message:
+            session.select(NO_SELECTION)
+
     def show_row(self, row: int) -> None:
         """Select the event in a row of the history and scroll to it, unless it is filtered out."""
-        selection = self.list.selectionModel()
-        assert selection is not None
-        if row == NO_SELECTION:
-            selection.clear()
-            return
         list_index = self.filtered.mapFromSource(self.table.index(row, 0))
-        if not list_index.isValid():
-            return
-        if list_index.row() != self.list.currentIndex().row():
-            selection.setCurrentIndex(list_index, _SELECT_ONLY_THIS_ROW)
-        self.list.scrollTo(list_index)
+        if list_index.isValid():
+            self.list.highlight_row(list_index.row())
+            self.list.scrollTo(list_index)
+        else:
+            self.list.highlight_row(None)

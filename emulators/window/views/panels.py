@@ -5,14 +5,13 @@ from __future__ import annotations
 from PyQt6.QtCore import QModelIndex, Qt
 from PyQt6.QtWidgets import QHBoxLayout, QListWidget, QMenu, QVBoxLayout, QWidget
 
-from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
+from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
 from emulators.window.views.condition_field import ConditionField
-from emulators.window.views.device_menu import build_device_menu
 from emulators.window.views.event_list import EventView
 from emulators.window.views.message_menu import build_message_menu
-from emulators.window.views.tables import DeviceTable, TransitTable, enable_why_links
+from emulators.window.views.tables import TransitTable
 from emulators.window.widgets.buttons import FlatButton
 from emulators.window.widgets.containers import TextTabs
 from emulators.window.widgets.item_views import TableView
@@ -26,15 +25,13 @@ _MARGIN = 4
 # The columns of the tables are made wide enough for these samples.
 _WIDEST_NUMBER = "10000"
 _WIDEST_DEVICE_NAME = "chunkserver 10"
-_WIDEST_STATUS = "waits to enter"
 
 
 class Panels(TextTabs):
-    """The tabs below the pictures: messages in transit, events, devices, history and more."""
+    """The tabs of the lists: messages in transit, events, history and more."""
 
     def __init__(self, session: Session) -> None:
         super().__init__()
-        self.devices = DeviceList(session)
         self.transit = TransitList(session)
         self.events = EventView(session)
         self.history = HistoryView(session)
@@ -43,7 +40,6 @@ class Panels(TextTabs):
         self.panels: dict[str, QWidget] = {
             "In transit": self.transit,
             "Events": self.events,
-            "Devices": self.devices,
             "History": self.history,
             "Output": self.output,
             "Breakpoints": self.breakpoints,
@@ -51,29 +47,6 @@ class Panels(TextTabs):
         for title, panel in self.panels.items():
             if session.story is None or title not in _PANELS_THAT_NEED_A_PROGRAM:
                 self.addTab(panel, title)
-
-
-class DeviceList(TableView):
-    """The panel that lists all devices. Its selection is that of the session."""
-
-    def __init__(self, session: Session) -> None:
-        super().__init__("Devices", "All devices; select one to inspect it")
-        self.session = session
-        self.table = DeviceTable(session, self)
-        self.show_model(self.table, (_WIDEST_DEVICE_NAME, _WIDEST_STATUS, _WIDEST_NUMBER))
-        self.on_select(session.select_device)
-        self.row_menu_factory = self._build_row_menu
-        session.device_selected.connect(self._show_selection)
-
-    def _build_row_menu(self, row: int) -> QMenu:
-        return build_device_menu(self.session, self.table.items[row], self)
-
-    def _show_selection(self, device_index: int) -> None:
-        """Select the row of the device that the session has selected, or none."""
-        if device_index == NO_SELECTION:
-            self.setCurrentIndex(QModelIndex())
-        elif device_index != self.currentIndex().row():
-            self.setCurrentIndex(self.table.index(device_index, 0))
 
 
 class TransitList(TableView):
@@ -88,17 +61,17 @@ class TransitList(TableView):
         self.table = TransitTable(session, self)
         widest_texts = (_WIDEST_NUMBER, _WIDEST_DEVICE_NAME, _WIDEST_DEVICE_NAME, "Ready")
         self.show_model(self.table, widest_texts)
-        enable_why_links(self, self.table, get_table_row=QModelIndex.row)
         self.on_select(self._on_row_selected)
         self.on_enter(self._deliver_next)
         self.row_menu_factory = self._build_row_menu
         session.message_selected.connect(self._show_selection)
+        session.moved.connect(self._show_selection)  # The message may be in another row now.
 
     def take_focus(self) -> None:
         """Give the keyboard focus to the list, and select its first message if none is selected."""
         self.setFocus(Qt.FocusReason.ShortcutFocusReason)
         if self.table.items and not self.selectedIndexes():
-            self.setCurrentIndex(self.table.index(0, 0))
+            self.highlight_row(0)
 
     def _build_row_menu(self, row: int) -> QMenu:
         return build_message_menu(self.session, [self.table.items[row]], self)
@@ -112,16 +85,13 @@ class TransitList(TableView):
         if row < len(self.table.items):
             self.session.select_message(self.table.items[row].serial)
 
-    def _show_selection(self, serial: int) -> None:
-        """Select the row of the message that the session has selected, or none."""
-        if serial == NO_MESSAGE:
-            self.setCurrentIndex(QModelIndex())
-            return
+    def _show_selection(self) -> None:
+        """Highlight the message that the session has selected, or none if it is not in transit."""
         for row, message in enumerate(self.table.items):
-            if message.serial == serial:
-                if row != self.currentIndex().row():
-                    self.setCurrentIndex(self.table.index(row, 0))
+            if message.serial == self.session.selected_message:
+                self.highlight_row(row)
                 return
+        self.highlight_row(None)
 
 
 class OutputView(OutputText):

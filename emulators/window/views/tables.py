@@ -1,4 +1,4 @@
-"""The table models of events, devices and messages in transit.
+"""The table models of events and messages in transit.
 
 The tables have the same information as the pictures, for those who use a screen reader or only the
 keyboard.
@@ -6,38 +6,28 @@ keyboard.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from PyQt6.QtCore import QAbstractTableModel, QModelIndex, QObject, Qt
 from PyQt6.QtGui import QColor
 
 from emulators.base.time_units import seconds
-from emulators.visualization.description import DeviceView, EventRow
+from emulators.visualization.description import EventRow
 from emulators.visualization.sentences import format_event_row
-from emulators.window.model.session import NO_MESSAGE, Session
+from emulators.window.model.session import Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
-from emulators.window.widgets.item_views import TableView
 from emulators.window.widgets.theme import Theme
 
 ROOT_INDEX = QModelIndex()
 """The invalid index, which Qt uses for the parent of all rows of a table."""
 
 _Role = Qt.ItemDataRole
-_WHY_HEADER = "Why"
-_WHY_LINK = "why?"
-_WHY_CELL_DATA: dict[int, str] = {
-    _Role.DisplayRole: _WHY_LINK,
-    _Role.ToolTipRole: "Click to ask why",
-}
 _FAULT_EVENT_KINDS = frozenset({"fail", "lose", "undeliverable", "crash", "corrupt", "partition"})
 
 
 class TextTable(QAbstractTableModel):
-    """Base class for a table model that has a row of texts for each of its `items`.
-
-    A table whose rows have messages ends with a "Why" column, in which a click asks why.
-    """
+    """Base class for a table model that has a row of texts for each of its `items`."""
 
     headers: tuple[str, ...] = ()
 
@@ -56,12 +46,8 @@ class TextTable(QAbstractTableModel):
         """Update the items to those of a snapshot. Subclasses override this."""
 
     def format_cells(self, item: Any) -> tuple[str, ...]:
-        """Return the texts of an item's row, without the "Why" column. Subclasses override this."""
+        """Return the texts of an item's row. Subclasses override this."""
         raise NotImplementedError
-
-    def get_serial(self, item: Any) -> int:
-        """Return the number of the message that an item is about. By default, it has none."""
-        return NO_MESSAGE
 
     def get_color(self, item: Any, theme: Theme) -> str:
         """Return the color of an item's row, or "" for the usual color of text."""
@@ -116,9 +102,6 @@ class TextTable(QAbstractTableModel):
         if not index.isValid() or index.row() >= len(self.items):
             return None
         item = self.items[index.row()]
-        if self.headers[index.column()] == _WHY_HEADER:
-            has_message = self.get_serial(item) != NO_MESSAGE
-            return _WHY_CELL_DATA.get(role) if has_message else None
         if role in (_Role.DisplayRole, _Role.ToolTipRole):
             return self.format_cells(item)[index.column()]
         if role == _Role.ForegroundRole:
@@ -130,7 +113,7 @@ class TextTable(QAbstractTableModel):
 class EventTable(TextTable):
     """The table of all events up to the current step. Its items are indices into the history."""
 
-    headers = ("#", "Time", "Event", _WHY_HEADER)
+    headers = ("#", "Time", "Event")
 
     def show_snapshot(self, snapshot: Snapshot) -> None:
         """Remove the rows of the events that the run has taken back, and add the new ones."""
@@ -150,10 +133,6 @@ class EventTable(TextTable):
             sentence += " (by you)"
         return str(event.row), f"{seconds(event.time):.6g}", sentence
 
-    def get_serial(self, item: int) -> int:
-        """Return the number of an event's message, or `NO_MESSAGE`."""
-        return self.get_event(item).message
-
     def get_color(self, item: int, theme: Theme) -> str:
         """Return red for a fault or a failure, and otherwise the color of the event's device."""
         event = self.get_event(item)
@@ -162,39 +141,10 @@ class EventTable(TextTable):
         return theme.get_device_color(event.device)
 
 
-class DeviceTable(TextTable):
-    """The table of all devices, with their status and their current line of code."""
-
-    headers = ("Device", "State", "Line", "Label")
-
-    def show_snapshot(self, snapshot: Snapshot) -> None:
-        """Show the devices of a snapshot."""
-        self.replace(snapshot.devices)
-        self._report_all_cells_changed()
-
-    def format_cells(self, item: DeviceView) -> tuple[str, ...]:
-        """Return the name, the status, the line number and the label of a device."""
-        if item.condition:
-            status = item.condition
-        elif item.place is not None or self.session.story is not None:  # A story may lack lines.
-            status = "running"
-        else:
-            status = "not started"
-        name = item.name or str(item.index)
-        line_number = "" if item.place is None else str(item.place.line)
-        return name, status, line_number, item.text
-
-    def get_color(self, item: DeviceView, theme: Theme) -> str:
-        """Return red for a device that has crashed or failed, and otherwise its own color."""
-        if "crashed" in item.flags or "failed" in item.flags:
-            return theme.bad
-        return theme.get_device_color(item.index)
-
-
 class TransitTable(TextTable):
     """The table of the messages in transit, in the order in which they can be received."""
 
-    headers = ("#", "From", "To", "Ready", "Message", _WHY_HEADER)
+    headers = ("#", "From", "To", "Ready", "Message")
 
     def show_snapshot(self, snapshot: Snapshot) -> None:
         """Show the messages in transit of a snapshot."""
@@ -214,31 +164,6 @@ class TransitTable(TextTable):
         destination = item.names.get(item.destination, str(item.destination))
         return str(item.serial), source, destination, readiness, item.text
 
-    def get_serial(self, item: MessageInTransit) -> int:
-        """Return the number of a message."""
-        return item.serial
-
     def get_color(self, item: MessageInTransit, theme: Theme) -> str:
         """Return the color of a message's sender."""
         return theme.get_device_color(item.source)
-
-
-def enable_why_links(
-    view: TableView, table: TextTable, get_table_row: Callable[[QModelIndex], int]
-) -> None:
-    """Show a table's "Why" column first, and let a click in it ask why. A story hides the column.
-
-    `get_table_row` maps an index of the view, which may be filtered, to a row of the table.
-    """
-    why_column = table.headers.index(_WHY_HEADER)
-
-    def ask_about_cell(index: QModelIndex) -> None:
-        if index.column() != why_column:
-            return
-        serial = table.get_serial(table.items[get_table_row(index)])
-        if serial != NO_MESSAGE:
-            table.session.ask(serial)
-
-    view.show_as_links(why_column, _WHY_LINK)
-    view.setColumnHidden(why_column, table.session.story is not None)
-    view.clicked.connect(ask_about_cell)

@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from PyQt6.QtCore import QAbstractItemModel, QEvent, QItemSelection, QModelIndex, QSize, Qt
+from PyQt6.QtCore import (
+    QAbstractItemModel,
+    QEvent,
+    QItemSelection,
+    QItemSelectionModel,
+    QModelIndex,
+    QSize,
+    Qt,
+)
 from PyQt6.QtGui import QContextMenuEvent, QKeyEvent, QResizeEvent
 from PyQt6.QtWidgets import (
     QAbstractItemView,
@@ -20,12 +28,16 @@ from PyQt6.QtWidgets import (
 from emulators.window.widgets.keyboard import find_jump_direction
 from emulators.window.widgets.qt_helpers import describe_widget, open_menu
 
-# These three are in line heights, so that they scale with the font.
+# These are in line heights, so that they scale with the font.
 _ROW_HEIGHT = 1.35
+_MIN_COLUMN_WIDTH = 1.8
 _MIN_LAST_COLUMN_WIDTH = 3
 _NARROW_TABLE_WIDTH = 36
 
 _MIN_SECTION_PIXELS = 12
+_SELECT_ONLY_THIS_ROW = (
+    QItemSelectionModel.SelectionFlag.ClearAndSelect | QItemSelectionModel.SelectionFlag.Rows
+)
 
 
 class TallRows(QStyledItemDelegate):
@@ -48,7 +60,6 @@ class TableView(QTableView):
         self.row_menu_factory: Callable[[int], QMenu] | None = None
         """Builds the context menu for a row number. Without it, rows have no menu."""
         self._widest_texts: tuple[str, ...] = ()
-        self._widest_link_by_column: dict[int, str] = {}
         self._selection_callback: Callable[[int], object] | None = None
         describe_widget(self, name, description)
         self.setShowGrid(False)
@@ -93,31 +104,30 @@ class TableView(QTableView):
         self._widest_texts = widest
         self.resize_sections()
 
-    def show_as_links(self, column: int, widest_text: str) -> None:
-        """Move a column to the front, and show a hand cursor over its texts."""
-        self._column_header.moveSection(column, 0)
-        self._widest_link_by_column[column] = widest_text
-        self.setMouseTracking(True)
-        self.entered.connect(self._update_cursor)
-        self.viewportEntered.connect(self.unsetCursor)
-        self.resize_sections()
+    def highlight_row(self, row: int | None) -> None:
+        """Make a row the selected and current one, or clear the selection if `row` is None."""
+        model = self.model()
+        selection = self.selectionModel()
+        assert model is not None
+        assert selection is not None
+        if row is None:
+            selection.clear()
+        elif not selection.isRowSelected(row):
+            selection.setCurrentIndex(model.index(row, 0), _SELECT_ONLY_THIS_ROW)
 
-    def _update_cursor(self, hovered_cell: QModelIndex) -> None:
-        if hovered_cell.column() in self._widest_link_by_column and hovered_cell.data():
-            self.setCursor(Qt.CursorShape.PointingHandCursor)
-        else:
-            self.setCursor(Qt.CursorShape.ArrowCursor)
-
-    def _list_widest_texts(self) -> list[tuple[int, str]]:
-        """Return the number and the widest expected text of each column that has one."""
-        return list(enumerate(self._widest_texts)) + list(self._widest_link_by_column.items())
+    def rowsAboutToBeRemoved(self, parent: QModelIndex, start: int, end: int) -> None:  # noqa: N802
+        """Drop the selection with its row. Qt would select a neighbor, as if the user had."""
+        if start <= self.currentIndex().row() <= end:
+            self.highlight_row(None)
+        super().rowsAboutToBeRemoved(parent, start, end)
 
     def resize_sections(self) -> None:
         """Set the height of the rows and the widths of the columns for the current font."""
         metrics = self.fontMetrics()
         line_height = metrics.height()
         self._row_header.setDefaultSectionSize(round(line_height * _ROW_HEIGHT))
-        for column, text in self._list_widest_texts():
+        self._column_header.setMinimumSectionSize(round(line_height * _MIN_COLUMN_WIDTH))
+        for column, text in enumerate(self._widest_texts):
             self.setColumnWidth(column, metrics.horizontalAdvance(text) + line_height)
         last_column = len(self._widest_texts)
         self.setColumnWidth(last_column, _MIN_LAST_COLUMN_WIDTH * line_height)
@@ -130,7 +140,7 @@ class TableView(QTableView):
         else:
             mode = QHeaderView.ResizeMode.Interactive
         if self._widest_texts and mode != self._column_header.sectionResizeMode(0):
-            for column, _ in self._list_widest_texts():
+            for column in range(len(self._widest_texts)):
                 self._column_header.setSectionResizeMode(column, mode)
             self.resize_sections()
 
