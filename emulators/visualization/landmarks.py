@@ -41,8 +41,6 @@ class Landmark(NamedTuple):
     label: str
     """A word or two that refer to a device by its index, as in "crash device 2". May be empty."""
     sentence: str
-    device: int | None = None
-    """The device at which the event happens. Its name is shown if the label has no room."""
 
 
 def find_landmarks(rows: Iterable[EventRow], names: Names) -> list[Landmark]:
@@ -53,9 +51,7 @@ def find_landmarks(rows: Iterable[EventRow], names: Names) -> list[Landmark]:
         if event.kind in _LANDMARK_KIND_BY_EVENT or is_remarkable_action:
             kind = _LANDMARK_KIND_BY_EVENT.get(event.kind, ACTION)
             sentence = format_event_row(event, names)
-            landmarks.append(
-                Landmark(event.step, kind, _label_event(event), sentence, event.device)
-            )
+            landmarks.append(Landmark(event.step, kind, _label_event(event), sentence))
     return landmarks
 
 

@@ -369,21 +369,18 @@ class Headline(QWidget):
         return TextBlock(spans, self.font(), self._text_width) if spans else None
 
     def _place_lead_and_note(self, height: float) -> float:
-        """Center the lead and the note within a height, and return the y at which they end."""
+        """Place the lead and the note within a height, and return the y at which they end."""
         lead, note = self._fit_lead_and_note(height)
-        # Each gets a slot of at least its usual height, so that the lead does not jump when its
-        # font shrinks or the note is missing.
-        sizes = self._font_sizes
-        lead_slot = max(lead.height, estimate_line_height(self.font(), sizes.lead))
-        note_slot = estimate_line_height(self.font(), sizes.note) if note is None else note.height
-        top = max(0.0, (height - lead_slot - note_slot) / 2)
+        # The lead has a slot of its usual height at the top, so that it does not jump when its
+        # font shrinks, or when the lines below it come and go.
+        lead_slot = max(lead.height, estimate_line_height(self.font(), self._font_sizes.lead))
         if note is not None:  # A high note takes what the lead does not use of its slot.
             lead_slot = max(lead.height, min(lead_slot, height - note.height))
 
-        lead_top = top + (lead_slot - lead.height) / 2
+        lead_top = (lead_slot - lead.height) / 2
         background = self._highlight_color if self._is_lead_highlighted else ""
         self.lead.show_block(lead, lead_top, background)
-        return self.note.show_block(note, top + lead_slot)
+        return self.note.show_block(note, lead_slot)
 
     @property
     def _is_lead_highlighted(self) -> bool:

@@ -30,6 +30,9 @@ from emulators.window.widgets.paint_tools import draw_cross, make_color, make_pe
 from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
 
 _STEPS_PER_PAGE = 10
+# While the end of the run is unknown, the track goes on for some steps after the known ones.
+_MIN_UNKNOWN_STEPS = 20
+_UNKNOWN_STEPS_SHARE = 0.15
 
 # These are in pixels.
 _KNOB_RADIUS = 9
@@ -60,6 +63,8 @@ class Timeline(QSlider):
         super().__init__(Qt.Orientation.Horizontal, parent)
         self._session = session
         self.is_lecture_view = False
+        self.is_complete = False
+        """Whether the run is known to have no steps beyond the slider's maximum."""
         self._pins: list[TimelinePin] = []
         self._labels: list[SliderLabel] = []
         self._layout_key: object = None
@@ -121,7 +126,15 @@ class Timeline(QSlider):
             return
         last_step = self._last_revealed_step
         run_key = (snapshot.captions, snapshot.caption, snapshot.is_answered, snapshot.landmarks)
-        view_key = (last_step, self._has_audience, self.maximum(), self.width(), self.font())
+        past_count = sum(landmark.step <= snapshot.position for landmark in snapshot.landmarks)
+        view_key = (
+            last_step,
+            past_count,
+            self._has_audience,
+            self._track_steps,
+            self.width(),
+            self.font(),
+        )
         if (run_key, view_key) == self._layout_key:
             return
         self._layout_key = (run_key, view_key)
@@ -136,6 +149,8 @@ class Timeline(QSlider):
         requests = []
         for pin_index, text in candidates:
             pin = self._pins[pin_index]
+            if pin.step == self.failure and not (text or pin.is_bookmark):
+                continue  # The cross on the track says as much.
             label_text = f"{pin.symbol} {text}".strip()
             requests.append(SliderLabel(pin_index, self.step_to_x(pin.step), label_text))
 
@@ -157,15 +172,22 @@ class Timeline(QSlider):
     def _track_y(self) -> float:
         return self.height() - _KNOB_RADIUS - _VERTICAL_PADDING
 
+    @property
+    def _track_steps(self) -> float:
+        known_steps = self.maximum() - self.minimum()
+        if self.is_complete:
+            return max(1, known_steps)
+        return known_steps + max(_MIN_UNKNOWN_STEPS, _UNKNOWN_STEPS_SHARE * known_steps)
+
     def step_to_x(self, position: int) -> float:
         """Return the x at which the step with the number `position` is on the slider."""
-        fraction = (position - self.minimum()) / max(1, self.maximum() - self.minimum())
+        fraction = (position - self.minimum()) / self._track_steps
         return _TRACK_INSET + fraction * self._track_length
 
     def _x_to_step(self, x: float) -> int:
         """Return the step that is closest to an x. It may be outside the range of the slider."""
         fraction = (x - _TRACK_INSET) / max(1, self._track_length)
-        return self.minimum() + round(fraction * (self.maximum() - self.minimum()))
+        return self.minimum() + round(fraction * self._track_steps)
 
     def _is_in_label_row(self, position: QPointF) -> bool:
         return position.y() < self.fontMetrics().height()
@@ -221,18 +243,20 @@ class Timeline(QSlider):
         painter.drawLine(QPointF(start_x, area.bottom() - 1), tick_top)
 
     def _paint_track(self, painter: QPainter) -> None:
-        """Paint the whole track in a light color, and the part up to the knob in a darker one."""
+        """Paint the track: dark up to the knob, light for the other known steps, and then thin."""
         theme = self._session.theme
         y = self._track_y
         start = QPointF(_TRACK_INSET, y)
-        painter.setPen(make_pen(make_color(theme.lane), _TRACK_WIDTH))
+        painter.setPen(make_pen(make_color(theme.lane), _OUTLINE_WIDTH))
         painter.drawLine(start, QPointF(_TRACK_INSET + self._track_length, y))
+        painter.setPen(make_pen(make_color(theme.lane), _TRACK_WIDTH))
+        painter.drawLine(start, QPointF(self.step_to_x(self.maximum()), y))
         painter.setPen(make_pen(make_color(theme.muted), _TRACK_WIDTH))
         painter.drawLine(start, QPointF(self.step_to_x(self.sliderPosition()), y))
 
     def _paint_ticks(self, painter: QPainter) -> None:
         """Paint a long tick for each pin that can have a label, over short ticks for the others."""
-        labeled_steps = {pin.step for pin in self._pins if pin.text or pin.is_bookmark}
+        labeled_steps = {pin.step for pin in self._pins if pin.symbol}
         # In a long run many steps share a pixel, so collect the ticks by their x.
         short_ticks: dict[int, str] = {}
         long_ticks: dict[int, str] = {}
@@ -366,6 +390,7 @@ class TimelineRow(QWidget):
                 self.slider.setRange(first_step, _find_last_known_step(snapshot))
                 self.slider.setValue(snapshot.position)
             self._slider_includes_end = snapshot.end == self.slider.maximum()
+            self.slider.is_complete = self._slider_includes_end or story is not None
             self._show_step_number(snapshot.position)
         # The minimum width keeps the slider from changing its length with every step.
         self.clock.setMinimumWidth(self.fontMetrics().horizontalAdvance("round 000"))
@@ -377,9 +402,8 @@ class TimelineRow(QWidget):
         step_count = self.slider.maximum()
         if self._slider_includes_end:  # The end has a position on the slider, but is not a step.
             step_count -= 1
-        is_complete = self._slider_includes_end or self.session.story is not None
         self.label.setMinimumWidth(self.fontMetrics().horizontalAdvance("step 000 of 000"))
-        if is_complete or position < step_count:
+        if self.slider.is_complete or position < step_count:
             self.label.setText(f"step {min(position, step_count)} of {step_count}")
         else:
             self.label.setText(f"step {position}")

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from emulators.base.device_names import Names, device_name, with_names
+from emulators.base.device_names import Names, with_names
 from emulators.visualization.landmarks import ACTION, FAULT, INSIDE, REPAIR
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.headline_text import STAR
@@ -35,7 +35,6 @@ class TimelinePin(NamedTuple):
     """The name of an attribute of the theme."""
     text: str = ""
     tooltip: str = ""
-    short_text: str = ""
 
     @property
     def is_bookmark(self) -> bool:
@@ -68,21 +67,21 @@ def list_bookmark_pins(snapshot: Snapshot, *, shows_future: bool) -> list[Timeli
 
 
 def list_landmark_pins(snapshot: Snapshot, last_step: int, names: Names) -> list[TimelinePin]:
-    """Return the pins of the landmarks up to `last_step`. An action's short text is its device."""
+    """Return the pins of the landmarks up to `last_step`.
+
+    Only those that lie ahead have a text, because the diagram names the others.
+    """
     pins = []
     for landmark in snapshot.landmarks:
         if landmark.step > last_step:
             continue
-        short_text = ""
-        if landmark.kind == ACTION and landmark.device is not None:
-            short_text = device_name(landmark.device, names)
+        is_ahead = landmark.step > snapshot.position
         pin = TimelinePin(
             step=landmark.step,
-            symbol=_LANDMARK_SYMBOLS[landmark.kind],
+            symbol=_LANDMARK_SYMBOLS[landmark.kind] if landmark.label else "",
             color_name=_LANDMARK_COLOR_NAMES[landmark.kind],
-            text=with_names(landmark.label, names) if landmark.label else "",
+            text=with_names(landmark.label, names) if is_ahead else "",
             tooltip=landmark.sentence,
-            short_text=short_text,
         )
         pins.append(pin)
     return pins
@@ -97,28 +96,23 @@ def rank_label_candidates(
     """
     bookmark_indices = [index for index, pin in enumerate(pins) if pin.is_bookmark]
     del bookmark_indices[_MAX_LABELED_BOOKMARKS:]
-    landmark_indices = [index for index, pin in enumerate(pins) if pin.text and not pin.is_bookmark]
+    landmark_indices = [
+        index for index, pin in enumerate(pins) if pin.symbol and not pin.is_bookmark
+    ]
     fault_indices = [
         index for index in landmark_indices if pins[index].symbol != _LANDMARK_SYMBOLS[ACTION]
     ]
     stride = len(landmark_indices) // _MAX_LABELED_LANDMARKS + 1
     sampled_indices = landmark_indices[::stride]
 
-    # A bookmark gets at least its star, which is a label with an empty text.
-    candidates = [LabelCandidate(index, "") for index in bookmark_indices]
+    # A pin gets at least its symbol, which is a label with an empty text.
+    candidates = [LabelCandidate(index, "") for index in bookmark_indices + sampled_indices]
     candidates += _list_full_texts(pins, fault_indices[:_PRIORITY_FAULT_COUNT])
     if shows_captions:
         candidates += _list_full_texts(pins, bookmark_indices)
-    candidates += _list_short_texts(pins, sampled_indices)
     candidates += _list_full_texts(pins, sampled_indices[::-1])  # The latest matter most.
     return [candidate for candidate in candidates if len(candidate.text) <= _MAX_LABEL_LENGTH]
 
 
 def _list_full_texts(pins: Sequence[TimelinePin], indices: Sequence[int]) -> list[LabelCandidate]:
-    return [LabelCandidate(index, pins[index].text) for index in indices]
-
-
-def _list_short_texts(pins: Sequence[TimelinePin], indices: Sequence[int]) -> list[LabelCandidate]:
-    return [
-        LabelCandidate(index, pins[index].short_text) for index in indices if pins[index].short_text
-    ]
+    return [LabelCandidate(index, pins[index].text) for index in indices if pins[index].text]
