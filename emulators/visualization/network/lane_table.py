@@ -46,7 +46,7 @@ _LEGEND_PADDING = 1
 _SCORE_PADDING = 4 * _MARGIN
 _FAILURE_STRIP_HEIGHT = 2.6
 
-_MAX_WIDTH_SHARE = 0.52
+MAX_WIDTH_SHARE = 0.52
 """The share of the card's width that a table may take."""
 _MAX_ENLARGED_WIDTH_SHARE = 0.44
 """The share that it may take if its font is larger than the preferred one."""
@@ -99,7 +99,7 @@ def fit_table(
     best_choice = None
     best_cost = math.inf
     for font_size in range(max_size, min_size - 1, -1):
-        share = _MAX_ENLARGED_WIDTH_SHARE if font_size > preferred_size else _MAX_WIDTH_SHARE
+        share = _MAX_ENLARGED_WIDTH_SHARE if font_size > preferred_size else MAX_WIDTH_SHARE
         for table in board.tables:
             cost = _rate_table(board, table, width / font_size * share, height / font_size)
             if cost < best_cost:
