@@ -11,10 +11,11 @@ from functools import partial
 from operator import attrgetter
 from typing import NamedTuple
 
-from PyQt6.QtCore import QEvent, QRect, Qt
+from PyQt6.QtCore import QEvent, QRect, QSize, Qt
 from PyQt6.QtGui import QCloseEvent, QKeyEvent, QResizeEvent
 from PyQt6.QtWidgets import QApplication, QMainWindow, QVBoxLayout, QWidget
 
+from emulators.visualization.network.cards import describe_card
 from emulators.visualization.network.layout import LAYOUTS
 from emulators.visualization.sentences import name_device
 from emulators.window.action_states import SELECT_A_DEVICE, ActionStates
@@ -32,6 +33,7 @@ from emulators.window.notices import Notices
 from emulators.window.run_files import RunFiles
 from emulators.window.views.action_forms import PartitionForm
 from emulators.window.views.caption import CaptionEditor
+from emulators.window.views.changed_file_bar import ChangedFileBar
 from emulators.window.views.dialogs import KeysDialog, create_command_dialog, create_question_dialog
 from emulators.window.views.floating_banner import FloatingBanner
 from emulators.window.views.footer import Footer
@@ -53,12 +55,14 @@ from emulators.window.widgets.theme import THEME_NAMES, Theme, apply_theme
 _CLOSING_TIMEOUT_SECONDS = 0.4
 _DEFAULT_WIDTH = 1280
 _DEFAULT_HEIGHT = 720
+_SCREEN_SHARE = 0.88
+_MAX_INITIAL_SIZE = QSize(2200, 1240)
 _MAX_FONT_GROWTH = 1.125
 _POINTS_PER_INCH = 72
 
 
 class _ListsState(NamedTuple):
-    """Whether the lists below the diagrams are visible, and which of their tabs is selected."""
+    """Whether the lists are visible, and which of their tabs is selected."""
 
     is_visible: bool
     tab_index: int
@@ -89,7 +93,10 @@ class MainWindow(QMainWindow):
         self._create_menus()
         self._connect_signals()
 
-        fit_to_screen(self, _DEFAULT_WIDTH, _DEFAULT_HEIGHT)
+        screen = self.screen()
+        assert screen is not None
+        size = choose_window_size(screen.availableSize())
+        fit_to_screen(self, size.width(), size.height())
         self._update_title()
         self.network.setFocus()
         self._action_states.update()
@@ -102,6 +109,7 @@ class MainWindow(QMainWindow):
     def _create_views(self) -> None:
         session = self.session
         self.header = Header(session)
+        self.changed_file = ChangedFileBar(session, self.actions_table)
         self.headline = Headline(session)
         self.editor = CaptionEditor(session)
         self.failure = FailureStrip(session)
@@ -135,7 +143,7 @@ class MainWindow(QMainWindow):
         layout = QVBoxLayout(center)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(0)
-        for widget in (self.header, self.headline, self.failure):
+        for widget in (self.header, self.changed_file, self.headline, self.failure):
             layout.addWidget(widget)
         layout.addWidget(self.area, stretch=1)
         layout.addWidget(self.legend)
@@ -143,10 +151,11 @@ class MainWindow(QMainWindow):
         self.setCentralWidget(center)
         self.headline.add_editor(self.editor)
 
-        self.banner = FloatingBanner(center, self.footer.hint, self.pictures)
+        self.banner = FloatingBanner(center, self.footer.hint, self.footer.slider)
+        layout.insertWidget(layout.indexOf(self.footer), self.banner.spacer)
         self.notices = Notices(self.session, self.questions, self.banner)
         panes = (self.network, self.spacetime, self.inspector, self.why, self.panels)
-        regions = (self.header, self.editor, *panes, self.footer)
+        regions = (self.header, self.changed_file, self.editor, *panes, self.footer)
         self.keyboard = KeyboardFocus(self, regions, default_widget=self.network)
 
     def _create_menus(self) -> None:
@@ -164,6 +173,7 @@ class MainWindow(QMainWindow):
         session = self.session
         session.moved.connect(self._on_moved)
         session.running.connect(self._announce_step)
+        session.device_selected.connect(self._announce_device)
         session.opened.connect(self._on_opened)
         session.program_missing.connect(self.files.ask_program)
         session.theme_changed.connect(self._fit_fonts)
@@ -172,6 +182,7 @@ class MainWindow(QMainWindow):
         self.questions.changed.connect(self._close_lists_if_crowded)
         self.files.name_changed.connect(self._update_title)
         self.notices.notice_shown.connect(self.keyboard.announce)
+        self.changed_file.appeared.connect(self.keyboard.announce)
         self.notices.busy_text_changed.connect(self.footer.show_busy)
         self.keyboard.button_focused.connect(self.footer.explain_button_keys)
         self.actions_table.refused_key_pressed.connect(self._on_refused_key)
@@ -273,7 +284,7 @@ class MainWindow(QMainWindow):
         self._close_lists_if_crowded()
 
     def show_lists(self, on: bool) -> None:
-        """Show or hide the lists below the diagrams. In a short window, the details give way."""
+        """Show or hide the lists. In a short window, the details give way."""
         if not on and self.lists.isAncestorOf(self.focusWidget()):
             self.keyboard.reset_focus()
         self.lists.setVisible(on)
@@ -360,8 +371,12 @@ class MainWindow(QMainWindow):
         self.spacetime.show_clocks(self._clock_kind)
 
     def cycle_layout(self) -> None:
-        """Change to the next layout of the network diagram: circle, line, star or grid."""
-        self.network.arrange(_get_next_choice(LAYOUTS, self.network.layout_name))
+        """Change to the next layout of the devices: table, circle, line, star or grid."""
+        if self.network.shows_table:
+            self.pictures.allow_table(False)
+        else:
+            self.network.arrange(_get_next_choice(LAYOUTS, self.network.layout_name))
+            self.pictures.allow_table(True)  # It only ever replaces the circle.
 
     def cycle_theme(self) -> None:
         """Change to the next color theme."""
@@ -428,6 +443,14 @@ class MainWindow(QMainWindow):
         if self.banner.text:
             announcement = f"{self.banner.text}. {announcement}"
         self.keyboard.announce(announcement)
+
+    def _announce_device(self, index: int) -> None:
+        """Let a screen reader say which device has been selected, and what it shows."""
+        device = self.session.get_device(index)
+        if device is not None and self.focusWidget() is self.network:
+            self.keyboard.announce(
+                ", ".join([f"Device {index}", *describe_card(device).splitlines()])
+            )
 
     def _on_editor_toggled(self, is_open: bool) -> None:
         """Reserve space in the headline while the caption editor is open."""
@@ -511,6 +534,12 @@ class MainWindow(QMainWindow):
         self.notices.stop()
         self.session.close(_CLOSING_TIMEOUT_SECONDS)
         super().closeEvent(event)
+
+
+def choose_window_size(screen_size: QSize) -> QSize:
+    """Return the size at which the window would like to open: most of a large screen."""
+    size = (screen_size * _SCREEN_SHARE).boundedTo(_MAX_INITIAL_SIZE)
+    return size.expandedTo(QSize(_DEFAULT_WIDTH, _DEFAULT_HEIGHT))
 
 
 def _apply_theme(theme: Theme) -> None:

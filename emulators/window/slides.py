@@ -77,8 +77,6 @@ class Slide(QWidget):
         self.network = NetworkView(session)
         self.spacetime = SpaceTimeView(session)
         self.pictures = Pictures(session, self.network, self.spacetime)
-        self.pictures.show_lecture_view(True)
-        self.pictures.share_width(EQUAL_WIDTHS)
         self.pictures.hide_grip()
         self._lay_out()
         self.show()

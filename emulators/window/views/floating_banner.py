@@ -1,34 +1,37 @@
-"""A banner that floats over the window, so that nothing moves when it appears or disappears."""
+"""The banner for the notes and errors of the main window. It never covers a picture or a pane."""
 
 from __future__ import annotations
 
 from PyQt6.QtCore import QEvent, QMargins, QObject, QPoint, QRect
+from PyQt6.QtGui import QHideEvent
 from PyQt6.QtWidgets import QWidget
 
 from emulators.window.widgets.banner import Banner
-from emulators.window.widgets.theme import Theme
+from emulators.window.widgets.theme import MARGIN, Theme
 
-_WIDTH_SHARE = 0.52
-"""The share of the pictures' width that the banner takes when it floats over them."""
-_CORNER_INSET = QPoint(6, 6)
+_OVERHANG = 4
+"""The pixels by which the banner may reach into the padding above and below the slider's labels."""
 _GEOMETRY_EVENTS = (QEvent.Type.Resize, QEvent.Type.Move, QEvent.Type.Show, QEvent.Type.Hide)
 
 
 class FloatingBanner(Banner):
-    """Covers the footer's hint if its text fits there, and otherwise a corner of the pictures.
+    """Covers the footer's hint if its text fits there, and otherwise the labels of the slider.
 
-    Either way, the lists and the buttons stay visible.
+    So nothing moves for a text of one line. For a longer one, the banner makes room by enlarging
+    its `spacer`, which the window puts above the footer.
     """
 
     background_margins = QMargins()
-    text_margins = QMargins(12, 2, 2, 2)
+    text_margins = QMargins(12, 0, 2, 0)
     first_line_size = "+0"
 
-    def __init__(self, parent: QWidget, hint: QWidget, pictures: QWidget) -> None:
-        super().__init__(parent)
+    def __init__(self, parent: QWidget, hint: QWidget, slider: QWidget) -> None:
+        self.spacer = QWidget(parent)
+        self.spacer.setFixedHeight(0)
+        super().__init__(parent)  # This hides the banner, which needs the spacer.
         self._hint = hint
-        self._pictures = pictures
-        for widget in (parent, hint, hint.parentWidget(), pictures):
+        self._slider = slider
+        for widget in (parent, hint, hint.parentWidget()):
             if widget is not None:
                 widget.installEventFilter(self)
 
@@ -43,25 +46,27 @@ class FloatingBanner(Banner):
             self._update_geometry()
         return False
 
+    def hideEvent(self, event: QHideEvent | None) -> None:  # noqa: N802
+        """Give back the room that a long text has taken."""
+        if self.isHidden():
+            self.spacer.setFixedHeight(0)
+
     def _update_geometry(self) -> None:
-        """Cover the hint if the text fits there, or else a corner of the pictures."""
         hint_rect = self._map_widget_rect(self._hint)
         if self._hint.isVisible() and self.heightForWidth(hint_rect.width()) <= hint_rect.height():
             self.setGeometry(hint_rect)
+            self.spacer.setFixedHeight(0)
         else:
-            self.setGeometry(self._compute_corner_rect())
+            width = self.spacer.width() - 2 * MARGIN
+            height = self.heightForWidth(width)
+            free_height = self._slider.fontMetrics().height() + _OVERHANG
+            bottom = self._map_widget_rect(self._slider).top() + free_height
+            self.setGeometry(MARGIN, bottom - height, width, height)
+            if height <= free_height + _OVERHANG:
+                self.spacer.setFixedHeight(0)
+            else:
+                self.spacer.setFixedHeight(height - free_height + _OVERHANG)
         self.raise_()
-
-    def _compute_corner_rect(self) -> QRect:
-        """Return the rectangle for the banner in the bottom right corner of the pictures."""
-        backdrop = self._pictures
-        if not backdrop.isVisible():  # An enlarged answer has taken their place in the main area.
-            backdrop = backdrop.parentWidget() or backdrop
-        area = self._map_widget_rect(backdrop)
-        width = round(_WIDTH_SHARE * area.width())
-        height = min(self.heightForWidth(width), area.height())
-        corner = area.bottomRight() - _CORNER_INSET
-        return QRect(corner.x() - width, corner.y() - height, width, height)
 
     def _map_widget_rect(self, widget: QWidget) -> QRect:
         """Return the bounds of a widget in the coordinates of the banner's parent."""

@@ -3,22 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from enum import Enum, auto
 from html import escape
+from pathlib import Path
 from typing import NamedTuple
 
-from PyQt6.QtCore import QEvent, QSignalBlocker, QUrl
-from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
+from PyQt6.QtCore import QEvent, Qt, QUrl
+from PyQt6.QtWidgets import QSizePolicy, QSplitter, QWidget
 
 from emulators.base.device_names import capitalize_first, device_name
+from emulators.inspection.source import cached_source_lines, decode_source_leniently
 from emulators.visualization.description import NOBODY, Place
 from emulators.visualization.failure.wording import find_raising_device
 from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Story
 from emulators.window.model.session import NO_SELECTION, Session
-from emulators.window.views.code_view import CodeView, HiddenCode, get_hidden_code_note
+from emulators.window.model.snapshot import Snapshot
+from emulators.window.views.code_view import CodeView
 from emulators.window.views.paragraph_view import ParagraphView
-from emulators.window.views.rich_text import format_link, make_monospace_font
+from emulators.window.views.pictures import fill_splitter
+from emulators.window.views.rich_text import format_link
 from emulators.window.views.state_view import StateView
 from emulators.window.widgets.containers import TextTabs
 from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
@@ -27,23 +30,11 @@ _MAX_LISTED_MESSAGES = 200
 _RESULTS_HEADING = "Results\n"
 _FIRST_TAB = 0
 _SIDE_MARGIN = 4
-_SPACING = 8
+_CARD_PADDING = 4
 
-# The width, in em, from which the code is beside the state. The line of an error needs more.
-_MIN_SIDE_BY_SIDE_WIDTH = 38
-_MIN_SIDE_BY_SIDE_WIDTH_AT_ERROR = 50
-
-# The ratio in which the state and the code share the width.
-_STATE_SHARE = 9
-_CODE_SHARE = 11
-_HIDDEN_CODE_SHARE = 5
-
-
-class _CodeTabReason(Enum):
-    """Why the tab of the code was brought to the front."""
-
-    CODE_SHOWN = auto()
-    ERROR = auto()
+# The ratio in which the code and the state share the height.
+CODE_SHARE = 2
+STATE_SHARE = 1
 
 
 class _ListedMessage(NamedTuple):
@@ -54,54 +45,37 @@ class _ListedMessage(NamedTuple):
     peer: int | None
 
 
-class Inspector(QWidget):
+class Inspector(QSplitter):
     """Shows the details of the selected device, or else of the one that has acted last.
 
     At the end of the run it shows the results, until a device is selected. At an exception it
-    shows the line that has raised it. If the pane is narrow, the code is a tab beside the state.
+    shows the line that has raised it. The code is above the state, unless it is hidden.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
+        super().__init__(Qt.Orientation.Vertical, parent)
         self.session = session
         self.state = StateView()
         self.code = CodeView()
-        self.hidden_code = HiddenCode(session)
         self.messages = ParagraphView(
             "Messages", "Messages in transit to the device, received by it and sent by it"
         )
         self.messages.describe_link = lambda target: "Click to ask why"
-        self._code_page = self._create_code_page()
-        self._code_tab_reason: _CodeTabReason | None = None
 
         self.tabs = TextTabs()
-        describe_widget(self.tabs, "Details of the device", "Its state, its messages and its code")
+        describe_widget(self.tabs, "Details of the device", "Its state and its messages")
         self.tabs.addTab(self.state, "State")
         self.tabs.addTab(self.messages, "Messages")
         self.code_tab = TextTabs()
         describe_widget(self.code_tab, "Current line", "The file and the line of the device")
-        self.code_tab.addTab(self._code_page, "Code")
+        self.code_tab.addTab(self.code, "Code")
 
-        self._layout = self._create_layout()
-        self._connect_signals()
-
-    def _create_code_page(self) -> QWidget:
-        """Return a page with both the code and the note that replaces it while it is hidden."""
-        page = QWidget()
-        layout = QVBoxLayout(page)
-        layout.setContentsMargins(0, 0, 0, 0)
-        layout.addWidget(self.code)
-        layout.addWidget(self.hidden_code)
-        return page
-
-    def _create_layout(self) -> QHBoxLayout:
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(_SIDE_MARGIN, 0, _SIDE_MARGIN, 0)
-        layout.setSpacing(_SPACING)
-        for tabs, share in ((self.tabs, _STATE_SHARE), (self.code_tab, _CODE_SHARE)):
+        for tabs in (self.code_tab, self.tabs):
             tabs.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-            layout.addWidget(tabs, stretch=share)
-        return layout
+        fill_splitter(self, {self.code_tab: CODE_SHARE, self.tabs: STATE_SHARE})
+        self.setContentsMargins(_SIDE_MARGIN, 0, _SIDE_MARGIN, 0)
+        self.code_tab.setVisible(session.shows_code)
+        self._connect_signals()
 
     def _connect_signals(self) -> None:
         session = self.session
@@ -112,6 +86,11 @@ class Inspector(QWidget):
         session.moved.connect(lambda snapshot: self.refresh())
         session.device_selected.connect(lambda index: self.refresh())
         session.theme_changed.connect(lambda theme: self.refresh())
+
+    @property
+    def width_for_code(self) -> int:
+        """The width of a card in which the code has its usual number of columns."""
+        return self.code.measure_min_width(self.session.theme) + 2 * (_SIDE_MARGIN + _CARD_PADDING)
 
     @property
     def index(self) -> int:
@@ -151,8 +130,6 @@ class Inspector(QWidget):
             return
         is_error = device.index == find_raising_device(snapshot.step)
         results = None if is_error else self._find_results()
-        location = device.place if results is None else None
-        self._arrange_code(has_code=location is not None, is_error=is_error)
         title = self._format_state_title(device.index) if results is None else "Results"
         self.tabs.setTabText(_FIRST_TAB, title)
 
@@ -162,7 +139,8 @@ class Inspector(QWidget):
             self.state.show_html(f"<pre style='white-space:pre-wrap'>{escape(results)}</pre>")
         else:
             self.state.show_state(device, session.theme, session.names)
-        self._show_code(location)
+        if session.shows_code:
+            self._show_code(snapshot, device.place)
 
     def _find_results(self) -> str | None:
         """Return the results that an ended run has printed, unless a device is selected."""
@@ -188,62 +166,29 @@ class Inspector(QWidget):
 
     def _on_code_toggled(self, shows_code: bool) -> None:
         if not shows_code:
-            self.code.show_html("")  # `refresh` does nothing while the pane is hidden.
+            self.code.forget_sources()
+        self.code_tab.setVisible(shows_code)
         self.refresh()
 
-    def _arrange_code(self, *, has_code: bool, is_error: bool) -> None:
-        """Put the code beside the state if there is room, or else into a tab next to it."""
-        shows_code = self.session.shows_code
-        if is_error and shows_code:
-            min_width_in_em = _MIN_SIDE_BY_SIDE_WIDTH_AT_ERROR
+    def _show_code(self, snapshot: Snapshot, location: Place | None) -> None:
+        """Show a location in its file. Without one, show the main file."""
+        story = self.session.story
+        program = snapshot.program
+        if location is None:
+            title = "Code" if program is None else program.file.name
+            source = [] if program is None else _get_loaded_source(snapshot, program.file)
         else:
-            min_width_in_em = _MIN_SIDE_BY_SIDE_WIDTH
-        is_narrow = self.width() < min_width_in_em * self.fontInfo().pixelSize()
-
-        code_owner = self.tabs if is_narrow else self.code_tab
-        with QSignalBlocker(self.tabs):  # A change of tab would call `refresh` again.
-            if code_owner.indexOf(self._code_page) < 0:
-                code_owner.addTab(self._code_page, "Code")  # This removes it from the other tabs.
-            if not (is_narrow and shows_code):
-                self._code_tab_reason = None
-            elif has_code:
-                self._raise_code_tab(
-                    _CodeTabReason.ERROR if is_error else _CodeTabReason.CODE_SHOWN
-                )
-
-        self.code_tab.setVisible(has_code and not is_narrow)
-        code_share = _CODE_SHARE if shows_code else _HIDDEN_CODE_SHARE
-        self._layout.setStretchFactor(self.code_tab, code_share)
-        self._layout.activate()  # The title and the code that follow depend on their widths.
-
-    def _raise_code_tab(self, reason: _CodeTabReason) -> None:
-        """Bring the tab of the code to the front, unless that was last done for the same reason.
-
-        The user can thus choose another tab without being switched back at every step.
-        """
-        if reason != self._code_tab_reason:
-            self._code_tab_reason = reason
-            self.tabs.setCurrentWidget(self._code_page)
-
-    def _show_code(self, location: Place | None) -> None:
-        """Show the code around a location, or the note that code is hidden."""
-        session = self.session
-        self.hidden_code.note.setText(get_hidden_code_note(session))
-        self.hidden_code.setVisible(not session.shows_code)
-        self.code.setVisible(session.shows_code)
-        if location is None or not session.shows_code:
-            self.code_tab.setTabText(_FIRST_TAB, "Code")
-            self.code.show_html("")
-            return
-
-        self.code_tab.setTabText(_FIRST_TAB, f"{location.file}, line {location.line}")
-        self.code.setFont(make_monospace_font(self.font()))
-        if session.story is not None:
-            source = _get_stored_source(session.story, location.file)
-            self.code.show_source(source, location.line, session.theme)
-        elif session.snapshot is not None:
-            path = session.snapshot.files[location.file]
-            self.code.show_code(path, location.line, session.theme)
+            title = f"{location.file}, line {location.line}"
+            if story is None:
+                source = _get_loaded_source(snapshot, Path(snapshot.files[location.file]))
+            else:
+                source = _get_stored_source(story, location.file)
+        self.code_tab.setTabText(_FIRST_TAB, title)
+        self.code.fit_font(self.session.theme)
+        line_number = None if location is None else location.line
+        if line_number is None and snapshot.position == 0:
+            line_number = _find_class_line(source, snapshot.title)
+        self.code.show_source(source, line_number, self.session.theme)
 
     # -- the messages
 
@@ -283,6 +228,20 @@ class Inspector(QWidget):
     def _ask_about_message(self, link: QUrl) -> None:
         serial = int(link.toString())
         self.session.ask(serial)
+
+
+def _find_class_line(source: Sequence[str], name: str) -> int | None:
+    for number, line in enumerate(source, start=1):
+        if line.startswith(f"class {name}("):
+            return number
+    return None
+
+
+def _get_loaded_source(snapshot: Snapshot, file: Path) -> list[str]:
+    """Return the lines of a file as the run has loaded it, even if it has been edited since."""
+    if snapshot.program is None or file not in snapshot.program.contents:
+        return cached_source_lines(str(file))
+    return decode_source_leniently(snapshot.program.contents[file]).rstrip().split("\n")
 
 
 def _get_stored_source(story: Story, file: str) -> list[str]:

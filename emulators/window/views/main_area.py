@@ -6,7 +6,7 @@ the *lists*. Heights in this module that are given in lines count multiples of t
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from enum import Enum, auto
 
 from PyQt6.QtCore import QEvent, QObject, Qt, QTimer
@@ -19,15 +19,12 @@ from emulators.visualization.network.lane_table import measure_comfortable_heigh
 from emulators.window.actions import Actions
 from emulators.window.model.session import Session
 from emulators.window.model.why_navigation import WhyNavigator
+from emulators.window.views.inspector import CODE_SHARE, STATE_SHARE, Inspector
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.pictures import (
-    DEFAULT_WIDTHS,
-    DIAGRAM_HEIGHT_SHARE,
     EQUAL_WIDTHS,
-    PANE_HEIGHT_SHARE,
     WIDE_NETWORK_WIDTHS,
     Pictures,
-    WidthShares,
     fill_splitter,
     set_splitter_shares,
 )
@@ -38,15 +35,21 @@ from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
 from emulators.window.widgets.theme import MARGIN
 
 # The shares of the area's height with which the panes open.
-_SIDE_SHARE = 0.36
 _LISTS_SHARE = 0.33
 _MAX_ANSWER_SHARE = 0.45
+# The shares of its width that the column beside the pictures takes.
+_STATE_COLUMN_SHARE = 0.25
+_CODE_COLUMN_SHARE = 0.4
+
+_PANE_COLUMN_WIDTH = 36 * MIN_LEGIBLE_SIZE
+_MIN_PICTURES_WIDTH = 34 * MIN_LEGIBLE_SIZE
+"""Below this many pixels, the devices and the diagram are not both readable."""
 
 _MIN_NETWORK_LINES = 14.5
 """The height that the network keeps above the panes. It is enough for a table of six devices."""
 _CARD_PADDING_LINES = 0.5
 _MIN_USEFUL_PANE_LINES = 7.5
-"""The area counts as low if less than this is left for a pane below the pictures."""
+"""The area counts as low if less than this is left for each pane below the pictures."""
 _MIN_PANE_SIZE = 6 * MIN_LEGIBLE_SIZE
 """The pixels to which pictures and panes can shrink, so that the window fits on its screen."""
 _NARROW_WIDTH = 70 * MIN_LEGIBLE_SIZE
@@ -68,9 +71,9 @@ class _SideContext(Enum):
 class MainArea(QSplitter):
     """Arranges the `pictures`, and the panes `side`, `answer` and `lists`.
 
-    The answer and the lists are below the pictures. The side pane is below the diagram, or below
-    both pictures if those can be joined. If the area is too low for a pane below the pictures, the
-    answer and the lists take the place of the diagram, so that they and the devices stay readable.
+    The side pane is in a column to the right of the pictures, and the other two are below them.
+    If the area is too low for that, they join the column. Beside code, the lists always do, so
+    that Tab does not move the pictures. Unless the window is tall, they then replace the state.
     """
 
     def __init__(
@@ -81,24 +84,24 @@ class MainArea(QSplitter):
         *,
         network: NetworkView,
         spacetime: SpaceTimeView,
-        inspector: QWidget,
+        inspector: Inspector,
         why: WhyPane,
         panels: QWidget,
     ) -> None:
-        super().__init__(Qt.Orientation.Vertical)
+        super().__init__()
         self._session = session
         self._questions = questions
         self._actions = actions
         self._network = network
         self._spacetime = spacetime
+        self._inspector = inspector
         self._why = why
 
         self.is_lecture_view = False
         self._side_choices: dict[_SideContext, bool] = {}
         self._is_network_crowded = False
-        self._is_low = False
-        """Whether the area is too low for a pane below the pictures."""
-        self._is_side_full_width = False
+        self._widths = (0, 0)
+        """The widths of the pictures and the column, apart from the user's adjustment."""
         self._sized_panes: list[QWidget] = []
         """The panes that were open below the pictures when the height was last divided."""
 
@@ -107,26 +110,27 @@ class MainArea(QSplitter):
         self.side = Card(inspector)
         self.answer = Card(why)
         self.lists = Card(panels)
+        self._stack = QSplitter(Qt.Orientation.Vertical)
+        """Holds the pictures and the panes below them."""
+        self._column = QSplitter(Qt.Orientation.Vertical)
         self._lay_out()
 
         # The height that a pane needs is known only once it has its width.
         self._height_timer = self._create_deferred_call(self._divide_height)
         # A splitter crashes if a pane is taken from it while it resizes its children.
-        self._placement_timer = self._create_deferred_call(self._place_panes)
+        self._placement_timer = self._create_deferred_call(self.make_room)
         self._connect_signals()
 
     def _lay_out(self) -> None:
         """Put the pictures and the panes into their initial places."""
-        fill_splitter(self, {self.pictures: 2, self.answer: 1, self.lists: 1})
-        fill_splitter(
-            self.pictures.column, {self.diagram: DIAGRAM_HEIGHT_SHARE, self.side: PANE_HEIGHT_SHARE}
-        )
+        fill_splitter(self._stack, {self.pictures: 2, self.answer: 1, self.lists: 1})
+        fill_splitter(self._column, {self.side: 1})
+        fill_splitter(self, {self._stack: 1, self._column: 1})
         self.answer.hide()
         self.lists.hide()
         for widget in (self.pictures, self.side, self.answer, self.lists):
-            widget.setMinimumHeight(_MIN_PANE_SIZE)
-        for pane in (self.answer, self.lists):  # Beside a table, they must not widen the window.
-            pane.setMinimumWidth(_MIN_PANE_SIZE)
+            widget.setMinimumSize(_MIN_PANE_SIZE, _MIN_PANE_SIZE)
+        self.setMinimumHeight(2 * _MIN_PANE_SIZE)  # Opening a pane must not enlarge the window.
         self.setContentsMargins(MARGIN, _TOP_MARGIN, MARGIN, 0)
 
     def _create_deferred_call(self, callback: Callable[[], None]) -> QTimer:
@@ -151,7 +155,7 @@ class MainArea(QSplitter):
         """Switch between the lecture view and the full view, and reset the side pane's choices."""
         self.is_lecture_view = on
         self._side_choices.clear()
-        self.pictures.show_lecture_view(on)
+        self._network.opens_menu_at_once = on
         self.make_room()
 
     def show_side(self, on: bool) -> None:
@@ -197,8 +201,8 @@ class MainArea(QSplitter):
         """Show or hide the answer pane. If it is hidden, pass its focus on to the network."""
         if not self._has_answer and self.answer.isAncestorOf(self.focusWidget()):
             self._network.setFocus()
-        self.make_room()
         self.answer.setVisible(self._has_answer)
+        self.make_room()
 
     # -- what is shown
 
@@ -209,6 +213,12 @@ class MainArea(QSplitter):
     @property
     def _is_presenting(self) -> bool:
         return self._actions["present"].isChecked()
+
+    @property
+    def _is_window_tall(self) -> bool:
+        window = self.window()
+        assert window is not None
+        return window.height() >= _TALL_WINDOW_HEIGHT
 
     @property
     def _wants_side(self) -> bool:
@@ -244,148 +254,113 @@ class MainArea(QSplitter):
     @property
     def _is_short_of_space(self) -> bool:
         """Whether the diagram needs the space that the side pane would take."""
+        if self._spacetime.is_comparing or self._is_presenting:
+            return True
+        if self._is_window_tall:
+            return False
         snapshot = self._session.snapshot
         shows_failure = snapshot is not None and snapshot.step.is_focused
-        if shows_failure or self._spacetime.is_comparing or self._is_presenting:
-            return True
-        window = self.window()
-        assert window is not None
-        if window.height() >= _TALL_WINDOW_HEIGHT:
-            return False
-        lists_compete = not self.lists.isHidden() and (self.is_lecture_view or self._is_low)
-        return self._has_answer or lists_compete
+        return shows_failure or self._has_answer
+
+    # -- where the panes are, and how large
+
+    @property
+    def _min_picture_height(self) -> float:
+        """The height, in pixels, that the pictures need in order to stay readable."""
+        table = self._network.lane_board
+        lines = _MIN_NETWORK_LINES if table is None else measure_comfortable_height(table)
+        return (_CARD_PADDING_LINES + lines) * MIN_LEGIBLE_SIZE
 
     def make_room(self) -> None:
-        """Show or hide the side pane and the pictures as the situation requires, and size them."""
+        """Show, place and size the panes and the pictures as the situation requires."""
         wants_side = self._wants_side
         self._actions["side"].setChecked(wants_side)
         is_answer_enlarged = self._why.enlarge_button.isChecked()
-        has_open_pane = self._has_answer or not self.lists.isHidden()
-        pane_replaces_diagram = self._is_low and has_open_pane and not self._spacetime.is_comparing
+        shows_side = wants_side and not is_answer_enlarged
+        shows_code = shows_side and self._session.shows_code
+        self.side.setVisible(shows_side)
+        self.pictures.setHidden(is_answer_enlarged)
 
-        self.side.setVisible(wants_side and not is_answer_enlarged)
-        # In a low area the answer is inside the pictures, so only the devices can be hidden.
-        self.pictures.setHidden(is_answer_enlarged and not self._is_low)
-        self.pictures.devices.setHidden(is_answer_enlarged and self._is_low)
-        self.pictures.show_diagram(not pane_replaces_diagram)
-        self.pictures.set_column_shared(wants_side and self._is_low)
+        spare_lines = (self.height() - self._min_picture_height) / MIN_LEGIBLE_SIZE
+        pane_count = sum(not pane.isHidden() for pane in (self.answer, self.lists))
+        is_low = spare_lines < pane_count * _MIN_USEFUL_PANE_LINES and not is_answer_enlarged
+        self._move_pane(self.answer, self._column if is_low else self._stack)
+        self._move_pane(self.lists, self._column if is_low or shows_code else self._stack)
+        has_pane_in_column = bool(self._list_open_panes(self._column))
+        self._column.setVisible(shows_side or has_pane_in_column)
+        self._inspector.tabs.setHidden(
+            shows_code and has_pane_in_column and not self._is_window_tall
+        )
 
-        column_has_text = wants_side or pane_replaces_diagram
-        self.pictures.share_width(self._choose_width_shares(column_has_text))
-        if self._list_bottom_panes() != self._sized_panes:
+        self._divide_width(shows_code=shows_code, has_pane_in_column=has_pane_in_column)
+        if self._list_open_panes(self._stack) != self._sized_panes:
             self._height_timer.start()
 
-    def _choose_width_shares(self, column_has_text: bool) -> WidthShares:
-        """Return the ratio of the pictures' widths.
-
-        Where space is tight, a crowded network takes width from the diagram's column, unless a
-        pane of text in that column needs it.
-        """
-        is_narrow = self.is_lecture_view and self.width() < _NARROW_WIDTH
-        is_tight = self._is_presenting or self._has_answer or is_narrow
-        if self._is_network_crowded and is_tight and not column_has_text:
-            return WIDE_NETWORK_WIDTHS
-        return EQUAL_WIDTHS if self.is_lecture_view else DEFAULT_WIDTHS
-
-    # -- where the panes are
-
-    @property
-    def _min_picture_lines(self) -> float:
-        """The height, in lines, that the pictures need in order to stay readable."""
-        table = self._network.lane_board
-        lines = _MIN_NETWORK_LINES if table is None else measure_comfortable_height(table)
-        return _CARD_PADDING_LINES + lines
-
-    def _place_panes(self) -> None:
-        """Decide for each pane whether it goes below both pictures or into the diagram's column."""
-        spare_lines = self.height() / MIN_LEGIBLE_SIZE - self._min_picture_lines
-        is_low = self.isVisible() and spare_lines < _MIN_USEFUL_PANE_LINES
-        is_side_full_width = self._network.lane_board is not None and not is_low
-        if is_low != self._is_low or is_side_full_width != self._is_side_full_width:
-            self._is_low = is_low
-            self._is_side_full_width = is_side_full_width
-            self._move_panes()
-            self.make_room()
-
-    def _move_panes(self) -> None:
-        """Move each pane into the splitter that was chosen for it, and keep the keyboard focus."""
+    def _move_pane(self, pane: QWidget, splitter: QSplitter) -> None:
+        if pane.parentWidget() is splitter:
+            return
         focus_widget = self.focusWidget()
-        column = self.pictures.column
-        side_splitter = self if self._is_side_full_width else column
-        side_splitter.insertWidget(1, self.side)  # This is directly below the picture.
-        pane_splitter = column if self._is_low else self
-        pane_splitter.addWidget(self.answer)
-        pane_splitter.addWidget(self.lists)
+        splitter.show()  # A hidden widget could not keep the focus.
+        splitter.insertWidget(1 if pane is self.answer else splitter.count(), pane)
         if focus_widget is not None and focus_widget.isVisible():
             focus_widget.setFocus()
+        pane_count = self._column.count() - 1
+        set_splitter_shares(self._column, [CODE_SHARE] + [STATE_SHARE] * pane_count)
 
-        pane_count = column.count() - 1
-        set_splitter_shares(column, [DIAGRAM_HEIGHT_SHARE] + [PANE_HEIGHT_SHARE] * pane_count)
+    def _list_open_panes(self, splitter: QSplitter) -> list[QWidget]:
+        panes = (self.answer, self.lists)
+        return [pane for pane in panes if pane.parentWidget() is splitter and not pane.isHidden()]
 
-    def _list_bottom_panes(self) -> list[QWidget]:
-        """Return the panes that are open below both pictures."""
-        panes = (self.side, self.answer, self.lists)
-        return [pane for pane in panes if pane.parentWidget() is self and not pane.isHidden()]
+    def _divide_width(self, *, shows_code: bool, has_pane_in_column: bool) -> None:
+        width = self.contentsRect().width() - self.handleWidth()
+        if self._column.isHidden():
+            column_width = 0
+        elif shows_code:
+            max_width = min(width // 2, width - _MIN_PICTURES_WIDTH)
+            column_width = min(self._inspector.width_for_code, max_width)
+            column_width = max(column_width, round(_CODE_COLUMN_SHARE * width))
+        else:
+            column_width = round(_STATE_COLUMN_SHARE * width)
+        if has_pane_in_column:
+            column_width = max(column_width, min(_PANE_COLUMN_WIDTH, width // 2))
+        pictures_width = width - column_width
 
-    # -- how high the panes are
+        pane_replaces_diagram = has_pane_in_column and pictures_width < _MIN_PICTURES_WIDTH
+        self.pictures.show_diagram(self._spacetime.is_comparing or not pane_replaces_diagram)
+        if (pictures_width, column_width) != self._widths:
+            self._widths = (pictures_width, column_width)
+            self.forget_crowding()  # The network reports it again if it still applies.
+            self.setSizes(self._widths)
+
+        is_tight = self._is_presenting or self._has_answer or pictures_width < _NARROW_WIDTH
+        needs_wide_network = self._is_network_crowded and is_tight
+        self.pictures.share_width(WIDE_NETWORK_WIDTHS if needs_wide_network else EQUAL_WIDTHS)
 
     def _divide_height(self) -> None:
         """Give the bottom panes the heights they want, as far as the pictures stay readable."""
-        panes = self._list_bottom_panes()
-        if self._is_low:
-            self._why.enlarge_button.setVisible(True)
         if self.pictures.isHidden() or not self.isVisible():
             return
-        total_height = sum(self.sizes())
+        panes = self._list_open_panes(self._stack)
+        total_height = sum(self._stack.sizes())
         answer_padding = self.answer.height() - self._why.height()
         full_answer_height = self._why.needed_height + answer_padding
-        wanted_heights = self._compute_wanted_heights(panes, total_height, full_answer_height)
+
+        wanted_heights: dict[QWidget, float] = {}
+        if self.lists in panes:
+            was_open = self.lists in self._sized_panes
+            lists_height = self.lists.height() if was_open else _LISTS_SHARE * total_height
+            wanted_heights[self.lists] = lists_height
+        if self.answer in panes:
+            max_height = _MAX_ANSWER_SHARE * (total_height - sum(wanted_heights.values()))
+            wanted_heights[self.answer] = min(full_answer_height, max_height)
         self._sized_panes = panes
 
-        heights = self._fit_heights(wanted_heights, total_height)
-        self._set_heights(heights)
-        if self.answer in panes:
-            is_answer_cut = full_answer_height > heights[self.answer]
-            self._why.enlarge_button.setVisible(is_answer_cut)
-
-    def _compute_wanted_heights(
-        self, panes: Sequence[QWidget], total_height: int, full_answer_height: int
-    ) -> dict[QWidget, float]:
-        """Return the height in pixels that each of the open `panes` would like to have.
-
-        The answer wants enough for its text. Another pane that was open before keeps its height.
-        """
-        heights: dict[QWidget, float] = {}
-        for pane, initial_share in ((self.side, _SIDE_SHARE), (self.lists, _LISTS_SHARE)):
-            if pane in panes:
-                was_open = pane in self._sized_panes
-                heights[pane] = pane.height() if was_open else initial_share * total_height
-        if self.answer in panes:
-            remaining_height = total_height - sum(heights.values())
-            heights[self.answer] = min(full_answer_height, _MAX_ANSWER_SHARE * remaining_height)
-        return heights
-
-    def _fit_heights(
-        self, wanted_heights: dict[QWidget, float], total_height: int
-    ) -> dict[QWidget, int]:
-        """Return the height in pixels of each pane and of the pictures.
-
-        If the wanted heights leave the pictures too little to be readable, all panes shrink by the
-        same factor. The pictures get whatever remains.
-        """
-        available_height = max(0.0, total_height - self._min_picture_lines * MIN_LEGIBLE_SIZE)
-        wanted_total = sum(wanted_heights.values())
-        scale = min(1.0, available_height / max(1.0, wanted_total))
-        heights = {
-            pane: max(_MIN_PANE_SIZE, round(scale * height))
-            for pane, height in wanted_heights.items()
-        }
-        heights[self.pictures] = total_height - sum(heights.values())
-        return heights
-
-    def _set_heights(self, heights: dict[QWidget, int]) -> None:
-        """Resize the children of the splitter. A child that is not in `heights` gets no space."""
-        sizes = [0] * self.count()
-        for widget, height in heights.items():
-            sizes[self.indexOf(widget)] = height
-        self.setSizes(sizes)
+        # If that leaves the pictures too little, both panes shrink by the same factor.
+        available_height = max(0.0, total_height - self._min_picture_height)
+        scale = min(1.0, available_height / max(1.0, sum(wanted_heights.values())))
+        sizes = [0] * self._stack.count()
+        for pane, height in wanted_heights.items():
+            sizes[self._stack.indexOf(pane)] = max(_MIN_PANE_SIZE, round(scale * height))
+        sizes[self._stack.indexOf(self.pictures)] = total_height - sum(sizes)
+        self._stack.setSizes(sizes)
+        self._why.enlarge_button.setVisible(full_answer_height > self.answer.height())

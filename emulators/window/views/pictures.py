@@ -1,6 +1,6 @@
-"""Arranges the two pictures of a run side by side: its devices, and the space-time diagram.
+"""Arranges the two pictures of a run: its devices, and the space-time diagram.
 
-Each picture lies on a card. In the lecture view, the devices are shown as a table where possible.
+Each picture lies on a card. The devices are shown as a table where possible.
 Then the two cards are joined, and each row of the table continues as a lane of the diagram.
 """
 
@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from PyQt6.QtCore import QMargins, Qt
+from PyQt6.QtCore import QMargins, Qt, pyqtSlot
 from PyQt6.QtGui import QPaintEvent, QRegion, QResizeEvent
 from PyQt6.QtWidgets import QWIDGETSIZE_MAX, QHBoxLayout, QSplitter, QSplitterHandle, QWidget
 
-from emulators.visualization.network.lane_table import LaneTable
+from emulators.visualization.network.lane_table import MAX_WIDTH_SHARE, LaneTable
 from emulators.window.model.session import Session
 from emulators.window.views.network_canvas import MIN_NETWORK_SIZE
 from emulators.window.views.network_view import NetworkView
@@ -28,12 +28,8 @@ class WidthShares(NamedTuple):
     diagram: int
 
 
-DEFAULT_WIDTHS = WidthShares(network=6, diagram=7)
 EQUAL_WIDTHS = WidthShares(network=1, diagram=1)
 WIDE_NETWORK_WIDTHS = WidthShares(network=3, diagram=2)
-DIAGRAM_HEIGHT_SHARE = 13
-PANE_HEIGHT_SHARE = 7
-"""With `DIAGRAM_HEIGHT_SHARE`, the ratio in which a pane and the diagram share their column."""
 
 # These are in pixels.
 _HANDLE_WIDTH = 8
@@ -41,8 +37,12 @@ _CARD_PADDING = 4
 _SEAM_OVERHANG = 40
 _PIXELS_PER_SHARE = 1000
 
-_WIDTH_SCALE_BESIDE_PANE = 0.88
-"""A pane of text needs more width than the diagram, so a table beside one is offered less."""
+_MIN_SIDE_BY_SIDE_WIDTH = 800
+"""With less, a network goes above the diagram, if they have `_MIN_STACKED_HEIGHT`."""
+_MIN_STACKED_HEIGHT = 350
+_MIN_LANES_WIDTH = 175
+_MIN_TABLE_CARD_WIDTH = 720
+"""In a narrower card, a table may be as wide as in this one, as long as the lanes have room."""
 
 
 class _JoinableCard(QWidget):
@@ -75,29 +75,23 @@ class _JoinableCard(QWidget):
 
 
 class Pictures(QSplitter):
-    """Holds the card of the `devices` on the left, and that of the `diagram` on the right.
-
-    The diagram is at the top of a `column`, to which other panes can be added.
-    """
+    """Holds the card of the `devices`, and beside or below it that of the `diagram`."""
 
     def __init__(self, session: Session, network: NetworkView, spacetime: SpaceTimeView) -> None:
         super().__init__()
         self._network = network
         self._spacetime = spacetime
-        self._is_lecture_view = False
-        self._is_column_shared = False
-        self._width_shares = DEFAULT_WIDTHS
+        self._allows_table = True
+        self._width_shares = EQUAL_WIDTHS
         self.is_joined = False
 
         self.devices = _JoinableCard(network, seam=Qt.Edge.RightEdge)
         self.diagram = _JoinableCard(spacetime, seam=Qt.Edge.LeftEdge)
-        self.column = QSplitter(Qt.Orientation.Vertical)
-        fill_splitter(self.column, {self.diagram: DIAGRAM_HEIGHT_SHARE})
-        fill_splitter(
-            self, {self.devices: DEFAULT_WIDTHS.network, self.column: DEFAULT_WIDTHS.diagram}
-        )
+        fill_splitter(self, {self.devices: 1, self.diagram: 1})
 
         network.laid_out.connect(self._adapt_to_network)
+        # This is queued because the network is also laid out while the splitter resizes it.
+        network.laid_out.connect(self._update_orientation, Qt.ConnectionType.QueuedConnection)
         # The diagram was connected earlier, so by then it knows whether it shows a comparison.
         session.compared.connect(lambda comparison: self._update_table_width())
         session.moved.connect(lambda snapshot: self._update_table_width())
@@ -105,23 +99,17 @@ class Pictures(QSplitter):
     @property
     def _handle(self) -> QSplitterHandle:
         """The handle between the two cards."""
-        handle = self.handle(self.indexOf(self.column))
+        handle = self.handle(self.indexOf(self.diagram))
         assert handle is not None
         return handle
 
-    def show_lecture_view(self, on: bool) -> None:
-        """Switch the lecture view on or off. Only there can the devices be shown as a table."""
-        self._is_lecture_view = on
-        self._network.opens_menu_at_once = on
-        self._update_table_width()
-
-    def set_column_shared(self, is_shared: bool) -> None:
-        """Note whether a pane below the diagram makes it shorter than the card of the devices."""
-        self._is_column_shared = is_shared
+    def allow_table(self, on: bool) -> None:
+        """Choose whether a table may take the place of the network."""
+        self._allows_table = on
         self._update_table_width()
 
     def show_diagram(self, on: bool) -> None:
-        """Show the diagram, or hide it and leave its column to other panes."""
+        """Show the diagram, or hide it and leave all the room to the devices."""
         is_shown = not self.diagram.isHidden()
         if on != is_shown:
             self.diagram.setVisible(on)
@@ -146,18 +134,34 @@ class Pictures(QSplitter):
 
     def _update_table_width(self) -> None:
         """Tell the network view whether it may show a table, and in how wide a card."""
-        if not self._is_lecture_view:
+        if not self._allows_table:
             card_width = None
-        elif self._spacetime.is_comparing or self._is_column_shared:
+        elif self._spacetime.is_comparing:
             card_width = 0  # These lanes cannot continue the rows of a table, so none may fit.
         elif self.diagram.isHidden():
-            card_width = round(_WIDTH_SCALE_BESIDE_PANE * self.width())
+            card_width = round((self.width() - 2 * _CARD_PADDING) / MAX_WIDTH_SHARE)
         else:
-            card_width = self.width() - 2 * _CARD_PADDING
+            widest_card = round((self.width() - _MIN_LANES_WIDTH) / MAX_WIDTH_SHARE)
+            card_width = max(
+                self.width() - 2 * _CARD_PADDING, min(_MIN_TABLE_CARD_WIDTH, widest_card)
+            )
         self._network.allow_table(card_width)
 
+    @pyqtSlot()
+    def _update_orientation(self) -> None:
+        # A table that does not fit now needs the whole height in order to come back.
+        is_upright = self.width() < _MIN_SIDE_BY_SIDE_WIDTH and self.height() >= _MIN_STACKED_HEIGHT
+        is_stacked = is_upright and self._network.lane_board is None
+        orientation = Qt.Orientation.Vertical if is_stacked else Qt.Orientation.Horizontal
+        if orientation != self.orientation():
+            self.setOrientation(orientation)
+            self._apply_width_shares()
+
     def _apply_width_shares(self) -> None:
-        if not self._network.shows_table:  # A table has a fixed width.
+        if self.is_joined:  # A table has a fixed width.
+            width = self.devices.maximumWidth()
+            self.setSizes([width, self.width() - width])
+        else:
             set_splitter_shares(self, self._width_shares)
 
     def _adapt_to_network(self) -> None:
@@ -168,11 +172,10 @@ class Pictures(QSplitter):
         if is_joined != self.is_joined:
             self._set_joined(is_joined)
 
-        if isinstance(picture, LaneTable):
+        if is_joined and isinstance(picture, LaneTable):
             lane_ys = {device: em * center.y for device, center in enumerate(picture.centers)}
             self._spacetime.align_lanes(lane_ys)
-            padding = _CARD_PADDING if is_joined else 2 * _CARD_PADDING
-            self._lock_devices_width(round(em * picture.width) + padding)
+            self._lock_devices_width(round(em * picture.width) + _CARD_PADDING)
         else:
             self._spacetime.align_lanes(None)
             self._unlock_devices_width()
@@ -182,7 +185,7 @@ class Pictures(QSplitter):
         if width != self.devices.maximumWidth():
             self._network.setMinimumWidth(0)
             self.devices.setFixedWidth(width)
-            self.setSizes([width, self.width() - width])
+            self._apply_width_shares()
 
     def _unlock_devices_width(self) -> None:
         """Let the card of the devices be resized again, if its width is fixed."""

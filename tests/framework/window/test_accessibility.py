@@ -1,7 +1,7 @@
 """The keyboard reaches everything with a visible focus, and a screen reader gets names for it."""
 
 import pytest
-from PyQt6.QtCore import QCoreApplication, QPoint, QRect, Qt
+from PyQt6.QtCore import QCoreApplication, QPoint, QRect, QSize, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QWidget
 
@@ -15,7 +15,7 @@ from tests.framework.window.accessibility import (
     Accessible,
     name_changes,
 )
-from tests.framework.window.walking import go_to, settled, wait
+from tests.framework.window.walking import go_to, resize, settled, wait
 
 Key = Qt.Key
 SHIFT = Qt.KeyboardModifier.ShiftModifier
@@ -64,6 +64,7 @@ def has_focus_mark(shown, widget):
 
 @pytest.mark.slow
 def test_f6_reaches_every_pane_and_marks_it_and_shift_f6_goes_the_other_way(shown):
+    resize(shown, QSize(1600, 900))  # In a lower window, the lists replace the state.
     open_all_panes(shown)
     stops = []
     for widget in tour(shown):
@@ -158,6 +159,6 @@ def test_a_new_step_and_a_refusal_are_reported_for_the_control_with_the_focus(sh
     with name_changes(shown.network) as names:
         type_key(shown, Key.Key_Space)
         type_key(shown, Key.Key_Z, Qt.KeyboardModifier.ControlModifier)
-    assert names == [f"Step 4: {shown.headline.text}. Network", "There is nothing to undo. Network"]
+    assert names == [f"Step 4: {shown.headline.text}. Devices", "There is nothing to undo. Devices"]
     type_key(shown, Key.Key_F6)
-    assert Accessible.of(shown.network).name == "Network"
+    assert Accessible.of(shown.network).name == "Devices"

@@ -21,14 +21,21 @@ from tests.framework.window.acting import (
     right_click,
     splits,
 )
-from tests.framework.window.walking import SOLUTIONS, go_to, press, settled, window
+from tests.framework.window.walking import (
+    SOLUTIONS,
+    go_to,
+    press,
+    settled,
+    show_network,
+    window,
+)
 
 Key = Qt.Key
 
 
 @pytest.fixture
 def shown(opened):
-    return opened(devices=4)
+    return show_network(opened(devices=4))
 
 
 @pytest.fixture
@@ -103,7 +110,7 @@ def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
 
 @pytest.mark.slow
 def test_a_remark_on_the_model_moves_nothing(counter):
-    go_to(counter, 5)
+    go_to(show_network(counter), 5)
     before = counter.network.mapTo(counter, QPoint()), counter.network.size()
     choose(counter, 2, "Crash")
     assert "not meant to survive" in counter.banner.text

@@ -26,7 +26,9 @@ def lines(view):
 def is_in_view(view, number):
     area = view.get_paragraph_rect(number)
     top = view.verticalScrollBar().value()
-    is_across = view.horizontalScrollBar().maximum() == 0
+    layout = view.document().findBlockByNumber(number).layout()
+    ends = [layout.lineAt(row).naturalTextRect().right() for row in range(layout.lineCount())]
+    is_across = max(ends) <= view.viewport().width()
     return is_across and top <= area.top() + 1 and area.bottom() <= top + view.viewport().height()
 
 
@@ -58,7 +60,7 @@ def test_only_the_changed_leaf_is_marked_and_it_is_in_view_even_if_folded(opened
 
 @pytest.mark.slow
 def test_the_lit_line_is_whole_and_a_larger_window_shows_more_lines(app, opened):
-    shown = opened(TALK.replace("number))", f"number))  # {'and so on ' * 12}"))
+    shown = opened(TALK.replace("number))", f"number))  # {'and so on ' * 12}") + "pass\n" * 30)
     go_to(shown, 1)
     code = shown.inspector.code
     seen = []

@@ -120,18 +120,18 @@ def test_keys_choose_a_message_in_transit_and_open_its_menu_beside_the_table(own
     assert [row.message for row in own.session.events if row.kind == "lose"] == [first]
 
 
-def test_a_students_program_opens_with_its_code_below_both_pictures(own):
+def test_a_students_program_opens_with_its_code_beside_both_pictures(own):
     assert own.side.isVisible()
-    assert own.side.width() == own.pictures.width()
-    assert own.pictures.height() > own.side.height()
+    assert own.side.height() == own.pictures.height()
 
 
-def test_the_full_view_has_the_network_again(own):
+def test_the_full_view_has_the_table_too_and_g_leads_through_the_networks_back_to_it(own):
     own.show_lecture_view(False)
-    laid_out(own)
-    assert not own.network.shows_table
-    assert own.network.width() > 0.4 * own.pictures.width()
-    assert own.side.width() == own.area.diagram.width()
+    layouts = []
+    for _ in range(6):
+        layouts.append("table" if laid_out(own).network.shows_table else own.network.layout_name)
+        own.cycle_layout()
+    assert layouts == ["table", "circle", "line", "star", "grid", "table"]
 
 
 def test_devices_that_have_no_room_for_rows_are_a_network(opened):

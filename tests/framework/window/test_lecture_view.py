@@ -78,12 +78,14 @@ def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
     go_to(shown, 2)
     step = shown.session.snapshot.step
     height = shown.headline.height()
+    lead_area = shown.headline.lead.geometry()
     sentence = (Part("The total is 400"),)
     shown.headline.show_step(replace(step, sentence=sentence, key_moment=KeyMoment(sentence, 2)))
     assert not shown.headline.key_moment.isVisible()  # it is the headline
     shown.headline.show_step(replace(step, key_moment=KeyMoment(sentence, 1)))
     assert shown.headline.key_moment.text() == "Step 1: The total is 400"
     assert shown.headline.height() == height
+    assert shown.headline.lead.geometry() == lead_area
 
 
 def test_every_action_is_in_one_short_menu_and_more_has_the_same_menus(opened):
@@ -148,10 +150,10 @@ def test_only_show_the_code_reveals_a_reference_solution(token_run):
 
 
 @pytest.mark.slow
-def test_the_slider_names_the_device_of_a_request_and_a_correct_run_ends_in_green(token_run):
+def test_the_slider_only_marks_a_past_request_and_a_correct_run_ends_in_green(token_run):
     request(token_run, "act_as_typed", "request 2 enter")
     (label,) = token_run.footer.slider.get_labels()
-    assert label.text == "● device 2: enter the critical section"
+    assert label.text == "●"
     press(token_run, Key.Key_Return)
     assert token_run.header.indicator.label.tone == token_run.session.snapshot.step.tone == "good"
 

@@ -105,9 +105,10 @@ def test_the_full_view_fits_at_scale_2_with_whole_words_on_its_tabs(opened, is_f
 @pytest.mark.slow
 def test_a_notice_leaves_the_history_free_and_its_picture_is_whole(opened):
     shown = opened()
+    shown.show_side(False)  # Beside the code, History is too narrow for its picture.
     shown.show_panel("History")
-    resize(shown, HALL)
     shown.session.noted.emit("A long remark. " * 20)
+    resize(shown, HALL)
     history = shown.panels.history
     assert not area_of(shown.banner).intersects(area_of(shown.lists))
     assert history.rect().contains(history.miniature.geometry())

@@ -10,7 +10,7 @@ from PyQt6.QtWidgets import QApplication, QInputDialog, QMenu
 
 from emulators.scenarios.network import Network
 from tests.framework.window.pictures import compare, set_font
-from tests.framework.window.walking import sending, settled
+from tests.framework.window.walking import sending, settled, show_network
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton
@@ -26,6 +26,7 @@ def at(opened):
 
     def at(steps, source=MANY, devices=5, size=None, **options):
         shown = opened(source, devices=devices, **options)
+        show_network(shown)
         if size:
             shown.network.setParent(None)
             shown.network.resize(*size)

@@ -8,7 +8,16 @@ from PyQt6.QtCore import Qt
 from emulators.base.time_units import ROUND
 from emulators.runs.run import RunConfig
 from tests.framework.window.acting import choose, device, right_click
-from tests.framework.window.walking import SOLUTIONS, go_to, press, sending, settled, wait, window
+from tests.framework.window.walking import (
+    SOLUTIONS,
+    go_to,
+    press,
+    sending,
+    settled,
+    show_network,
+    wait,
+    window,
+)
 
 BOTH = sending((0, 1, "one"), (2, 3, "two"))
 TICKING = (
@@ -49,7 +58,7 @@ def shares(shown):
 
 @pytest.mark.slow
 def test_messages_of_a_round_fly_side_by_side_between_its_steps(opened):
-    shown = opened(BOTH, devices=4)
+    shown = show_network(opened(BOTH, devices=4))
     go_to(shown, 2)
     playback = play(shown)
     playback.pass_time(0.5)
@@ -63,7 +72,7 @@ def test_messages_of_a_round_fly_side_by_side_between_its_steps(opened):
 @pytest.mark.slow
 def test_above_a_table_the_texts_of_messages_are_a_legend_with_their_signs():
     shown = window(RunConfig(18, "Replication", "async", 6, seed=1, exercises=SOLUTIONS))
-    go_to(shown, 8)
+    go_to(show_network(shown), 8)
     play(shown)
     pieces = [[shape.kind for shape in piece.shapes] for piece in shown.network.list_pieces()]
     assert shown.session.close()
@@ -73,7 +82,7 @@ def test_above_a_table_the_texts_of_messages_are_a_legend_with_their_signs():
 
 @pytest.mark.slow
 def test_the_moment_stays_after_a_pause_until_the_run_is_moved(opened):
-    shown = opened(BOTH, devices=4)
+    shown = show_network(opened(BOTH, devices=4))
     go_to(shown, 2)
     playback = play(shown)
     playback.pass_time(0.5)
@@ -99,7 +108,7 @@ def test_a_ring_runs_down_between_two_steps(opened):
 
 @pytest.mark.slow
 def test_an_open_menu_holds_the_clock(opened):
-    shown = opened(BOTH, devices=4)
+    shown = show_network(opened(BOTH, devices=4))
     go_to(shown, 2)
     playback = play(shown)
     menu = right_click(shown.network, device(shown, 0))
@@ -112,7 +121,7 @@ def test_an_open_menu_holds_the_clock(opened):
 
 @pytest.mark.slow
 def test_play_goes_on_when_a_person_acts_on_a_run_that_waits(opened):
-    shown = opened(BOTH, devices=4)
+    shown = show_network(opened(BOTH, devices=4))
     session = shown.session
     press(shown, Qt.Key.Key_V)
     assert session.playback.speed.follows_clock

@@ -15,7 +15,7 @@ from emulators.scenarios.network import Network
 from tests.framework.visualization.diagram_defects import defects
 from tests.framework.visualization.diagrams import CONFLICT, build_relation_lookup
 from tests.framework.window.pictures import compare, set_font
-from tests.framework.window.walking import TALK, sending, settled
+from tests.framework.window.walking import TALK, sending, settled, show_network
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton
@@ -28,7 +28,7 @@ def at(opened):
     """Open a window that stands after some steps of a program."""
 
     def at(steps, source=MANY, devices=5, **options):
-        shown = opened(source, devices=devices, **options)
+        shown = show_network(opened(source, devices=devices, **options))
         go(shown, steps)
         return shown
 

@@ -10,7 +10,7 @@ from PyQt6.QtWidgets import QApplication, QInputDialog
 from emulators.api.scripts import run
 from emulators.visualization.why_questions.inquiry import Inquiry
 from tests.framework.offers import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
-from tests.framework.window.walking import Heard, go_to, press, settled, wait
+from tests.framework.window.walking import Heard, go_to, press, settled, show_network, wait
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton
@@ -159,7 +159,7 @@ def test_a_double_click_on_an_arrow_only_goes_there(at):
 
 @pytest.mark.slow
 def test_shift_and_a_click_on_a_message_in_transit_ask_and_deliver_nothing(at):
-    shown = at(5)
+    shown = show_network(at(5))
     rows = shown.session.events
     pieces = shown.network.picture.pieces
     piece = next(piece for piece in pieces if piece.row >= 0 and rows[piece.row].message == 3)
@@ -169,13 +169,13 @@ def test_shift_and_a_click_on_a_message_in_transit_ask_and_deliver_nothing(at):
 
 
 @pytest.mark.slow
-def test_in_a_list_only_the_column_why_asks(at):
+def test_in_a_list_a_click_selects_and_y_asks(at):
     shown = at(5)
     press(shown, Key.Key_Tab)
     view = shown.panels.transit
-    for column, asks in ((1, False), (view.table.headers.index("Why"), True)):
-        click_at(shown, view.viewport(), view.visualRect(view.table.index(0, column)).center())
-        assert shown.why.isVisible() == asks
+    click_at(shown, view.viewport(), view.visualRect(view.table.index(0, 1)).center())
+    assert not shown.why.isVisible()
+    press(shown, Key.Key_Y)
     assert blames(shown, 4, PASSES_ON)
 
 

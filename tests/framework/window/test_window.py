@@ -131,11 +131,13 @@ def test_the_views_share_the_selection(shown, session):
         press(shown, Key.Key_F6)  # taking the keyboard selects nothing
     assert session.selected_row == NO_SELECTION
     panels = shown.panels
-    panels.devices.setCurrentIndex(panels.devices.table.index(2, 0))
+    shown.network.setFocus()
+    for _ in range(3):
+        QTest.keyClick(shown.network, Key.Key_Right)
     assert session.selected_device == 2
     assert shown.inspector.tabs.tabText(0) == "State of device 2"
     session.select_device(1)
-    assert panels.devices.currentIndex().row() == 1
+    assert shown.network.accessibleName().startswith("Device 1")
     row = session.events[-1].row
     session.select(row)
     index = panels.events.list.currentIndex()

@@ -122,6 +122,14 @@ def resize(shown: MainWindow, size: QSize) -> None:
     assert (shown.size(), shown.session.is_presented) == (size, was_presented)
 
 
+def show_network(shown: MainWindow) -> MainWindow:
+    """Show the network instead of the table, with half of the window to itself."""
+    shown.show_side(False)
+    shown.pictures.allow_table(False)
+    resize(shown, shown.size())
+    return shown
+
+
 def go_to(shown: MainWindow, position: int) -> None:
     """Move the run of a window to a step."""
     shown.session.request("go_to", position)
