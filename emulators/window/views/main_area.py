@@ -53,7 +53,8 @@ _MIN_USEFUL_PANE_LINES = 7.5
 _MIN_PANE_SIZE = 6 * MIN_LEGIBLE_SIZE
 """The pixels to which pictures and panes can shrink, so that the window fits on its screen."""
 _NARROW_WIDTH = 70 * MIN_LEGIBLE_SIZE
-"""Below this many pixels, half of the width is too little for a crowded network."""
+"""Below this many pixels, half of the width is too little for a crowded network, and the lists
+have no room beside the side pane."""
 _TALL_WINDOW_HEIGHT = 56 * MIN_LEGIBLE_SIZE
 """From this many pixels on, a window has room for the side pane and another one."""
 _TOP_MARGIN = 2
@@ -260,7 +261,8 @@ class MainArea(QSplitter):
             return False
         snapshot = self._session.snapshot
         shows_failure = snapshot is not None and snapshot.step.is_focused
-        return shows_failure or self._has_answer
+        lists_need_column = not self.lists.isHidden() and self.width() < _NARROW_WIDTH
+        return shows_failure or self._has_answer or lists_need_column
 
     # -- where the panes are, and how large
 
