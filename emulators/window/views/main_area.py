@@ -48,6 +48,7 @@ _MIN_PICTURES_WIDTH = 34 * MIN_LEGIBLE_SIZE
 _MIN_NETWORK_LINES = 14.5
 """The height that the network keeps above the panes. It is enough for a table of six devices."""
 _CARD_PADDING_LINES = 0.5
+_MIN_LISTS_HEIGHT = 10 * MIN_LEGIBLE_SIZE
 _MIN_USEFUL_PANE_LINES = 7.5
 """The area counts as low if less than this is left for each pane below the pictures."""
 _MIN_PANE_SIZE = 6 * MIN_LEGIBLE_SIZE
@@ -350,8 +351,8 @@ class MainArea(QSplitter):
         wanted_heights: dict[QWidget, float] = {}
         if self.lists in panes:
             was_open = self.lists in self._sized_panes
-            lists_height = self.lists.height() if was_open else _LISTS_SHARE * total_height
-            wanted_heights[self.lists] = lists_height
+            initial_height = max(_MIN_LISTS_HEIGHT, _LISTS_SHARE * total_height)
+            wanted_heights[self.lists] = self.lists.height() if was_open else initial_height
         if self.answer in panes:
             max_height = _MAX_ANSWER_SHARE * (total_height - sum(wanted_heights.values()))
             wanted_heights[self.answer] = min(full_answer_height, max_height)
