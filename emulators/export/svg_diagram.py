@@ -20,7 +20,6 @@ from emulators.visualization.diagram.grid import (
     Viewport,
     build_grid,
     find_failure_focus,
-    order_by_partition,
 )
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
@@ -188,7 +187,7 @@ def _draw_run(history: EventIndex, end: Step, rows: Sequence[int], width: float)
     extra_height = _EXTRA_HEIGHT_WITH_LEGEND if legend else _EXTRA_HEIGHT
     height = extra_height + _LANE_HEIGHT * len(end.devices)
 
-    lanes = order_by_partition(history, range(len(end.devices)), max(rows, default=0))
+    lanes = end.list_lanes()
     grid = Grid(history, end, Viewport(width, height), lanes, strip=legend, fitted_rows=rows)
     diagram = Diagram(history, end, grid, DiagramChoices())
     return _Panel(diagram.shapes, height)

@@ -326,6 +326,12 @@ class Step(Struct, frozen=True):
     """The latest key moment up to this step. At its own step, it is also the headline."""
     refusals: tuple[Refusal, ...] = ()
     """The actions that are not possible at this step."""
+    spare_clients: tuple[int, ...] = ()
+    """The clients of a live run that have had no part in it, and that no request needs."""
+
+    def list_lanes(self) -> list[int]:
+        """Return the devices that get a row in the table and a lane in the diagram, in order."""
+        return [device for device in range(len(self.devices)) if device not in self.spare_clients]
 
     def get_current_rows(self, together: bool) -> tuple[int, ...]:
         """Return the row of the step's message, or the rows of its batch.

@@ -86,8 +86,6 @@ class Span:
     end: int | None = None
     text: str = ""
     partition: Partition = _NO_PARTITION
-    lanes: tuple[int, ...] = ()
-    """For a partition, an order of the devices that keeps its groups together."""
 
 
 class _ClockCache(NamedTuple):
@@ -95,14 +93,6 @@ class _ClockCache(NamedTuple):
 
     clocks: list[Any]
     later_clocks: Iterator[Any]
-
-
-def find_lane_order(partitions: Sequence[Span], row: int) -> tuple[int, ...]:
-    """Return the order of devices from the latest partition up to a row, or () if there is none."""
-    for span in reversed(partitions):
-        if span.start <= row:
-            return span.lanes
-    return ()
 
 
 class EventIndex:
@@ -263,14 +253,7 @@ class EventIndex:
             else:
                 open_span.end = row
         if partition:
-            self._begin_partition(partition, start)
-
-    def _begin_partition(self, partition: Partition, start: int) -> None:
-        """Add the span of a partition, reordering the lanes no more than necessary."""
-        previous_order = self.partitions[-1].lanes if self.partitions else range(len(self.lanes))
-        lanes = partition.sort_by_group(previous_order)
-        span = Span("partition", device=None, start=start, partition=partition, lanes=lanes)
-        self.partitions.append(span)
+            self.partitions.append(Span("partition", device=None, start=start, partition=partition))
 
     def _format_time(self, event: EventRow) -> str:
         """Return the round of the newest event, or its time if the network is asynchronous."""
@@ -285,8 +268,7 @@ class EventIndex:
     def _update_unfolded_devices(self, row: int, event: EventRow) -> None:
         """Record which devices of a crowd have their own lanes after an event.
 
-        A device at either end of a message takes over the lane of the device that was involved
-        least recently. No other lane moves.
+        A device at either end of a message displaces the device that was involved least recently.
         """
         unfolded_devices = self.unfolded_devices[-1]
         folding_order = self._folding_orders[-1]
@@ -294,13 +276,8 @@ class EventIndex:
             involved_devices = self._list_involved_devices(row, event)
             # `folding_order` lists the unfolded devices, the least recently involved first.
             other_devices = [device for device in folding_order if device not in involved_devices]
-            lanes = list(unfolded_devices)
-            for device in involved_devices:
-                if device not in lanes:
-                    folded_device = other_devices.pop(0)
-                    lanes[lanes.index(folded_device)] = device
-            unfolded_devices = tuple(lanes)
-            folding_order = (*other_devices, *involved_devices)
+            folding_order = (*other_devices, *involved_devices)[-len(folding_order) :]
+            unfolded_devices = tuple(sorted(folding_order))
         self.unfolded_devices.append(unfolded_devices)
         self._folding_orders.append(folding_order)
 

@@ -13,11 +13,13 @@ from functools import lru_cache
 from msgspec import Struct
 
 from emulators.scenarios.actions import combine_partitions
+from emulators.visualization.drawing import Shape, get_device_color
 from emulators.visualization.tiles import measure_rounded
 
 Groups = tuple[tuple[int, ...], ...]
 """Groups of devices, given by their indices."""
 _MAX_NAME_WIDTH = 19.0
+_MAX_BAND_HEIGHT = 4.0
 
 
 class Partition(Struct, frozen=True):
@@ -40,14 +42,6 @@ class Partition(Struct, frozen=True):
             for device in group:
                 group_indices[device] = index
         return group_indices
-
-    def sort_by_group(self, devices: Sequence[int]) -> tuple[int, ...]:
-        """Sort devices by their group. Those that are in no group come last."""
-        group_indices = self.group_indices
-        after_last_group = len(self.groups)
-        return tuple(
-            sorted(devices, key=lambda device: group_indices.get(device, after_last_group))
-        )
 
     def format_name(self, labels: Sequence[str]) -> str:
         """Return a name such as ``partition 1 2 | 0 3 4``, or a summary if that is too wide.
@@ -124,6 +118,13 @@ def are_in_different_groups(first: int, second: int, group_indices: Mapping[int,
     if first not in group_indices or second not in group_indices:
         return False
     return group_indices[first] != group_indices[second]
+
+
+def draw_group_band(group: int, left: float, right: float, y: float, pitch: float) -> Shape:
+    """Tint a row or a lane in the color of its group, whose members need not be neighbors."""
+    height = min(pitch, _MAX_BAND_HEIGHT)
+    bounds = (left, y - height / 2, right - left, height, 0)
+    return Shape("box", bounds, fill=get_device_color(group), opacity=0.11)
 
 
 def parse_split(text: str) -> Groups:

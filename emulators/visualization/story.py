@@ -19,13 +19,7 @@ from emulators.visualization.description import EventRow, Step
 from emulators.visualization.failure.findings import RunFindings, apply_findings
 from emulators.visualization.failure.indicators import Label, list_indicator_lines
 from emulators.visualization.failure.wording import is_failure_step, promote_failure_to_headline
-from emulators.visualization.history import (
-    UNDELIVERABLE,
-    Arrow,
-    EventIndex,
-    Span,
-    find_lane_order,
-)
+from emulators.visualization.history import UNDELIVERABLE, Arrow, EventIndex, Span
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.network.board import Board, BoardBuilder
 from emulators.visualization.network.pills import Pill, build_pill
@@ -187,8 +181,7 @@ def _iter_boards(story: Story) -> Iterator[Board]:
         sent_count = bisect_left(start_rows, step.rows)
         ended_count = bisect_left(end_rows, step.rows)
         in_transit_count = sent_count - ended_count
-        lane_order = find_lane_order(story.partitions, step.rows - 1)
-        yield builder.build(step, story.rows, in_transit_count, lane_order)
+        yield builder.build(step, story.rows, in_transit_count)
 
 
 def _iter_pills(story: Story) -> Iterator[Pill | None]:

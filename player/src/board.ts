@@ -104,15 +104,13 @@ export interface Stage {
   /** The groups of the partition that is in force. */
   groups: number[][];
   cuts: Link[];
-  /** The order of the devices in a table. */
-  order: number[];
 }
 
 /** The table whose rows continue as the lanes of the space-time diagram. */
 export interface LaneBoard {
   discs: Shape[][];
   radius: number;
-  /** The devices from top to bottom. */
+  /** The devices that have a row, from top to bottom. */
   order: number[];
   /** Alternative tables of different sizes. */
   tables: Table[];

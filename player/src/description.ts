@@ -127,8 +127,6 @@ export interface Span {
   end: number | null;
   text: string;
   partition: Partition;
-  /** The order that a partition gives to the lanes of the diagram. */
-  lanes: number[];
 }
 
 /** A timer of a device. The times are in ticks. */
@@ -241,6 +239,8 @@ export interface Step {
   /** Whether the pictures concentrate on the failure, as they do at its step and at the end. */
   is_focused: boolean;
   is_end: boolean;
+  /** The clients of a live run that have neither a row nor a lane. */
+  spare_clients?: number[];
   /** Says what is missing, if the states of the devices were not recorded at this step. */
   left_out: string;
   /** The score of a game. The board has its drawing. */

@@ -22,6 +22,7 @@ import { LabelPlacer } from "./diagram_labels";
 import { type DiagramOptions, VisibleEvents } from "./diagram_visible";
 import { drawPartitionBorder, type Shape } from "./drawing";
 import { containsPoint, measureDistance, measureDistanceToSegment, type Point } from "./geometry";
+import { drawGroupBand, findGroup } from "./partitions";
 
 /** How far from an event or an arrow a click still hits it. */
 const CLICK_TOLERANCE = 0.5;
@@ -63,9 +64,16 @@ export class Diagram {
       const y = grid.getLaneY(device);
       labelPlacer.addObstacle([0, y], [grid.width, y], COST_OF_COVERING_LANE);
     }
-    for (const [start, end] of visible.partitions.flatMap((span) => listPartitionLines(grid, span))) {
-      shapes.push(drawPartitionBorder(start, end));
-      labelPlacer.addObstacle(start, end, COST_OF_COVERING_PARTITION);
+    for (const span of visible.partitions) {
+      const extent = grid.getExtent(span);
+      for (const device of grid.lanes) {
+        const group = findGroup(span.partition.groups, device);
+        if (group >= 0) shapes.push(drawGroupBand(group, extent, grid.getLaneY(device), grid.laneSpacing));
+      }
+      for (const [start, end] of listPartitionLines(grid, span)) {
+        shapes.push(drawPartitionBorder(start, end));
+        labelPlacer.addObstacle(start, end, COST_OF_COVERING_PARTITION);
+      }
     }
     if (grid.axis instanceof ScrollingAxis && grid.axis.isDense) shapes.push(...drawDensities(grid, grid.axis));
   }

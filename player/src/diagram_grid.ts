@@ -171,7 +171,7 @@ export function createGrid(story: Story, step: Step, viewport: Viewport, selecte
   const focus = findFocus(step);
   if (focus && !viewport.is_unfolded) {
     const fittedRows = sortNumbers(focus.rows.filter((row) => row < step.rows));
-    const lanes = orderByPartition(story, focus.lanes, fittedRows.at(-1)!);
+    const lanes = focus.lanes;
     const bannerText = `▸ ${focus.folded || "Unfold"}`;
     return new Grid(eventIndex, step, viewport, { lanes, bannerText, fittedRows });
   }
@@ -213,25 +213,22 @@ function estimateLastVisibleRow(eventIndex: EventIndex, step: Step, viewport: Vi
 /** Return the lanes from top to bottom, for a view that ends at `lastRow`. Among many devices, most share one lane. */
 function chooseLanes(story: Story, step: Step, lastRow: number, selectedDevice: number): number[] {
   const hasSharedLane = story.others.length > 0;
-  if (!hasSharedLane) return orderByPartition(story, [...step.devices.keys()], lastRow);
+  if (!hasSharedLane) return listLanes(step);
   const currentRow = step.event >= 0 ? Math.min(lastRow, step.event) : lastRow;
   // `unfolded` lists the devices that have their own lane, by the number of events so far.
   const devices = [...story.unfolded[currentRow + 1]!];
   if (step.devices[selectedDevice] && !devices.includes(selectedDevice)) devices.push(selectedDevice);
-  return [...orderByPartition(story, devices, lastRow), SHARED_LANE];
+  return [...sortNumbers(devices), SHARED_LANE];
 }
 
-/** Return lanes in the order that the latest partition up to a row has given them, so that groups stay together. */
-function orderByPartition(story: Story, lanes: number[], row: number): number[] {
-  const order = story.partitions.findLast((partition) => partition.start <= row)?.lanes;
-  if (!order) return lanes;
-  return [...lanes].sort((a, b) => order.indexOf(a) - order.indexOf(b));
+function listLanes(step: Step): number[] {
+  return [...step.devices.keys()].filter((device) => !step.spare_clients?.includes(device));
 }
 
 /** Return the y of each device's table row, from top to bottom, or null unless all devices have one. */
-function findTableYs({ devices }: Step, { lane_ys: ys }: Viewport): Map<number, number> | null {
-  if (!ys || devices.length === 0 || !devices.every(({ index }) => index in ys)) return null;
-  const lanes = [...devices.keys()].sort((a, b) => ys[a]! - ys[b]!);
+function findTableYs(step: Step, { lane_ys: ys }: Viewport): Map<number, number> | null {
+  if (!ys || step.devices.length === 0 || !step.devices.every(({ index }) => index in ys)) return null;
+  const lanes = listLanes(step).sort((a, b) => ys[a]! - ys[b]!);
   return new Map(lanes.map((device) => [device, ys[device]!]));
 }
 

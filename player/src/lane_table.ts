@@ -7,7 +7,7 @@ import type { LaneBoard, Table } from "./board";
 import { clamp, pairwise } from "./collections";
 import { drawPartitionBorder } from "./drawing";
 import { type Box, createSquareAround, type Point } from "./geometry";
-import { areSeparated, isInAnyGroup } from "./partitions";
+import { areSeparated, drawGroupBand, findGroup, isInAnyGroup } from "./partitions";
 import { type DeviceDiscs, drawFailureBand, scaleDisc, Sheet } from "./sheet";
 
 /** The space on both sides of a disc, for its timer ring and its badges. */
@@ -114,12 +114,15 @@ export class LaneTable implements DeviceDiscs {
     const gapCount = order.length - 1;
     this.pitch = gapCount > 0 ? Math.min(MAX_PITCH, (rowsHeight - 2 * outerSpace) / gapCount) : MAX_PITCH;
     const firstRowY = ROWS_TOP + outerSpace;
-    this.centers = board.discs.map((_, device) => [this.stripLeft / 2, firstRowY + order.indexOf(device) * this.pitch]);
+    const x = this.stripLeft / 2;
+    // A device without a row stands out of sight, below the table.
+    this.centers = board.discs.map(() => [x, ROWS_TOP + rowsHeight + MAX_PITCH]);
+    for (const [rank, device] of order.entries()) this.centers[device] = [x, firstRowY + rank * this.pitch];
     this.radius = Math.min(board.radius, Math.max(table.radius, this.pitch / 2 - 0.5));
 
     this.sheet.putTile(table.legend, this.stripLeft, HEADINGS_TOP);
     this.drawBand();
-    this.drawPartitionBorders();
+    this.drawPartition();
     for (const device of order) {
       this.drawLaneStart(device);
       if (device === selectedDevice) this.drawSelectionFrame(device);
@@ -155,13 +158,17 @@ export class LaneTable implements DeviceDiscs {
     const { band, pitch } = this.table;
     if (band.length === 0) return;
     const [left, width] = band;
-    const bottom = Math.max(...this.centers.map(([, y]) => y)) + pitch / 2;
+    const bottom = this.getRowY(this.board.order.at(-1)!) + pitch / 2;
     this.sheet.addToBackground(drawFailureBand([this.stripLeft + left, HEADINGS_TOP, width, bottom - HEADINGS_TOP]));
   }
 
-  private drawPartitionBorders(): void {
+  private drawPartition(): void {
     const { groups, order } = this.board;
     const groupedDevices = order.filter((device) => isInAnyGroup(groups, device));
+    for (const device of groupedDevices) {
+      const group = findGroup(groups, device);
+      this.sheet.addToBackground(drawGroupBand(group, [MARGIN, this.width], this.getRowY(device), this.pitch));
+    }
     for (const [upperDevice, lowerDevice] of pairwise(groupedDevices)) {
       if (!areSeparated(groups, upperDevice, lowerDevice)) continue;
       const y = this.getRowY(upperDevice) + this.pitch / 2;

@@ -181,10 +181,10 @@ export class NetworkPicture implements DeviceDiscs {
    */
   private canDivideColumn(): boolean {
     const { table } = this;
-    const { order, groups: [firstGroup] } = this.board.stage;
+    const { groups: [firstGroup] } = this.board.stage;
     if (!table || table.is_row || !firstGroup) return false;
     const hasSpace = this.measureSpareHeight(table) + this.reclaimableHeight >= DIVIDER_HEIGHT;
-    return hasSpace && firstGroup.every((device, index) => order[index] === device);
+    return hasSpace && firstGroup.every((device, index) => index === device);
   }
 
   /** Return how much of the frame's height a table leaves free. It is negative if the table is too high or too wide. */
@@ -218,23 +218,23 @@ export class NetworkPicture implements DeviceDiscs {
 
   /** Put the headings of a table whose devices stand side by side, and return the centers of the devices. */
   private arrangeInRow({ legend, strips, size }: Table, [left, top, width, height]: Box): Point[] {
-    const { order, radius } = this.board.stage;
+    const { radius } = this.board.stage;
     const [stripWidth, stripHeight] = size;
     const tableLeft = left + (width - legend.width - strips.length * stripWidth) / 2;
     // The row stands a little above the middle, unless its strips need more space.
     const y = top + Math.min(0.42 * height, height - stripHeight - radius - STRIP_GAP);
     this.sheet.putTile(legend, tableLeft, y + radius + STRIP_GAP);
-    return strips.map((_, device) => [tableLeft + legend.width + (order.indexOf(device) + 0.5) * stripWidth, y]);
+    return strips.map((_, device) => [tableLeft + legend.width + (device + 0.5) * stripWidth, y]);
   }
 
   /** Put the headings of a table whose devices form a column, shrink the discs to fit, and return their centers. */
   private arrangeInColumn(table: Table, [left, top, width, height]: Box): Point[] {
     const { sheet, dividerHeight } = this;
-    const { order, groups, radius } = this.board.stage;
+    const { groups, radius } = this.board.stage;
     const [stripWidth] = table.size;
-    const maxPitch = (height - TEXT_LINE_HEIGHT - dividerHeight) / order.length;
+    const maxPitch = (height - TEXT_LINE_HEIGHT - dividerHeight) / table.strips.length;
     const pitch = Math.min(table.pitch + MAX_EXTRA_PITCH, maxPitch);
-    const tableHeight = TEXT_LINE_HEIGHT + dividerHeight + order.length * pitch;
+    const tableHeight = TEXT_LINE_HEIGHT + dividerHeight + table.strips.length * pitch;
     const tableLeft = left + Math.min(width - stripWidth, MAX_GUTTER_WIDTH);
     const tableTop = top + (height - tableHeight) / 2;
     this.radius = Math.min(radius, Math.max(table.radius, pitch / 2 - DISC_MARGIN - 0.15));
@@ -246,8 +246,8 @@ export class NetworkPicture implements DeviceDiscs {
 
     const centers: Point[] = [];
     let y = tableTop + TEXT_LINE_HEIGHT;
-    for (const [rank, device] of order.entries()) {
-      if (this.hasDivider && rank === groups[0]!.length) {
+    for (const device of table.strips.keys()) {
+      if (this.hasDivider && device === groups[0]!.length) {
         this.putDivider(tableLeft, y);
         y += dividerHeight;
       }
@@ -352,10 +352,10 @@ export class NetworkPicture implements DeviceDiscs {
   /** Draw the channels. A row shows only those between neighbors, and a column shows none. */
   private drawChannels(): void {
     const { table, centers } = this;
-    const { channels, order } = this.board.stage;
+    const { channels } = this.board.stage;
     if (table && !table.is_row) return;
     for (const { source, destination, pen } of channels) {
-      const areNeighbors = Math.abs(order.indexOf(source) - order.indexOf(destination)) === 1;
+      const areNeighbors = Math.abs(source - destination) === 1;
       if (table && !areNeighbors) continue;
       const line: Shape = { ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] };
       this.sheet.background.push({ shapes: [line], link: [source, destination] });

@@ -19,6 +19,7 @@ from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT
 from emulators.visualization.diagram.visible import VisibleEvents
 from emulators.visualization.drawing import Shape, get_device_color, measure_text
 from emulators.visualization.history import Span
+from emulators.visualization.partitions import draw_group_band
 from emulators.visualization.shapes import Box, Point, flatten_points
 
 _MIN_HIGHLIGHT_MARGIN = 0.2
@@ -228,6 +229,15 @@ def _draw_critical_section(grid: Grid, span: Span, lane_y: float) -> Shape:
     height = min(_MAX_CRITICAL_SECTION_HEIGHT, grid.spacing / 2)
     box = Box(left, lane_y - height / 2, width, height)
     return Shape("box", (*box, _CORNER_RADIUS), fill="inside", opacity=0.45)
+
+
+def draw_group_bands(grid: Grid, span: Span) -> Iterator[Shape]:
+    """Yield a band behind each lane that is in a group of a partition."""
+    left, right = grid.measure_span(span)
+    group_indices = span.partition.group_indices
+    for device, y in grid.lane_ys.items():
+        if device in group_indices:
+            yield draw_group_band(group_indices[device], left, right, y, grid.spacing)
 
 
 def draw_partition(grid: Grid, span: Span) -> Iterator[Shape]:

@@ -13,7 +13,7 @@ from emulators.visualization.description import NOBODY, DeviceView, Focus, Step
 from emulators.visualization.diagram.axis import Extent, FittedAxis, ScrollingAxis
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
 from emulators.visualization.drawing import measure_text
-from emulators.visualization.history import EventIndex, Span, find_lane_order
+from emulators.visualization.history import EventIndex, Span
 from emulators.visualization.partitions import Partition
 from emulators.visualization.shapes import Box
 
@@ -96,7 +96,7 @@ class Grid:
 
         table_ys = viewport.lane_ys or {}
         if step.devices and all(view.index in table_ys for view in step.devices):
-            self.lanes = sorted(range(len(step.devices)), key=lambda device: table_ys[device])
+            self.lanes = sorted(step.list_lanes(), key=lambda device: table_ys[device])
             self.names: list[str] = []
             self.lane_ys = {device: table_ys[device] for device in self.lanes}
             # These lanes cannot move to make room for the strip.
@@ -228,16 +228,16 @@ def build_grid(history: EventIndex, step: Step, viewport: Viewport, selected: in
     focus = find_failure_focus(step)
     if focus and not viewport.is_unfolded:
         rows = sorted(row for row in focus.rows if row < step.rows)
-        lanes = order_by_partition(history, focus.lanes, rows[-1])
+        lanes = list(focus.lanes)
         hint = focus.folded or "Unfold"
         return Grid(history, step, viewport, lanes, strip=f"▸ {hint}", fitted_rows=rows)
 
     last_row = _estimate_last_row_in_view(history, step, viewport)
     if history.is_crowd:
         devices = _select_unfolded_devices(history, step, last_row, selected)
-        lanes = [*order_by_partition(history, devices, last_row), FOLDED_LANE]
+        lanes = [*sorted(devices), FOLDED_LANE]
     else:
-        lanes = order_by_partition(history, range(len(step.devices)), last_row)
+        lanes = step.list_lanes()
     strip = "◂ Back to the failure" if focus else ""
     return Grid(history, step, viewport, lanes, strip)
 
@@ -267,14 +267,6 @@ def _select_unfolded_devices(
     if 0 <= selected_device < len(step.devices) and selected_device not in devices:
         devices.append(selected_device)
     return devices
-
-
-def order_by_partition(history: EventIndex, lanes: Iterable[int], row: int) -> list[int]:
-    """Sort lanes so that the groups of the latest partition up to a row stay together."""
-    order = find_lane_order(history.partitions, row)
-    if not order:
-        return list(lanes)
-    return sorted(lanes, key=order.index)
 
 
 def _choose_lane_names(

@@ -79,6 +79,7 @@ class Diagram:
         self.shapes += background.draw_headings(visible)
         self.shapes += background.draw_lanes(visible)
         for span in visible.partitions:
+            self.shapes += background.draw_group_bands(grid, span)
             for line in background.draw_partition(grid, span):
                 self.shapes.append(line)
                 start_x, start_y, end_x, end_y = line.at

@@ -14,7 +14,7 @@ from emulators.simulation.live.requests import accepted_requests, request_templa
 from emulators.simulation.live.timeouts import running_timeouts
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
-from emulators.visualization.description import DeviceView, RequestView, RunningTimer
+from emulators.visualization.description import DeviceView, EventRow, RequestView, RunningTimer
 from emulators.visualization.narration.refusal_finder import (
     RefusalFinder,
     SuggestedRequest,
@@ -42,6 +42,8 @@ class ControlTracker:
         self._suggestions: SuggestionsByDevice = {}
         self._was_last_event_request = False
         self._refusal_finder = RefusalFinder(run)
+        self._involved_devices: set[int | None] = set()
+        self._scanned_row_count = 0
 
     def note_start(self) -> None:
         """Inspect the devices before the run begins, if a request may later restart the run."""
@@ -69,6 +71,27 @@ class ControlTracker:
             for index, port in self._run.ports.items()
             if matches_selector(port.device, selector)
         )
+
+    def list_spare_clients(self, rows: Sequence[EventRow]) -> tuple[int, ...]:
+        """Return the clients of a live run that the pictures can do without, given its events.
+
+        Such a client has had no part in the run, and servers accept all of its requests too.
+        """
+        if not self._run.is_live or not self.clients or self._run.workload().idle is not None:
+            return ()
+        for row in rows[self._scanned_row_count :]:
+            if row.kind not in ("start", "end"):
+                self._involved_devices.update((row.device, row.destination))
+        self._scanned_row_count = len(rows)
+
+        requests = self.list_requests()
+        server_requests = {request.name for request in requests if not request.of_client}
+        if not server_requests:
+            return ()
+        needed_devices = self._involved_devices.union(
+            request.device for request in requests if request.name not in server_requests
+        )
+        return tuple(client for client in self.clients if client not in needed_devices)
 
     # -- requests
 

@@ -196,6 +196,7 @@ class StepBuilder:
             requests=self._controls.list_requests(),
             is_live=self._run.is_live,
             clients=self._controls.clients,
+            spare_clients=self._controls.list_spare_clients(self._row_builder.rows),
         )
         if open_step is not None:
             event = open_step.event

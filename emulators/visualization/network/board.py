@@ -103,16 +103,13 @@ class BoardBuilder:
         self._static_board: Board | None = None
         self._static_inputs: object = None
 
-    def build(
-        self, step: Step, rows: Sequence[EventRow], flying: int, lanes: Sequence[int] = ()
-    ) -> Board:
+    def build(self, step: Step, rows: Sequence[EventRow], flying: int) -> Board:
         """Return the board of a step.
 
-        `rows` are the events of the run, and `flying` is the number of messages in transit. A table
-        lists the devices in the order of the diagram's `lanes`.
+        `rows` are the events of the run, and `flying` is the number of messages in transit.
         """
         offending_devices = _list_offending_devices(step)
-        board = self._update_static_board(step, offending_devices, tuple(lanes))
+        board = self._update_static_board(step, offending_devices)
         front = offending_devices
         acting_disc: tuple[Shape, ...] = ()
         if 0 <= step.actor < len(step.devices):
@@ -131,12 +128,10 @@ class BoardBuilder:
             together=build_message_links(step, rows, together=True) if step.broadcast else (),
             notes=board.notes + _draw_transit_notes(flying),
             score=draw_score(step.score) if step.score else None,
-            lane_board=self._lane_boards.build(step, lanes) if self._lane_boards else None,
+            lane_board=self._lane_boards.build(step) if self._lane_boards else None,
         )
 
-    def _update_static_board(
-        self, step: Step, offending_devices: tuple[int, ...], lanes: tuple[int, ...]
-    ) -> Board:
+    def _update_static_board(self, step: Step, offending_devices: tuple[int, ...]) -> Board:
         """Return the board without actor and messages. It is rebuilt only if its inputs change."""
         inputs = (
             step.devices,
@@ -145,20 +140,17 @@ class BoardBuilder:
             step.failure,
             step.is_end,
             offending_devices,
-            lanes,
         )
         if self._static_board is None or inputs != self._static_inputs:
-            self._static_board = self._build_static_board(step, offending_devices, lanes)
+            self._static_board = self._build_static_board(step, offending_devices)
             self._static_inputs = inputs
         return self._static_board
 
-    def _build_static_board(
-        self, step: Step, offending_devices: tuple[int, ...], lanes: tuple[int, ...]
-    ) -> Board:
+    def _build_static_board(self, step: Step, offending_devices: tuple[int, ...]) -> Board:
         """Draw the parts of a board that depend on neither the acting device nor the messages."""
         views = _prepare_views(step)
         labels = tuple(view.label for view in views)
-        stage = build_stage(step.network, labels, lanes)
+        stage = build_stage(step.network, labels)
         direction = None if stage.is_crowd else find_line_direction(step.network, len(views))
         has_table = direction is not None
 

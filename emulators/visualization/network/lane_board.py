@@ -34,7 +34,7 @@ class LaneBoard(Struct, frozen=True):
     discs: tuple[tuple[Shape, ...], ...]
     radius: float
     order: tuple[int, ...]
-    """The devices from top to bottom."""
+    """The devices that have a row, from top to bottom."""
     tables: tuple[Table, ...]
     groups: Groups = ()
     is_cut: bool = False
@@ -106,11 +106,8 @@ class LaneBoardBuilder:
         for step in known_steps:
             self._update_footer(step)
 
-    def build(self, step: Step, lanes: Sequence[int] = ()) -> LaneBoard | None:
-        """Return the board of a step, or None if the run needs the network.
-
-        The devices stand in the order of the diagram's `lanes`.
-        """
+    def build(self, step: Step) -> LaneBoard | None:
+        """Return the board of a step, or None if the run needs the network."""
         if self._has_table and needs_network(step):
             self._has_table = False
         if not self._has_table:
@@ -120,12 +117,11 @@ class LaneBoardBuilder:
         tables = self._tables.build(step)
         table_radius = max((table.radius for table in tables), default=0.0)
         radius = max(_MIN_RADIUS, table_radius)
-        order = lanes if len(lanes) == device_count else range(device_count)
         partition = combine_splits(step.network.splits, device_count)
         return LaneBoard(
             discs=_draw_discs(step, radius),
             radius=radius,
-            order=tuple(order),
+            order=tuple(step.list_lanes()),
             tables=tables,
             groups=partition.groups,
             is_cut=bool(partition),

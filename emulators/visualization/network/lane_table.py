@@ -19,7 +19,7 @@ from emulators.visualization.network.lane_board import LaneBoard
 from emulators.visualization.network.layout_canvas import Piece, Sheet
 from emulators.visualization.network.regions import draw_border
 from emulators.visualization.network.score_tile import SCORE_HEIGHT
-from emulators.visualization.partitions import Partition
+from emulators.visualization.partitions import Partition, draw_group_band
 from emulators.visualization.shapes import Box, Point
 
 _MARGIN = 0.2
@@ -201,10 +201,11 @@ class LaneTable(DevicePicture):
         pitch = _MAX_PITCH
         if len(order) > 1:
             pitch = min(pitch, (height - 2 * margin) / (len(order) - 1))
-        self.centers = [
-            Point(self._table_left / 2, _ROWS_TOP + margin + order.index(device) * pitch)
-            for device in range(len(order))
-        ]
+        x = self._table_left / 2
+        # A device without a row stands out of sight, below the table.
+        self.centers = [Point(x, bottom + _MAX_PITCH)] * len(self._board.discs)
+        for rank, device in enumerate(order):
+            self.centers[device] = Point(x, _ROWS_TOP + margin + rank * pitch)
         return pitch
 
     def _put_headings(self) -> None:
@@ -212,17 +213,23 @@ class LaneTable(DevicePicture):
         table = self._table
         self._sheet.put(table.legend, self._table_left, _HEADINGS_TOP)
         if table.band:
-            bottom = max(center.y for center in self.centers) + table.pitch / 2
+            bottom = self.centers[self._board.order[-1]].y + table.pitch / 2
             band = draw_conflict_band(
                 table, self._table_left, _HEADINGS_TOP, bottom - _HEADINGS_TOP
             )
             self._sheet.back.append(Piece([band]))
 
     def _put_partition(self, can_heal: bool) -> None:
-        """Draw a line between any two groups, and with `can_heal` the button that ends a partition.
+        """Tint the groups of a partition, draw lines between them, and with `can_heal` a button.
 
         The button stands on the first line if it fits between the discs, and otherwise above them.
         """
+        group_indices = Partition(self._board.groups).group_indices
+        for device in self._board.order:
+            if device in group_indices:
+                y = self.centers[device].y
+                band = draw_group_band(group_indices[device], _MARGIN, self.width, y, self._pitch)
+                self._sheet.back.append(Piece([band]))
         border_ys = self._find_group_borders()
         for y in border_ys:
             self._sheet.back.append(Piece([draw_border(Point(_MARGIN, y), Point(self.width, y))]))

@@ -7,7 +7,6 @@ player/src/network_layout.ts does the same for a page, and a test compares the t
 
 from __future__ import annotations
 
-import itertools
 import math
 from collections.abc import Callable, Mapping, Sequence
 
@@ -345,10 +344,7 @@ class NetworkPicture(DevicePicture):
             return self._stage.channels
         if not self._table.is_row:
             return []
-        neighbors = [set(pair) for pair in itertools.pairwise(self._stage.order)]
-        return [
-            link for link in self._stage.channels if {link.source, link.destination} in neighbors
-        ]
+        return [link for link in self._stage.channels if abs(link.source - link.destination) == 1]
 
     @property
     def _shows_dots(self) -> bool:

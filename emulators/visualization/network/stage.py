@@ -4,7 +4,6 @@ they are, and which channels connect them. Consecutive steps usually share one.
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from enum import Enum, auto
 from functools import lru_cache
@@ -19,7 +18,7 @@ from emulators.visualization.drawing import Shape
 from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK, MAX_SMALL_NETWORK
 from emulators.visualization.network.discs import draw_token
 from emulators.visualization.network.links import Link, build_channel_links, build_cut_links
-from emulators.visualization.partitions import Groups, Partition, combine_splits
+from emulators.visualization.partitions import Groups, combine_splits
 from emulators.visualization.tiles import measure_rounded
 
 _SMALL_NETWORK_RADIUS = 1.55
@@ -32,11 +31,8 @@ _LABEL_MARGIN = 0.15
 _SMALL_NETWORK_CARD_SIZE = (7.3, 4.6)
 _MEDIUM_NETWORK_CARD_SIZE = (6.4, 3.0)
 
-_GROUP_GAP = 0.4
-"""The gap between two groups on a circle, as a share of the arc that one device takes."""
 _MIN_EXTENT = 0.5
 """Positions that span less than this along an axis are not stretched over all of it."""
-_POSITION_TOLERANCE = 0.001
 _POSITION_DECIMALS = 4
 
 
@@ -47,7 +43,7 @@ class Stage(Struct, frozen=True):
     `room` is the width and height that a card usually needs. It is empty for a crowd, which shows
     only its most important devices in detail. `token` is the drawing for a held item.
 
-    A partition has `groups` and `cuts`. If the devices stand in a line, `order` is their order.
+    A partition has `groups` and `cuts`.
     """
 
     places: Positions
@@ -58,7 +54,6 @@ class Stage(Struct, frozen=True):
     token: tuple[Shape, ...] = draw_token(0, 0)
     groups: Groups = ()
     cuts: tuple[Link, ...] = ()
-    order: tuple[int, ...] = ()
 
     @property
     def is_crowd(self) -> bool:
@@ -94,27 +89,14 @@ def _get_places(network: Network, device_count: int) -> Positions:
 
 
 @lru_cache(maxsize=16)
-def build_stage(network: Network, labels: tuple[str, ...], lanes: tuple[int, ...]) -> Stage:
-    """Return the stage for devices with the given labels.
-
-    If their positions carry no meaning, the devices are sorted by the groups of a partition, and
-    those in a line follow the order of the diagram's `lanes`.
-    """
+def build_stage(network: Network, labels: tuple[str, ...]) -> Stage:
+    """Return the stage for devices with the given labels."""
     device_count = len(labels)
     places = _get_places(network, device_count)
     direction = find_line_direction(network, device_count)
-    is_line = direction is not None
     partition = combine_splits(network.splits, device_count)
-    may_reorder = network.edges is None and not network.ring
-
-    order = tuple(range(device_count))
-    if is_line and may_reorder and len(lanes) == device_count:
-        order = lanes
     # Devices in a line get positions on a circle too, for a frame in which no table fits.
-    if partition.groups and may_reorder and (is_line or _is_circle(places)):
-        order = partition.sort_by_group(order)
-        places = _place_groups_on_circle(partition, order)
-    elif is_line:
+    if direction is not None:
         places = tuple(_round_position(x, y) for x, y in circle(device_count))
 
     return Stage(
@@ -125,7 +107,6 @@ def build_stage(network: Network, labels: tuple[str, ...], lanes: tuple[int, ...
         ring=network.ring,
         groups=partition.groups,
         cuts=build_cut_links(partition),
-        order=order if is_line else (),
     )
 
 
@@ -151,35 +132,6 @@ def _choose_card_size(device_count: int) -> tuple[float, ...]:
     if device_count <= MAX_MEDIUM_NETWORK:
         return _MEDIUM_NETWORK_CARD_SIZE
     return ()
-
-
-def _is_circle(places: Positions) -> bool:
-    """Return whether the devices stand on the default circle, in the order of their indices."""
-    return all(
-        math.dist(place, place_on_circle) < _POSITION_TOLERANCE
-        for place, place_on_circle in zip(places, circle(len(places)), strict=True)
-    )
-
-
-def _place_groups_on_circle(partition: Partition, order: Sequence[int]) -> Positions:
-    """Return positions on a circle, with a gap after each group and the first group at the top.
-
-    `order` lists the devices clockwise, group by group. The result is in the order of the indices.
-    """
-    group_indices = partition.group_indices
-    # Distances along the circle, in units of the arc that one device takes.
-    offsets = {}
-    for rank, device in enumerate(order):
-        preceding_gaps = group_indices.get(device, len(partition.groups))
-        offsets[device] = rank + _GROUP_GAP * preceding_gaps
-    circumference = offsets[order[-1]] + 1 + _GROUP_GAP
-    top_offset = (len(partition.groups[0]) - 1) / 2
-
-    places = []
-    for device in range(len(order)):
-        angle = math.tau * (offsets[device] - top_offset) / circumference
-        places.append(_round_position(0.5 + math.sin(angle) / 2, 0.5 - math.cos(angle) / 2))
-    return tuple(places)
 
 
 def _round_position(x: float, y: float) -> tuple[float, float]:

@@ -113,7 +113,7 @@ class TableLayout:
         if self._measure_spare_height() + _get_height_of_notes(self._board) < _DIVIDER_HEIGHT:
             return False
         first_group = stage.groups[0]
-        return stage.order[: len(first_group)] == first_group
+        return first_group == tuple(range(len(first_group)))
 
     def displaces_notes(self) -> bool:
         """Return whether the table fits only if it takes over the line of notes below the frame."""
@@ -147,8 +147,10 @@ class TableLayout:
         max_depth = area.height - strip_height - self._radius - _DISC_TO_STRIP
         y = area.y + min(_ROW_POSITION * area.height, max_depth)
         self._sheet.put(legend, left, y + self._radius + _DISC_TO_STRIP)
-        ranks = [self._board.stage.order.index(device) for device in range(device_count)]
-        return [Point(left + legend.width + (rank + 0.5) * strip_width, y) for rank in ranks]
+        return [
+            Point(left + legend.width + (device + 0.5) * strip_width, y)
+            for device in range(device_count)
+        ]
 
     def _place_column(self, area: Box) -> TablePlacement:
         """Put the headings into an area, and return the positions for a column of devices."""
@@ -165,18 +167,19 @@ class TableLayout:
         self._sheet.put(table.legend, left, top)
 
         stage = self._board.stage
-        centers_by_device = {}
+        centers = []
         divider = None
         y = top + LINE_HEIGHT
-        for rank, device in enumerate(stage.order):
-            if self.has_divider and rank == len(stage.groups[0]):
+        for device in range(device_count):
+            if self.has_divider and device == len(stage.groups[0]):
                 divider = Point(self._find_divider_start(area, left), y + _DIVIDER_HEIGHT / 2)
                 y += _DIVIDER_HEIGHT
-            centers_by_device[device] = Point(left - self._radius - _DISC_TO_COLUMN, y + pitch / 2)
+            centers.append(Point(left - self._radius - _DISC_TO_COLUMN, y + pitch / 2))
             y += pitch
-        centers = [centers_by_device[device] for device in range(device_count)]
         radius = min(self._radius, max(table.radius, pitch / 2 - DISC_RIM - _DISC_CLEARANCE))
-        return TablePlacement(centers, radii=dict.fromkeys(stage.order, radius), divider=divider)
+        return TablePlacement(
+            centers, radii=dict.fromkeys(range(device_count), radius), divider=divider
+        )
 
     def _find_divider_start(self, area: Box, table_left: float) -> float:
         """Return the x of a partition's name: the table's edge, or less if it would stick out."""

@@ -16,7 +16,6 @@ from PyQt6.QtWidgets import QApplication, QStyle, QWidget
 from emulators.base.time_units import ROUND
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.drawing import Shape
-from emulators.visualization.history import find_lane_order
 from emulators.visualization.network.board import Board, BoardBuilder
 from emulators.visualization.network.device_picture import DevicePicture
 from emulators.visualization.network.font_size import FontSizeChooser
@@ -164,16 +163,14 @@ class NetworkCanvas(QWidget):
         snapshot = self._session.snapshot
         if snapshot is None:
             return
-        last_row = snapshot.step.rows - 1
-        lane_order = find_lane_order(self._session.history.partitions, last_row)
         if self._table_card_width is not None and self.layout_name == _DEFAULT_LAYOUT:
-            self.lane_board = self._lane_board_builder.build(snapshot.step, lane_order)
+            self.lane_board = self._lane_board_builder.build(snapshot.step)
         else:
             self.lane_board = None
         self._traffic = None
         self.is_crowded = False
         if not self._try_table_layout(snapshot.step):
-            self._lay_out_network(snapshot, lane_order)
+            self._lay_out_network(snapshot)
         self.update()
         self.laid_out.emit()
 
@@ -209,11 +206,11 @@ class NetworkCanvas(QWidget):
         )
         return True
 
-    def _lay_out_network(self, snapshot: Snapshot, lane_order: Sequence[int]) -> None:
+    def _lay_out_network(self, snapshot: Snapshot) -> None:
         """Make the picture a network of devices and messages, and report if it is crowded."""
         step = self._apply_chosen_layout(snapshot.step)
         sends = self._session.history.list_sends_in_transit()
-        board = self._board_builder.build(step, self._session.events, len(sends), lane_order)
+        board = self._board_builder.build(step, self._session.events, len(sends))
         follows_clock = self._session.playback.time is not None
         if follows_clock:
             # The traffic draws all messages then, so the picture itself must not.
