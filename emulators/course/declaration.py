@@ -325,6 +325,16 @@ class Picture(NamedTuple):
     """A subclass of `KeyMoments`, or a function that imports one and returns an instance of it. It
     finds the steps that a class has to see, and gives each a sentence that stays visible.
     """
+    results: Mapping[str, str] = _EMPTY
+    """The headlines for the end of a run, as in `{"decided": "{devices} decided {value}"}`.
+
+    A key is a role or the name of an annotation, as in `sentences`. The first one that a device
+    shows is used. `{devices}` counts the devices for which the sentence is the same, as in "3 of 5
+    servers", or names the only one. Besides the annotation's `{name}` and `{value}`, there is the
+    `{count}` of its dots or cells (of a log, the final ones), and the `{total}` of these counts or
+    of numeric values over all devices. `{count:key}` reads "1 key" or "2 keys". By default, the
+    headline counts the run's operations, or names a value that most devices share.
+    """
 
 
 class Command(NamedTuple):

@@ -30,7 +30,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.base.phrases import listed
+from emulators.base.phrases import listed, plural
 from emulators.base.usage_error import closest_match
 from emulators.events.value_text import format_phrase
 from emulators.visualization.description import Cell, Mark
@@ -253,6 +253,28 @@ def has_held_item(annotations: Iterable[Mark]) -> bool:
 def describe_annotation_value(annotation: Mark) -> str:
     """Return what an annotation shows, without its name, such as ``2 of 5`` or ``{0, 2}``."""
     return get_kind(annotation).describe(annotation)
+
+
+def count_items(annotation: Mark) -> int:
+    """Return an annotation's number, or count its devices or cells: of a log, the final ones."""
+    if annotation.kind == "cells":
+        return count_final_cells(annotation) if is_log(annotation) else count_cells(annotation)
+    if annotation.text.isdecimal():
+        return int(annotation.text)
+    return get_kind(annotation).measure(annotation) or 0
+
+
+def describe_briefly(annotation: Mark) -> str | None:
+    """Return a text such as ``term 4`` or ``log: 3 items``, or None for an empty annotation."""
+    if annotation.kind == "role":
+        return annotation.text
+    if annotation.kind in ("cells", "dots"):
+        count = count_cells(annotation) if annotation.kind == "cells" else len(annotation.numbers)
+        return f"{annotation.name}: {plural(count, 'item')}" if count else None
+    value = describe_annotation_value(annotation)
+    if value in ("", NO_VALUE, "None", "[]", "{}"):
+        return None
+    return f"{annotation.name} {value}"
 
 
 def _get_text(annotation: Mark) -> str:

@@ -48,6 +48,7 @@ LECTURE = Lecture(
     picture=Picture(
         marks=_annotate_device,
         sentences={"pongs": "{device} has {value} pongs"},
+        results={"pongs": "{devices} got {value} pongs"},
         key_moments=PingMoments,
         labels={"PingMessage": lambda message: "ping" if message.is_ping else "pong"},
     ),

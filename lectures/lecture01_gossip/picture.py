@@ -47,6 +47,10 @@ PICTURE = Picture(
         "knows": "{device} learns the secret of {devices}",
         "secrets": "{device} knows {value} secrets",
     },
+    results={
+        "knows": "{devices} ended with {count:secret}",
+        "secrets": "{devices} ended with {count:secret}",
+    },
     key_moments=GossipMoments,
     labels={
         "GossipMessage": "secrets {secrets}",

@@ -44,6 +44,7 @@ PICTURE = Picture(
         "respond:clock": "{device} reads {result} on its clock",
     },
     hidden_timers=("Chatter.run", "TimeServer.run", "TimeClient._read_clock"),
+    results={"correction": "{devices} computed a clock correction"},
     key_moments=ClockMoments,
     labels={
         "Chat": _label_chat,

@@ -117,7 +117,7 @@ def annotate_election(device: object) -> Marks:
     if leader is not None:
         if leader == peek.index(device):
             return {"role": "leader", "bold": True}
-        return {"role": f"follows {leader}", "points": {"follows": leader}}
+        return {"role": "", "points": {"follows": leader}}
     if peek.attribute(device, "shut_up", bool):
         return {"role": "gave up"}
     if peek.attribute(device, "participated", bool) or peek.attribute(device, "election", bool):
@@ -263,6 +263,7 @@ ELECTION_SENTENCES = {
 _TOO_FEW_GRANTS = "it has only {left} of {right} grants"
 
 PICTURE = Picture(
+    results={"leader": "{devices} ended as the leader"},
     key_moments=_create_key_moments,
     places=_arrange_devices,
     partners=_find_partners,

@@ -200,6 +200,7 @@ PICTURE = Picture(
         "delivered": "{device} delivers {value}",
         "held back": "{device} holds back {value}",
     },
+    results={"delivered": "{devices} delivered {count:message}"},
     key_moments=MulticastMoments,
     labels={
         "MulticastMessage": _label_multicast,

@@ -120,7 +120,7 @@ def _annotate_general(device: object) -> Marks:
     }
 
 
-def _annotate_by_algorithm(device: object) -> Marks:
+def _annotate_device(device: object) -> Marks:
     """Return the annotations of a device, whose algorithm is recognized by its attributes."""
     if peek.has(device, "acceptor"):
         return _annotate_paxos_device(device)
@@ -135,17 +135,6 @@ def _annotate_by_algorithm(device: object) -> Marks:
     return {"values": _read_values(application, proposed="proposal", decided="decision")}
 
 
-def _annotate_device(device: object) -> Marks:
-    """Return the annotations of a device. In a large network, its decision becomes its role."""
-    marks = _annotate_by_algorithm(device)
-    decision = marks["values"].get("decided")
-    if decision is not None and peek.number_of_devices(device) > _MAX_DETAILED_DEVICES:
-        if not marks.get("role"):
-            marks["role"] = f"decided {decision}"
-        marks["bold"] = True
-    return marks
-
-
 def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     """Return the positions of the devices: a row, or a column if they show lists of values.
 
@@ -155,7 +144,7 @@ def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
     if len(devices) > _MAX_DETAILED_DEVICES:
         return ()
-    has_cells = any("cells" in _annotate_by_algorithm(device) for device in devices)
+    has_cells = any("cells" in _annotate_device(device) for device in devices)
     return layout.column(devices) if has_cells else layout.row(devices)
 
 
@@ -187,6 +176,7 @@ def _create_key_moments() -> KeyMoments:
 
 
 PICTURE = Picture(
+    results={"decided": "{devices} decided {value}"},
     key_moments=_create_key_moments,
     places=_place_devices,
     marks=_annotate_device,

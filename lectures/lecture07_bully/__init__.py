@@ -78,6 +78,7 @@ LECTURE = Lecture(
         marks=_annotate_device,
         sentences=ELECTION_SENTENCES,
         reasons=_REASONS,
+        results={"leader": "{devices} ended as the leader"},
         key_moments=BullyMoments,
         labels={"Vote": _label_vote},
     ),

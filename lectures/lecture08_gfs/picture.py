@@ -123,6 +123,7 @@ PICTURE = Picture(
         "locations": "{device} notes that the chunk is on {devices}",
         "stored": "{device} learns that its record is stored",
     },
+    results={"records": "{devices} stored {count:record}"},
     key_moments=GfsMoments,
     labels={
         "File2ChunkReqMessage": _create_label("Find chunk {chunkindex} of {filename}"),

@@ -124,6 +124,7 @@ PICTURE = Picture(
         "results": "{device} has {value} results",
         "fetched": "{device} has fetched its partition from {value} mappers",
     },
+    results={"result files": "{devices} got {count:result file}"},
     key_moments=MapReduceMoments,
     labels={
         "ClientJobStartMessage": lambda job: f"Job ({words.plural(len(job.filenames), 'book')})",

@@ -120,6 +120,7 @@ PICTURE = Picture(
         "chain": "{device} now has {value} in its chain",
         "confirmed": "{device} has seen {value} transactions in the chain",
     },
+    results={"chain": "{devices} ended with a chain of {count:block}"},
     key_moments=ForkMoments,
     labels={
         "BlockchainMessage": _label_chain,

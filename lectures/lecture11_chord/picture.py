@@ -104,6 +104,10 @@ def _create_key_moments() -> KeyMoments:
 
 
 PICTURE = Picture(
+    results={
+        "keys": "{devices} stored {total:key} in all",
+        "stored": "{devices} stored {total:key} in all",
+    },
     key_moments=_create_key_moments,
     partners=_list_finger_devices,
     address=_peek_address,

@@ -170,6 +170,7 @@ def _create_key_moments() -> KeyMoments:
 
 
 PICTURE = Picture(
+    results={"complete": "{devices} completed the snapshot"},
     key_moments=_create_key_moments,
     places=_arrange_devices,
     partners=_list_connected_nodes,

@@ -130,6 +130,10 @@ PICTURE = Picture(
     marks=_annotate_device,
     message_marks=_annotate_message,
     sentences={"token": "{device} now has the token"},
+    results={
+        "tasks done": "{devices} did {total:task} in all",
+        "taken": "{devices} took {total:item} in all",
+    },
     key_moments=MonitorMoments,
     labels={
         "MonitorRequest": "Request #{number}",

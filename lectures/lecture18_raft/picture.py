@@ -83,6 +83,10 @@ def _label_reply(reply: Any) -> str:
 
 
 PICTURE = Picture(
+    results={
+        "log": "{devices} committed up to index {count}",
+        "leader": "{devices} ended as the leader",
+    },
     key_moments=_create_key_moments,
     places=_arrange_devices,
     final="committed",

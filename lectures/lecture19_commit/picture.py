@@ -52,6 +52,7 @@ def _create_key_moments() -> KeyMoments:
 
 
 PICTURE = Picture(
+    results={"committed": "{devices} committed", "aborted": "{devices} aborted"},
     key_moments=_create_key_moments,
     places=_lay_out_devices,
     marks=_annotate_device,

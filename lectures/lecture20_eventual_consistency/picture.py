@@ -140,6 +140,7 @@ def _create_key_moments() -> KeyMoments:
 
 
 PICTURE = Picture(
+    results={"value": "{devices} ended with {value}"},
     key_moments=_create_key_moments,
     hidden_timers=("Watched._keep_looking", "Replica._use"),
     places=_arrange_devices,

@@ -149,6 +149,8 @@ export interface Board {
   legend: Tile[];
   notes: Tile[];
   hints: Tile[];
+  /** What the devices of a crowd have in common. The first variant that fits is shown. */
+  summaries: Tile[][];
   lane_board?: LaneBoard | null;
 }
 

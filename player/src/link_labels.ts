@@ -93,9 +93,9 @@ export class LinkLabeler {
   labelCurrentMessage(message: DrawnMessage, avoidedLines: Segment[]): void {
     const { formation } = this;
     const variants = message.pill.sayings.filter(({ width }) => formation !== "free" || width <= MAX_PILL_WIDTH);
-    // Beside a column, a complete text that is far away is better than a shortened one nearby.
-    const completeVariants = formation === "column" ? variants.filter(({ text }) => !text.endsWith("…")) : [];
-    const otherVariants = variants.slice(completeVariants.length);
+    // A complete text that is far away is better than a shortened one nearby.
+    const completeVariants = variants.filter(({ text }) => !text.endsWith("…"));
+    const otherVariants = variants.filter((variant) => !completeVariants.includes(variant));
     if (this.placeCurrentPill(message, completeVariants, avoidedLines)) return;
     if (this.placeCurrentPill(message, otherVariants, avoidedLines)) return;
     this.placePillInCorner(message);

@@ -19,7 +19,8 @@ import type { Piece, Sheet } from "./sheet";
 const MAX_PILLS = 4;
 /** Up to this many arrows or messages get careful treatment: they make detours, and labels keep off them. */
 const FEW_ARROWS = 12;
-const MAX_MESSAGES_IN_TRANSIT = 200;
+/** More messages in transit than this are only counted, except for those that carry a token. */
+const MAX_MESSAGES_IN_TRANSIT = 20;
 /** Messages that are lost closer to each other than this share a cross. */
 const MIN_CROSS_DISTANCE = 1.2;
 const SOLID_HEAD_SIZE = 1.1;
@@ -198,7 +199,10 @@ export class LinkLayout {
     const currentRows = new Set(currentMessages.map(({ row }) => row));
     const canBeDrawn = ({ source, destination }: MessageInTransit) =>
       router.hasDevice(source) && router.hasDevice(destination);
-    const messages = messagesInTransit.filter((message) => canBeDrawn(message) && !currentRows.has(message.row));
+    let messages = messagesInTransit.filter((message) => canBeDrawn(message) && !currentRows.has(message.row));
+    if (messagesInTransit.length > MAX_MESSAGES_IN_TRANSIT) {
+      messages = messages.filter(({ row }) => this.getPill(row).holds);
+    }
     messages.sort((a, b) => compareTrueFirst(involves(a, mainDevice), involves(b, mainDevice)));
     return messages.slice(0, MAX_MESSAGES_IN_TRANSIT);
   }

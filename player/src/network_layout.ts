@@ -24,6 +24,12 @@ const NOTE_GAP = 1;
 const MAX_TREE_SHARE = 0.3;
 /** The height of the panel below a table. The panel below a crowd is twice as high. */
 const PANEL_HEIGHT = 3.9;
+const LARGE_SIDE_PANEL_WIDTH = 12.8;
+const SIDE_PANEL_GAP = 0.6;
+const SUMMARY_WIDTH = 10;
+/** The summary of a crowd leaves a part of the panel to single devices, unless the panel is low. */
+const SUMMARY_HEIGHT_SHARE = 0.6;
+const MIN_SUMMARY_HEIGHT = 13;
 /** The height to keep free above a column for the label of a message. */
 const PILL_HEIGHT = 1.9;
 /** The minimum height above a row of devices, for arcs and a message. */
@@ -299,9 +305,9 @@ export class NetworkPicture implements DeviceDiscs {
   private reservePanelForCrowd(): void {
     const [left, top, width, height] = this.sheet.frame;
     if (width > 0.9 * height) {
-      const panelWidth = width > LARGE_FRAME_WIDTH ? 12.8 : Math.min(8.2, width / 3);
+      const panelWidth = width > LARGE_FRAME_WIDTH ? LARGE_SIDE_PANEL_WIDTH : Math.min(SUMMARY_WIDTH, width / 2);
       this.panel = [left + width - panelWidth, top, panelWidth, height];
-      this.sheet.frame = [left, top, width - panelWidth - PICTURE_MARGIN, height];
+      this.sheet.frame = [left, top, width - panelWidth - SIDE_PANEL_GAP, height];
     } else {
       const panelHeight = 2 * PANEL_HEIGHT;
       this.panel = [left, top + height - panelHeight, width, panelHeight];
@@ -320,7 +326,22 @@ export class NetworkPicture implements DeviceDiscs {
       // A device without annotations gets one empty variant, so that the panel still shows its disc.
       return { device, variants: front.length > 0 ? front : [[]] };
     });
-    fillPanel(sheet, board, this.panel, entries);
+    fillPanel(sheet, board, this.putSummary(), entries);
+  }
+
+  /** Put the summary of a crowd into the corner of the panel, and return the rest of that. */
+  private putSummary(): Box {
+    const [left, top, width, height] = this.panel;
+    const maxHeight = Math.min(height, Math.max(MIN_SUMMARY_HEIGHT, SUMMARY_HEIGHT_SHARE * height));
+    const entries = this.board.summaries.find((tiles) => tiles.reduce((sum, tile) => sum + tile.height, 0) <= maxHeight);
+    if (!entries || width < SUMMARY_WIDTH) return this.panel;
+    let y = top;
+    for (const entry of entries) {
+      this.sheet.putTile(entry, left, y);
+      y += entry.height;
+    }
+    if (width > LARGE_SIDE_PANEL_WIDTH) return [left + SUMMARY_WIDTH, top, width - SUMMARY_WIDTH, height];
+    return [left, y, width, top + height - y];
   }
 
   /** Draw the ring of addresses, with a tick and a label at its top, where address 0 is. */

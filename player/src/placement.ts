@@ -26,6 +26,8 @@ const VERTICAL_MARGINS = [0.3, 0.7, 1];
 const MIN_WIDTH_SHARE = 0.42;
 const MAX_WIDTH_TO_HEIGHT = 1.5;
 const MAX_HEIGHT_TO_WIDTH = 1.4;
+/** In a low frame, the devices may take this much width even if that squashes their circle. */
+const WIDTH_PER_DEVICE = 2.5;
 const MAX_SEPARATION_ROUNDS = 60;
 const MIN_DOT_RADIUS = 0.1;
 const MAX_DOT_RADIUS = 0.5;
@@ -128,22 +130,23 @@ function listSpreadSizes(stage: Stage, frame: Box): Size[] {
     const width = Math.min(maxWidth, Math.max(MIN_WIDTH_SHARE * frameWidth, maxWidth - 2 * horizontalMargin));
     for (const verticalMargin of VERTICAL_MARGINS) {
       const height = maxHeight - 2 * verticalMargin * cardHeight - 0.6;
-      sizes.push(limitAspectRatio([width, height]));
+      sizes.push(limitAspectRatio([width, height], stage));
     }
   }
   return sizes;
 }
 
 /** Shrink a size until it is roughly square. Neither side is less than 1. */
-function limitAspectRatio([rawWidth, rawHeight]: Size): Size {
+function limitAspectRatio([rawWidth, rawHeight]: Size, stage: Stage): Size {
   const width = Math.max(1, rawWidth);
   const height = Math.max(1, rawHeight);
-  return [Math.min(width, MAX_WIDTH_TO_HEIGHT * height), Math.min(height, MAX_HEIGHT_TO_WIDTH * width)];
+  const maxWidth = Math.max(MAX_WIDTH_TO_HEIGHT * height, WIDTH_PER_DEVICE * stage.places.length);
+  return [Math.min(width, maxWidth), Math.min(height, MAX_HEIGHT_TO_WIDTH * width)];
 }
 
 /** Spread the devices over an area in the middle of a frame. If their discs cannot be kept apart, they become dots. */
 function spreadDevices(stage: Stage, frame: Box, maxSize: Size): Arrangement {
-  const size = limitAspectRatio(maxSize);
+  const size = limitAspectRatio(maxSize, stage);
   const ring = stage.ring.length > 0 ? placeRing(stage, frame, size) : null;
   const centers = ring ? scalePlacesToRing(stage, frame, ring) : scalePlaces(stage, frame, size);
   if (centers.length <= MAX_AVOIDED_DISCS) {

@@ -18,6 +18,7 @@ from emulators.base.device_names import with_names
 from emulators.base.outcomes import (
     BAD,
     FINISHED,
+    GOOD,
     HOLDS,
     NOT_JUDGED,
     NOTHING_TO_JUDGE,
@@ -69,6 +70,8 @@ class RunFindings(NamedTuple):
     """The event that completes the failure, unless that is a message."""
     violation: Violation | None = None
     """The failure in the form that `emulators.explanation` can explain."""
+    describe_result: Callable[[Step, bool], str | None] | None = None
+    """The run's `Narrator.describe_result`."""
 
 
 class _FailureRank(IntEnum):
@@ -106,7 +109,9 @@ def collect_findings(
         Light(light.name, _word_as_holding(light.title), holds=None, text=judgement.sentence)
         for light, judgement in zip(lights, judgements, strict=True)
     )
-    findings = RunFindings(lights, undecided_lights, verdict=verdict)
+    findings = RunFindings(
+        lights, undecided_lights, verdict=verdict, describe_result=narrator.describe_result
+    )
 
     candidates = _list_failure_candidates(result, describer, judgements, verdict)
     if not candidates:
@@ -290,7 +295,14 @@ def apply_findings(step: Step, findings: RunFindings) -> Step:
     if findings.completing_event is not None and not step.is_end:
         step = _lead_with_event(step, findings.completing_event)
     if step.is_end and findings.verdict is not None:
-        return replace(_apply_verdict(step, findings.verdict), lights=findings.lights)
+        step = replace(_apply_verdict(step, findings.verdict), lights=findings.lights)
+        outcome = findings.verdict.outcome_text
+        if failure is None and outcome and findings.describe_result is not None:
+            result = findings.describe_result(step, findings.verdict.tone == GOOD)
+            if result is not None:
+                separator = "; " if ": " in outcome else ": "
+                step = replace(step, sentence=(Part(shorten(outcome + separator + result)),))
+        return step
     return replace(step, lights=_select_lights(findings, step.number))
 
 

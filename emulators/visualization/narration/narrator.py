@@ -41,6 +41,7 @@ from emulators.visualization.narration.stack_frames import get_program_frames
 from emulators.visualization.narration.step_builder import DetailLevel, OpenStep, StepBuilder
 from emulators.visualization.narration.step_observations import StepObserver
 from emulators.visualization.narration.step_tracer import StepTracer
+from emulators.visualization.run_result import describe_result
 
 
 class _ClosedStep(NamedTuple):
@@ -86,6 +87,7 @@ class Narrator(Observer, ProgramRewriter):
         self._max_rows = most
 
         self.steps: dict[int, Step] = {}
+        self._first_step: Step | None = None
         self.step_count = 0
         self.omitted_event_count = 0
         """The number of events that came after the last possible row."""
@@ -140,6 +142,7 @@ class Narrator(Observer, ProgramRewriter):
         if not self._events_to_skip:
             with run.watchdog:
                 self._describe_step(0, open_step=None)
+            self._first_step = self.steps.get(0)
         self._update_tracer(0, is_receipt=False)
         for event in self._early_events:
             self.on_event(event)
@@ -202,6 +205,13 @@ class Narrator(Observer, ProgramRewriter):
         self.steps[number] = replace(self.steps[number], is_end=True, timers=())
         self.stop_tracing()
         return self.steps[number]
+
+    def describe_result(self, end: Step, is_good: bool) -> str | None:
+        """Say what the run has come to at its `end`, given whether its verdict `is_good`."""
+        # If the rows cover only a part of the run, counting them would give wrong numbers.
+        rows = () if self.omitted_event_count or self._first_step is None else self.rows
+        start = self._first_step if self.names_attributes else None
+        return describe_result(end, start, rows, self._layout.picture.results, is_good)
 
     def stop_tracing(self) -> None:
         """Free the history of a run that will not go on."""

@@ -30,10 +30,13 @@ from emulators.visualization.network.cards import (
     is_kind_redundant,
 )
 from emulators.visualization.network.cell_tiles import draw_log_legend, find_focus_index
+from emulators.visualization.network.changed_attributes import ChangedAttributes
 from emulators.visualization.network.column_table import ColumnTableBuilder
+from emulators.visualization.network.crowd_summary import draw_summaries
 from emulators.visualization.network.discs import draw_disc
 from emulators.visualization.network.lane_board import LaneBoard, LaneBoardBuilder
 from emulators.visualization.network.links import (
+    MAX_FLIGHTS,
     MAX_POINTERS,
     Link,
     build_message_links,
@@ -51,7 +54,7 @@ from emulators.visualization.network.stage import (
     find_line_direction,
 )
 from emulators.visualization.partitions import combine_splits
-from emulators.visualization.tiles import Tile, draw_text, join_horizontally
+from emulators.visualization.tiles import Rows, Tile, draw_text, join_horizontally
 
 _TRANSIT_TRIANGLE = Shape("polygon", (0, 0, 0.9, 0.4, 0, 0.8), fill="muted")
 _TRANSIT_SIGN = Tile(width=0.9, height=0.8, shapes=(_TRANSIT_TRIANGLE,))
@@ -87,6 +90,8 @@ class Board(Struct, frozen=True):
     legend: tuple[Tile, ...] = ()
     lane_board: LaneBoard | None = None
     """The table of the lecture view."""
+    summaries: tuple[Rows, ...] = ()
+    """What the devices of a crowd have in common. The first variant that fits is shown."""
 
 
 class BoardBuilder:
@@ -99,6 +104,7 @@ class BoardBuilder:
     def __init__(self, steps: Sequence[Step] = ()) -> None:
         self._lane_boards = LaneBoardBuilder(steps, for_page=True) if steps else None
         self._column_tables = ColumnTableBuilder()
+        self._attributes = ChangedAttributes()
         self._card_cache = _CardCache()
         self._static_board: Board | None = None
         self._static_inputs: object = None
@@ -126,7 +132,7 @@ class BoardBuilder:
             acting=acting_disc,
             messages=build_message_links(step, rows, together=False),
             together=build_message_links(step, rows, together=True) if step.broadcast else (),
-            notes=board.notes + _draw_transit_notes(flying),
+            notes=_draw_transit_notes(flying),
             score=draw_score(step.score) if step.score else None,
             lane_board=self._lane_boards.build(step) if self._lane_boards else None,
         )
@@ -163,17 +169,17 @@ class BoardBuilder:
         faces, cards = self._card_cache.draw(views, context, stage, offending_devices, has_table)
         arrows = _Arrows() if has_table else _choose_arrows(detailed_views, offending_devices)
 
-        if stage.is_crowd and any(face.marks for face in faces):
-            note = f"{len(faces) - 1} others folded"
-            legend: tuple[Tile, ...] = ()
-        else:
-            note = arrows.note
-            legend = _draw_legend(logs)
+        summaries: tuple[Rows, ...] = ()
+        if stage.is_crowd:
+            annotations = [view.marks for view in views]
+            if detailed_views and not any(annotations):
+                annotations = self._attributes.update(step)
+            summaries = draw_summaries(step.devices, annotations)
         return Board(
             stage,
             cards,
-            notes=(draw_text(note, "muted"),) if note else (),
-            legend=legend,
+            summaries=summaries,
+            legend=() if stage.is_crowd else _draw_legend(logs),
             links=build_wait_links(step) + arrows.permanent_links,
             routes=arrows.routes,
             tables=self._build_tables(step, direction, faces, context),
@@ -205,11 +211,13 @@ def _list_offending_devices(step: Step) -> tuple[int, ...]:
 
 
 def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
-    """Return the devices of a step, without the condition "ended" once a game is over.
+    """Return the devices of a step, without the condition "ended" if it would only take space.
 
-    That leaves more space for the annotations, which explain the score.
+    That is at the end of a game, or of a run in which all devices have finished.
     """
-    if not step.score or not step.is_end:
+    if not step.is_end:
+        return step.devices
+    if not step.score and any("ended" not in view.flags for view in step.devices):
         return step.devices
     return tuple(
         replace(view, condition="") if view.flags == ("ended",) else view for view in step.devices
@@ -256,16 +264,17 @@ def _draw_transit_notes(message_count: int) -> tuple[Tile, ...]:
     if message_count == 0:
         return ()
     text = draw_text(f"{message_count} in transit", "muted")
+    if message_count > MAX_FLIGHTS:
+        return (text,)
     return (join_horizontally([_TRANSIT_SIGN, text]),)
 
 
 class _Arrows(NamedTuple):
-    """The links that show how devices are related, with a note if some of them are hidden."""
+    """The links that show how devices are related."""
 
     permanent_links: tuple[Link, ...] = ()
     routes: tuple[tuple[Link, ...], ...] = ()
     """For each device, the links that are drawn only while it acts or is selected."""
-    note: str = ""
 
 
 def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[int]) -> _Arrows:
@@ -286,7 +295,7 @@ def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[in
         for link in links
         if link.source in offending_devices or link.destination in offending_devices
     )
-    return _Arrows(links_of_offenders, build_routes(pointers), note="one device's arrows at a time")
+    return _Arrows(links_of_offenders, build_routes(pointers))
 
 
 def _get_pointers(view: DeviceView) -> tuple[Mark, ...]:

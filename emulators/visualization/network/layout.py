@@ -19,6 +19,7 @@ from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.board import Board
 from emulators.visualization.network.card_layout import LARGE_FRAME_WIDTH, CardLayout
 from emulators.visualization.network.cards import MAX_SMALL_NETWORK
+from emulators.visualization.network.crowd_summary import SUMMARY_WIDTH
 from emulators.visualization.network.detail_panel import PANEL_HEIGHT, DetailPanel
 from emulators.visualization.network.device_picture import HEAL_BUTTON, DevicePicture
 from emulators.visualization.network.discs import scale_disc
@@ -59,8 +60,10 @@ _HEAL_BUTTON_OVERHANG = 0.2
 
 _MIN_ASPECT_FOR_SIDE_PANEL = 0.9
 _LARGE_SIDE_PANEL_WIDTH = 12.8
-_SIDE_PANEL_WIDTH = 8.2
-_SIDE_PANEL_GAP = 0.3
+_SIDE_PANEL_GAP = 0.6
+_SUMMARY_HEIGHT_SHARE = 0.6
+_MIN_SUMMARY_HEIGHT = 13
+"""The summary of a crowd leaves a part of the panel to single devices, unless the panel is low."""
 
 _SELECTION_RING_DISTANCE = 0.45
 _MAX_CHANNEL_CLICK_DISTANCE = 0.6
@@ -214,7 +217,7 @@ class NetworkPicture(DevicePicture):
         self._put_cards(ring)
         if panel:
             variants = {device: self._get_front_variants(device) for device in self._front}
-            self._fill_panel(panel, variants)
+            self._fill_panel(self._put_summary(panel), variants)
         if ring:
             self._put_ring(ring)
 
@@ -290,9 +293,25 @@ class NetworkPicture(DevicePicture):
         if width > LARGE_FRAME_WIDTH:
             panel_width = _LARGE_SIDE_PANEL_WIDTH
         else:
-            panel_width = min(_SIDE_PANEL_WIDTH, width / 3)
+            panel_width = min(SUMMARY_WIDTH, width / 2)
         self._sheet.frame = Box(left, top, width - panel_width - _SIDE_PANEL_GAP, height)
         return Box(left + width - panel_width, top, panel_width, height)
+
+    def _put_summary(self, panel: Box) -> Box:
+        """Put the summary of a crowd into the corner of a panel, and return the rest of that."""
+        left, top, width, height = panel
+        max_height = min(height, max(_MIN_SUMMARY_HEIGHT, _SUMMARY_HEIGHT_SHARE * height))
+        for entries in self._board.summaries:
+            if width < SUMMARY_WIDTH or sum(entry.height for entry in entries) > max_height:
+                continue
+            y = top
+            for entry in entries:
+                self._sheet.put(entry, left, y)
+                y += entry.height
+            if width > _LARGE_SIDE_PANEL_WIDTH:
+                return Box(left + SUMMARY_WIDTH, top, width - SUMMARY_WIDTH, height)
+            return Box(left, y, width, top + height - y)
+        return panel
 
     def _fill_panel(self, box: Box, variants_by_device: Mapping[int, Sequence[Rows]]) -> None:
         """Show devices with their annotations in a panel, until one of them does not fit."""

@@ -143,16 +143,16 @@ class LinkLabeler:
     def _group_variants(self, pill: Pill) -> list[Sequence[Saying]]:
         """Return the usable variants of a pill in groups, the preferred group first.
 
-        The caller tries a group at every distance before it goes on to the next group. Beside a
-        column there is much space, so a complete text far away beats an abbreviation nearby.
+        The caller tries a group at every distance before it goes on to the next group. So a
+        complete text far away beats an abbreviation nearby.
         """
-        if not self._has_table:
-            return [[variant for variant in pill.sayings if variant.width <= MAX_PILL_WIDTH]]
-        if not self._is_column:
-            return [pill.sayings]
-        complete = [variant for variant in pill.sayings if not variant.text.endswith(ELLIPSIS)]
-        abbreviated = pill.sayings[len(complete) :]  # The complete variants come first.
-        return [complete, abbreviated]
+        variants = [
+            variant
+            for variant in pill.sayings
+            if self._has_table or variant.width <= MAX_PILL_WIDTH
+        ]
+        complete = [variant for variant in variants if not variant.text.endswith(ELLIPSIS)]
+        return [complete, [variant for variant in variants if variant not in complete]]
 
     def _list_searches(self) -> list[_Search]:
         """Return the attempts to place a pill. Only the last one may cover arrows."""

@@ -20,7 +20,7 @@ from emulators.visualization.network.curves import Curve, CurveFinder
 from emulators.visualization.network.discs import draw_loss_cross
 from emulators.visualization.network.layout_canvas import Piece, Sheet
 from emulators.visualization.network.link_labels import LinkLabeler, MessageSpot
-from emulators.visualization.network.links import LOSS_REACH, Link
+from emulators.visualization.network.links import LOSS_REACH, MAX_FLIGHTS, Link
 from emulators.visualization.network.pills import Pill
 from emulators.visualization.partitions import Groups
 from emulators.visualization.shapes import Box, Point, compute_arrow_head, flatten_points
@@ -28,7 +28,6 @@ from emulators.visualization.shapes import Box, Point, compute_arrow_head, flatt
 _MAX_PILLS = 4
 _MAX_DETAILED_LINKS = 12
 """Up to this many links are kept clear of texts, and up to this many flights are drawn in full."""
-_MAX_FLIGHTS = 200
 
 _SOLID_HEAD_SIZE = 1.1
 _OPEN_HEAD_SIZE = 0.75
@@ -230,6 +229,8 @@ class LinkLayout:
         Flights from or to the `main_device` come first, so that they survive the limit on the
         number.
         """
+        if len(flights) > MAX_FLIGHTS:
+            flights = [flight for flight in flights if self._get_pill(flight.row).holds]
         current_rows = {message.row for message in messages}
         devices = range(self._device_count)
         selection = []
@@ -238,7 +239,7 @@ class LinkLayout:
             if has_both_ends and flight.row not in current_rows:
                 selection.append(flight)
         selection.sort(key=lambda flight: main_device not in (flight.source, flight.destination))
-        return selection[:_MAX_FLIGHTS]
+        return selection[:MAX_FLIGHTS]
 
     def _draw_flights(self, flights: Sequence[Flight], main_device: int) -> list[MessageSpot]:
         """Draw a sign for each flight, and return where they are.

@@ -20,7 +20,9 @@ from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
 from emulators.visualization.partitions import Partition, are_in_different_groups, combine_splits
 from emulators.visualization.tiles import Tile, draw_text, fit_text, highlight
 
-MAX_POINTERS = 8
+MAX_FLIGHTS = 20
+"""More messages in transit than this are only counted, except for those that carry a token."""
+MAX_POINTERS = 12
 """With more pointers than this, only the route from one device is drawn at a time."""
 LOSS_REACH = 0.6
 """The share of its way that a lost message travels."""

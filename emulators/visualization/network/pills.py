@@ -12,7 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.visualization.abbreviation import list_abbreviations
-from emulators.visualization.annotations import has_held_item
+from emulators.visualization.annotations import describe_annotation_value, has_held_item
 from emulators.visualization.description import Mark
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.network.annotation_tiles import (
@@ -76,9 +76,16 @@ def build_pill(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
         variants.insert(1 if is_first_complete else 0, two_lines)
 
     if annotation_rows := _draw_annotations(marks, devices):
-        # A text without letters, such as a set of numbers, would only repeat the annotations.
-        has_letters = any(character.isalpha() for character in text)
-        heading = _make_one_line_variant(usual_text) if has_letters else Saying("", 0)
+        # A set that the dots show, or a text without letters, would only repeat the annotations.
+        heading_text = text
+        for annotation in marks[:_MAX_ANNOTATIONS]:
+            if annotation.kind == "dots":
+                heading_text = heading_text.removesuffix(
+                    f" {describe_annotation_value(annotation)}"
+                )
+        heading = Saying("", 0)
+        if any(character.isalpha() for character in heading_text):
+            heading = _make_one_line_variant(_abbreviate(heading_text, MAX_PILL_WIDTH)[0])
         variants.insert(0, replace(heading, marks=stack_vertically(annotation_rows, ALIGN_CENTER)))
     return Pill(tuple(variants), holds=has_held_item(marks))
 

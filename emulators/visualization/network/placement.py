@@ -31,6 +31,8 @@ _VERTICAL_PADDING = 0.6
 _MIN_WIDTH_SHARE = 0.42
 _MAX_WIDTH_TO_HEIGHT = 1.5
 _MAX_HEIGHT_TO_WIDTH = 1.4
+_WIDTH_PER_DEVICE = 2.5
+"""In a low frame, the devices may take this much width even if that squashes their circle."""
 # Of two arrangements that are nearly as good, the first wins, whatever the rounding errors are.
 _MIN_AREA_GAIN = 0.01
 _MIN_SCORE_RATIO = 1.001
@@ -159,7 +161,7 @@ def _list_spread_sizes(stage: Stage, frame: Box) -> list[Size]:
     for side_margin, top_share in itertools.product(_SIDE_MARGINS, _TOP_MARGIN_SHARES):
         width = min(max_width, max(min_width, max_width - 2 * side_margin))
         height = max_height - 2 * top_share * card_height - _VERTICAL_PADDING
-        sizes.append(_limit_aspect_ratio(Size(width, height)))
+        sizes.append(_limit_aspect_ratio(Size(width, height), stage))
     return sizes
 
 
@@ -170,13 +172,12 @@ def _rate_arrangement(arrangement: Arrangement, stage: Stage, frame: Box) -> flo
     return rank_sides(stage, tuple(arrangement.centers), frame, arrangement.ring).quality
 
 
-def _limit_aspect_ratio(size: Size) -> Size:
+def _limit_aspect_ratio(size: Size, stage: Stage) -> Size:
     """Shorten the longer side of an area, so that a circle in it does not look squashed."""
     width = max(1.0, size.width)
     height = max(1.0, size.height)
-    return Size(
-        min(width, _MAX_WIDTH_TO_HEIGHT * height), min(height, _MAX_HEIGHT_TO_WIDTH * width)
-    )
+    max_width = max(_MAX_WIDTH_TO_HEIGHT * height, _WIDTH_PER_DEVICE * len(stage.places))
+    return Size(min(width, max_width), min(height, _MAX_HEIGHT_TO_WIDTH * width))
 
 
 def _spread_devices(stage: Stage, frame: Box, max_size: Size) -> Arrangement:
@@ -184,7 +185,7 @@ def _spread_devices(stage: Stage, frame: Box, max_size: Size) -> Arrangement:
 
     Discs that would touch are pushed apart. If there is no space for that, all devices become dots.
     """
-    size = _limit_aspect_ratio(max_size)
+    size = _limit_aspect_ratio(max_size, stage)
     if stage.ring:
         ring = _place_ring(stage, frame, size)
         centers = _place_around_ring(stage, frame, ring)

@@ -105,10 +105,10 @@ _DEVICES_ON_DARK = (
     "#dd8a19",
     "#3cc79c",
     "#f59bc8",
-    "#89939d",
+    "#e060f0",
     "#d6bc62",
     "#6ee3f4",
-    "#b3866b",
+    "#d0f080",
 )
 _LIGHT = Theme(
     name="light",
