@@ -94,6 +94,12 @@ def _is_corner(value: object) -> bool:
     )
 
 
+def _are_results(value: object) -> bool:
+    return isinstance(value, Mapping) and all(
+        isinstance(text, str) for text in (*value, *value.values())
+    )
+
+
 def _are_sentences(value: object) -> bool:
     """Return whether a value is valid for `Picture.sentences`."""
     return isinstance(value, Mapping) and all(
@@ -197,6 +203,10 @@ _RULES: dict[str, FieldRule] = {
     "sentences": (
         _are_sentences,
         'a dictionary of strings, such as {"vote": "{device} votes {value}"}',
+    ),
+    "results": (
+        _are_results,
+        'a dictionary of strings, such as {"decided": "{devices} decided {value}"}',
     ),
     "labels": (
         _are_labels,

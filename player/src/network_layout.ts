@@ -26,7 +26,7 @@ const MAX_TREE_SHARE = 0.3;
 const PANEL_HEIGHT = 3.9;
 const LARGE_SIDE_PANEL_WIDTH = 12.8;
 const SIDE_PANEL_GAP = 0.6;
-const SUMMARY_WIDTH = 10;
+const SUMMARY_WIDTH = 10.8;
 /** The summary of a crowd leaves a part of the panel to single devices, unless the panel is low. */
 const SUMMARY_HEIGHT_SHARE = 0.6;
 const MIN_SUMMARY_HEIGHT = 13;

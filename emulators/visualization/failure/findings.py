@@ -301,7 +301,8 @@ def apply_findings(step: Step, findings: RunFindings) -> Step:
             result = findings.describe_result(step, findings.verdict.tone == GOOD)
             if result is not None:
                 separator = "; " if ": " in outcome else ": "
-                step = replace(step, sentence=(Part(shorten(outcome + separator + result)),))
+                headline = (Part(shorten(outcome + separator + result)),)
+                step = replace(step, sentence=headline, above=(), is_rule=False)
         return step
     return replace(step, lights=_select_lights(findings, step.number))
 

@@ -18,7 +18,7 @@ from emulators.visualization.tiles import (
     stack_vertically,
 )
 
-SUMMARY_WIDTH = 10.0
+SUMMARY_WIDTH = 10.8
 _MAX_ENTRIES = 7
 _BAR_WIDTH = 3.0
 _BAR_HEIGHT = 0.6
@@ -36,7 +36,9 @@ def draw_summaries(
     for view, device_annotations in zip(views, annotations, strict=True):
         if "crashed" not in view.flags:  # A crashed leader must not count as a leader.
             for annotation in device_annotations:
-                if text := describe_briefly(annotation):
+                text = describe_briefly(annotation)
+                # "8 of 30" above "votes 2 of 30" would only confuse.
+                if text is not None and annotation.kind != "pips":
                     tallies[annotation.name][text] += 1
     conditions = Counter(view.condition for view in views if view.condition)
 
