@@ -45,6 +45,8 @@ def describe_result(
     `templates` are the lecture's `Picture.results`. Attributes are compared with the `start`.
     Waiting devices come before any result, unless the verdict `is_good`: then they are just idle.
     """
+    if end.score is not None:
+        return f"{end.score.points} of {plural(end.score.most, 'point')}"
     correct_views = [view for view in end.devices if not list_alarms(view.flags)]
     result = (
         _fill_first_template(templates, correct_views)
@@ -135,7 +137,8 @@ def _describe_agreement(end: Step, start: Step | None, views: Sequence[DeviceVie
     for view in views:
         for annotation in annotations[view.index]:
             text = f"{annotation.name} = {describe_annotation_value(annotation)}"
-            if describe_briefly(annotation) and len(text) <= _MAX_SHARED_VALUE_LENGTH:
+            is_value = annotation.kind in ("values", "cells", "dots")
+            if is_value and describe_briefly(annotation) and len(text) <= _MAX_SHARED_VALUE_LENGTH:
                 groups[text].append(view)
     largest_group = max(groups.values(), key=len, default=[])
     if len(largest_group) <= len(views) / 2:

@@ -26,6 +26,7 @@ from emulators.events.wording import WORDINGS, sentence_template, wording_of
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, Part, Sentence
 from emulators.visualization.partitions import Partition, parse_split
 
+_MAX_NAMED_RECEIVERS = 6
 _DEVICE_ACTIONS = frozenset({"timeout", "crash", "restart", "pause", "resume"})
 _NETWORK_ACTIONS = frozenset({"heal", "lose", "delay", "duplicate", "corrupt"})
 _LABELED_ACTIONS = _DEVICE_ACTIONS | _NETWORK_ACTIONS
@@ -212,7 +213,7 @@ def build_broadcast_sentence(
 
 
 def _describe_receivers(sends: Sequence[EventRow], device_count: int, names: Names) -> str:
-    """Return "all", "all others" or a list of names for the receivers of a device's broadcast."""
+    """Return "all", "all others", a count or a list of names for the receivers of a broadcast."""
     destinations = [send.destination for send in sends if send.destination is not None]
     receivers = list(dict.fromkeys(destinations))
     other_receivers = set(receivers) - {sends[0].device}
@@ -220,6 +221,8 @@ def _describe_receivers(sends: Sequence[EventRow], device_count: int, names: Nam
         return "all"
     if len(other_receivers) == device_count - 1:
         return "all others"
+    if len(receivers) > _MAX_NAMED_RECEIVERS:
+        return f"{len(receivers)} devices"
     return list_devices(receivers, names) or "nobody"
 
 

@@ -105,8 +105,8 @@ def _create_key_moments() -> KeyMoments:
 
 PICTURE = Picture(
     results={
-        "keys": "{devices} stored {total:key} in all",
-        "stored": "{devices} stored {total:key} in all",
+        "keys": "the ring stores {total:key}",
+        "stored": "the ring stores {total:key}",
     },
     key_moments=_create_key_moments,
     partners=_list_finger_devices,

@@ -92,7 +92,7 @@ PICTURE = Picture(
         "back to *": "{device} notes that the way {name} is through {value}",
         "data received": "{device} has its data",
     },
-    results={"data received": "{total:data message} reached {devices}"},
+    results={"data received": "{total:data message} arrived"},
     key_moments=RouteMoments,
     labels={
         "AodvRreqMessage": lambda request: _label_discovery("RREQ", request),

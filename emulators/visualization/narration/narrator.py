@@ -142,7 +142,6 @@ class Narrator(Observer, ProgramRewriter):
         if not self._events_to_skip:
             with run.watchdog:
                 self._describe_step(0, open_step=None)
-            self._first_step = self.steps.get(0)
         self._update_tracer(0, is_receipt=False)
         for event in self._early_events:
             self.on_event(event)
@@ -473,13 +472,18 @@ class Narrator(Observer, ProgramRewriter):
         """
         events = self.rows[self._first_open_row :]
         self._first_open_row = len(self.rows)
-        if not self.is_wanted(number):
+        is_wanted = self.is_wanted(number)
+        if number > 0 and not is_wanted:
             return
         detail = self._choose_detail(number)
         send_series = SendSeries() if open_step is None else self._send_series
         draft = self._step_builder.draft_step(number, open_step, events, send_series, detail)
-        self._handling.keep_draft(number, draft)
-        self.steps[number] = self._step_builder.build_step(number, open_step, draft, detail)
+        step = self._step_builder.build_step(number, open_step, draft, detail)
+        if number == 0:  # The result compares the end with it, even after a jump.
+            self._first_step = step
+        if is_wanted:
+            self._handling.keep_draft(number, draft)
+            self.steps[number] = step
 
     def _choose_detail(self, number: int) -> DetailLevel:
         if self.shows_state(number) or self.step_observer.has_violation_at(number):

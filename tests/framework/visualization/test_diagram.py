@@ -113,10 +113,11 @@ def test_a_crowd_is_folded_but_for_the_selected_device():
     assert drawn(CROWD, 0, device=20).grid.names == [*"012345", "20", "18 others"]
 
 
-def test_the_ends_of_a_message_get_lanes_and_no_other_lane_moves():
+def test_the_ends_of_a_message_get_lanes_and_the_lanes_stay_in_order():
     for event, (before, lanes) in zip(CROWD.rows, itertools.pairwise(CROWD.unfolded), strict=True):
         ends = {event.source, event.destination} if event.kind in ("send", "receive") else set()
-        assert {new for old, new in zip(before, lanes, strict=True) if old != new} <= ends
+        assert {*lanes} - {*before} <= ends
+        assert list(lanes) == sorted(lanes)
         assert ends <= {*lanes}
 
 

@@ -7,16 +7,19 @@ import pytest
 from msgspec.structs import replace
 
 from emulators.visualization.description import EventRow, RunningTimer
-from emulators.visualization.history import EventIndex, find_lane_order
+from emulators.visualization.history import EventIndex
 from emulators.visualization.network.board import BoardBuilder
+from emulators.visualization.network.lane_board import LaneBoardBuilder
 from emulators.visualization.partitions import combine_splits
 from emulators.visualization.shapes import Box, Point, distance_to_line
-from tests.framework.visualization.diagrams import HALL, PLAYED, drawn, history_of, story
+from tests.framework.visualization.diagrams import HALL, PLAYED, drawn, story
 from tests.framework.visualization.networks import (
     ARRANGEMENTS,
+    CARDS,
     HALLS,
     box_of,
     busy,
+    lane_table_of,
     parted,
     picture_of,
     shapes,
@@ -58,12 +61,10 @@ def test_a_line_runs_between_devices_of_different_groups_in_every_layout(arrange
     assert box_of(*shapes(picture, text="Heal")).is_inside(picture.heal)
 
 
-def test_the_devices_of_a_group_stand_together_in_a_table_but_not_in_a_topology():
-    step = parted(step_of([LOG] * 5, "column"), SPLIT)
-    chain = replace(step, network=replace(step.network, edges=((0, 1), (1, 2), (2, 3), (3, 4))))
-    for shown, order in ((step, [1, 2, 0, 3, 4]), (chain, [0, 1, 2, 3, 4])):
-        centers = picture_of(shown).centers
-        assert sorted(range(5), key=lambda at: centers[at].y) == order
+@pytest.mark.parametrize("arrangement", ["column", "row", "circle"])
+def test_a_partition_moves_no_device(arrangement):
+    step = step_of([LOG] * 5, arrangement)
+    assert picture_of(parted(step, SPLIT)).centers == picture_of(step).centers
 
 
 @pytest.mark.sampled(every=4)
@@ -107,13 +108,14 @@ def test_a_ring_runs_down_around_its_device():
     assert length(100) > length(250) == 0
 
 
-def test_the_diagram_has_one_line_between_groups_at_which_lost_messages_end():
+def test_the_diagram_has_lines_between_groups_at_which_lost_messages_end():
     diagram = drawn(PLAYED, 7)
-    grid = diagram.grid
-    (line,) = (shape for shape in diagram.shapes if (shape.ink, shape.dash) == ("bad", "dashed"))
-    assert grid.lanes == [1, 2, 0, 3, 4]
-    assert grid.device_to_y(2) < line.at[1] == line.at[3] < grid.device_to_y(0)
-    assert [arrow.tip.y for arrow in diagram.lines] == [line.at[1]] * 2
+    ys = diagram.grid.lane_ys
+    upper, lower = (
+        shape.at[1] for shape in diagram.shapes if (shape.ink, shape.dash) == ("bad", "dashed")
+    )
+    assert ys[0] < upper < ys[1] < ys[2] < lower < ys[3]
+    assert [arrow.tip.y in (upper, lower) for arrow in diagram.lines] == [True, True]
     assert [shape.text for shape in diagram.shapes].count("partition 1 2 | 0 3 4") == 1
 
 
@@ -133,10 +135,15 @@ def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
     assert ["partition 0 | 1 2" in texts for texts in said] == [True, False]
 
 
-def test_a_table_keeps_the_order_of_the_lanes_after_healing():
-    lanes = find_lane_order(history_of(PLAYED).partitions, 8)
-    board = BoardBuilder().build(step_of([LOG] * 5, "column"), (), 0, lanes)
-    assert list(board.stage.order) == drawn(PLAYED, 8).grid.lanes == [1, 2, 0, 3, 4]
+def test_the_lanes_keep_their_order_during_a_partition_and_after_it():
+    assert drawn(PLAYED, 7).grid.lanes == drawn(PLAYED, 8).grid.lanes == [0, 1, 2, 3, 4]
+
+
+def test_the_rows_and_lanes_of_a_group_share_a_tint():
+    board = LaneBoardBuilder().build(parted(step_of([LOG] * 5), SPLIT))
+    for drawing in (shapes(lane_table_of(board, CARDS[0])), drawn(PLAYED, 7).shapes):
+        tints = [shape.fill for shape in drawing if shape.opacity == 0.11]
+        assert tints[0] == tints[3] == tints[4] != tints[1] == tints[2]
 
 
 @pytest.mark.parametrize("height", [12.5, 15.0, 20.5, 23.0])

@@ -1,5 +1,6 @@
 """The colors of devices: the same in window and page, and distinct for color-blind people."""
 
+import colorsys
 import math
 import re
 from itertools import combinations, product
@@ -51,3 +52,10 @@ def test_the_name_of_every_device_has_the_contrast_that_wcag_asks_of_text(name):
     for device, ground in product(colors.devices, (colors.window, colors.surface)):
         darker, lighter = sorted((luminance(device), luminance(ground)))
         assert (lighter + 0.05) / (darker + 0.05) >= 4.5, (device, ground)
+
+
+@pytest.mark.parametrize("name", THEME_NAMES)
+def test_no_device_is_gray_like_a_crashed_one(name):
+    for color in get_theme(name).devices:
+        _, saturation, _ = colorsys.rgb_to_hsv(*bytes.fromhex(color[1:]))
+        assert saturation > 0.35, color
