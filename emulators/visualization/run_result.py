@@ -69,9 +69,11 @@ def describe_result(
         result = f"the devices received {plural(received_count, 'message')}"
 
     clauses = [result] if result else []
-    for flag, verb in (("crashed", "crashed"), ("liar", "could lie")):
-        if views := [view for view in end.devices if flag in view.flags]:
-            clauses.append(f"{_name_devices(views)} {verb}")
+    if crashed_views := [view for view in end.devices if "crashed" in view.flags]:
+        clauses.append(f"{_name_devices(crashed_views)} crashed")
+    if byzantine_views := [view for view in end.devices if "liar" in view.flags]:
+        verb = "is" if len(byzantine_views) == 1 else "are"
+        clauses.append(f"{_name_devices(byzantine_views)} {verb} Byzantine")
     return "; ".join(clauses) or None
 
 

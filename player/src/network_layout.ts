@@ -41,10 +41,6 @@ const MAX_EXTRA_PITCH = 4;
 /** The width in front of a column, for arcs and messages. */
 const MIN_ARC_WIDTH = 3;
 const MAX_GUTTER_WIDTH = 23;
-/** The height of the gap in a column that holds the name of a partition. */
-const DIVIDER_HEIGHT = 1.9;
-/** The window has a Heal button after the name of a partition. The page leaves the same space, so that they agree. */
-const HEAL_BUTTON_WIDTH = 3.6;
 const RING_ORIGIN_LABEL: Tile = {
   width: 2.2,
   height: 1.2,
@@ -71,8 +67,6 @@ export class NetworkPicture implements DeviceDiscs {
   /** The selected device, the one that acts, and those involved in the failure, in this order. */
   private readonly foregroundDevices: number[];
   private readonly table: Table | undefined;
-  /** Whether a column of devices has a gap after its first group, which holds the name of the partition. */
-  private readonly hasDivider: boolean;
   /** The area in which the foreground devices are shown enlarged. */
   private panel: Box = [0, 0, 0, 0];
 
@@ -86,7 +80,6 @@ export class NetworkPicture implements DeviceDiscs {
     if (board.score) this.putScore(board.score);
     this.putBlockTree();
     this.table = board.tables.find((table) => this.canFitTable(table));
-    this.hasDivider = this.canDivideColumn();
     this.layOutBottomLine(height - PICTURE_MARGIN - TEXT_LINE_HEIGHT);
 
     const arrangement = this.table ? this.arrangeInTable(this.table) : this.arrangeFreely();
@@ -130,7 +123,7 @@ export class NetworkPicture implements DeviceDiscs {
    */
   private layOutBottomLine(y: number): void {
     const { table, sheet } = this;
-    if (table && this.measureSpareHeight(table) < this.dividerHeight) {
+    if (table && this.measureSpareHeight(table) < 0) {
       const [left, top, width, height] = sheet.frame;
       sheet.frame = [left, top, width, height + TEXT_LINE_HEIGHT];
     } else {
@@ -142,8 +135,8 @@ export class NetworkPicture implements DeviceDiscs {
   private putNotes(y: number): void {
     const { sheet, board, table } = this;
     let x = PICTURE_MARGIN + 0.2;
-    if (board.partition && !this.hasDivider) {
-      this.putPartitionName(board.partition, x, y);
+    if (board.partition) {
+      sheet.putTile(board.partition, x, y);
       x += board.partition.width + NOTE_GAP;
     }
     const notes = [...board.legend, ...board.notes];
@@ -157,14 +150,6 @@ export class NetworkPicture implements DeviceDiscs {
     }
   }
 
-  /** Put the name of a partition on an opaque background, which hides the border behind it. */
-  private putPartitionName(name: Tile, left: number, top: number): void {
-    const padding = 0.3;
-    const box: Box = [-padding, 0, name.width + 2 * padding, TEXT_LINE_HEIGHT];
-    const background: Shape = { kind: "box", at: [...box, 0.3], fill: "surface" };
-    this.sheet.putTile({ ...name, shapes: [background, ...name.shapes] }, left, top);
-  }
-
   // Devices in a table
 
   /** The height that a table gains by taking over the bottom line. It cannot if a tree of blocks lies in between. */
@@ -172,25 +157,10 @@ export class NetworkPicture implements DeviceDiscs {
     return this.board.trees.length > 0 ? 0 : TEXT_LINE_HEIGHT;
   }
 
-  private get dividerHeight(): number {
-    return this.hasDivider ? DIVIDER_HEIGHT : 0;
-  }
-
   /** Return whether a table fits, if necessary in place of the notes. The name of a partition is never given up. */
   private canFitTable(table: Table): boolean {
     const extraHeight = this.board.partition ? 0 : this.reclaimableHeight;
     return this.measureSpareHeight(table) + extraHeight >= 0;
-  }
-
-  /**
-   * Return whether the devices form a column that starts with the first group of a partition and has space for a gap.
-   */
-  private canDivideColumn(): boolean {
-    const { table } = this;
-    const { groups: [firstGroup] } = this.board.stage;
-    if (!table || table.is_row || !firstGroup) return false;
-    const hasSpace = this.measureSpareHeight(table) + this.reclaimableHeight >= DIVIDER_HEIGHT;
-    return hasSpace && firstGroup.every((device, index) => index === device);
   }
 
   /** Return how much of the frame's height a table leaves free. It is negative if the table is too high or too wide. */
@@ -209,7 +179,7 @@ export class NetworkPicture implements DeviceDiscs {
 
   /** Position the devices of a table. Spare height goes to a panel below it, and to a message above a column. */
   private arrangeInTable(table: Table): Arrangement {
-    const spareHeight = this.measureSpareHeight(table) - this.dividerHeight;
+    const spareHeight = this.measureSpareHeight(table);
     const [left, top, width, frameHeight] = this.sheet.frame;
     let height = frameHeight;
     if (spareHeight >= PANEL_HEIGHT + 2 * PILL_HEIGHT) {
@@ -235,12 +205,12 @@ export class NetworkPicture implements DeviceDiscs {
 
   /** Put the headings of a table whose devices form a column, shrink the discs to fit, and return their centers. */
   private arrangeInColumn(table: Table, [left, top, width, height]: Box): Point[] {
-    const { sheet, dividerHeight } = this;
-    const { groups, radius } = this.board.stage;
+    const { sheet } = this;
+    const { radius } = this.board.stage;
     const [stripWidth] = table.size;
-    const maxPitch = (height - TEXT_LINE_HEIGHT - dividerHeight) / table.strips.length;
+    const maxPitch = (height - TEXT_LINE_HEIGHT) / table.strips.length;
     const pitch = Math.min(table.pitch + MAX_EXTRA_PITCH, maxPitch);
-    const tableHeight = TEXT_LINE_HEIGHT + dividerHeight + table.strips.length * pitch;
+    const tableHeight = TEXT_LINE_HEIGHT + table.strips.length * pitch;
     const tableLeft = left + Math.min(width - stripWidth, MAX_GUTTER_WIDTH);
     const tableTop = top + (height - tableHeight) / 2;
     this.radius = Math.min(radius, Math.max(table.radius, pitch / 2 - DISC_MARGIN - 0.15));
@@ -250,25 +220,8 @@ export class NetworkPicture implements DeviceDiscs {
     }
     sheet.putTile(table.legend, tableLeft, tableTop);
 
-    const centers: Point[] = [];
-    let y = tableTop + TEXT_LINE_HEIGHT;
-    for (const device of table.strips.keys()) {
-      if (this.hasDivider && device === groups[0]!.length) {
-        this.putDivider(tableLeft, y);
-        y += dividerHeight;
-      }
-      centers[device] = [tableLeft - radius - 0.6, y + pitch / 2];
-      y += pitch;
-    }
-    return centers;
-  }
-
-  /** Put the name of the partition into the gap of a column, starting at `left` if it fits there. */
-  private putDivider(left: number, top: number): void {
-    const name = this.board.partition!;
-    const [frameLeft, , frameWidth] = this.sheet.frame;
-    const maxLeft = frameLeft + frameWidth - name.width - HEAL_BUTTON_WIDTH - 0.8;
-    this.putPartitionName(name, Math.min(left, maxLeft), top + (DIVIDER_HEIGHT - TEXT_LINE_HEIGHT) / 2);
+    const x = tableLeft - radius - 0.6;
+    return table.strips.map((_, device) => [x, tableTop + TEXT_LINE_HEIGHT + (device + 0.5) * pitch]);
   }
 
   /**

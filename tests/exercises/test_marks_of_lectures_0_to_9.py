@@ -49,7 +49,7 @@ def shown(lecture, device):
             0,
             {"promised": "#2", "accepted": "7 (#2)", "decided": "7"},
         ),
-        (7, "Bully", 3, {}, 0, {"role": "follows 2", "follows": (2,)}),
+        (7, "Bully", 3, {}, 0, {"follows": (2,)}),
         (7, "Bully", 3, {"settings": {"FAILED": 2}}, 2, {"role": "failed"}),
         (8, "GfsNetwork", 6, ONE_RECORD, 2, {"role": "primary", "records": ["5.1"]}),
         (9, "MapReduceNetwork", 6, TWO_BOOKS, 1, {"results": (2, 2)}),

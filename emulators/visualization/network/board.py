@@ -287,8 +287,12 @@ def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[in
     pointers = tuple(_get_pointers(view) for view in views)
     if not any(pointers):
         return _Arrows(routes=build_partner_links(tuple(view.related for view in views)))
-    links = tuple(arrow.link for arrow in build_pointer_arrows(pointers))
-    if len(links) <= MAX_POINTERS:
+    arrows = build_pointer_arrows(pointers)
+    links = tuple(arrow.link for arrow in arrows)
+    # One arrow per device, all with the same meaning, forms a tree or a ring that is easy to read.
+    has_one_meaning = len({arrow.name for arrow in arrows}) == 1
+    is_simple = has_one_meaning and len(links) <= len(views) <= MAX_MEDIUM_NETWORK
+    if len(links) <= MAX_POINTERS or is_simple:
         return _Arrows(permanent_links=links)
     links_of_offenders = tuple(
         link

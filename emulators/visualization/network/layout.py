@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from emulators.scenarios.topology import TopologyGraph, circle
 from emulators.visualization.description import NOBODY, RunningTimer
-from emulators.visualization.drawing import Shape, make_box, make_centered_text
+from emulators.visualization.drawing import Shape, make_centered_text
 from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.board import Board
 from emulators.visualization.network.card_layout import LARGE_FRAME_WIDTH, CardLayout
@@ -53,7 +53,6 @@ _GAP_ABOVE_NOTES = 0.1
 _GAP_ABOVE_TREE = 0.3
 _MAX_TREE_HEIGHT_SHARE = 0.3
 
-_PARTITION_NAME_PADDING = 0.3
 _HEAL_BUTTON_GAP = 0.6
 _HEAL_BUTTON_OVERHANG = 0.2
 """How far the button may reach into the margin."""
@@ -188,13 +187,9 @@ class NetworkPicture(DevicePicture):
             if self._board.legend:
                 self.folded += 1
         else:
-            self._put_notes(
-                names_partition=not table_layout.has_divider, has_hints=any(table.rests)
-            )
+            self._put_notes(has_hints=any(table.rests))
 
         placement = table_layout.place_devices()
-        if placement.divider and self._board.partition:
-            self._put_partition_name(self._board.partition, placement.divider)
         self._radius_overrides = placement.radii
         self._put_devices(placement.centers)
         table_layout.put_strips(self.centers)
@@ -209,7 +204,7 @@ class NetworkPicture(DevicePicture):
         if self._board.tables:
             self.folded = _COST_OF_MISSING_TABLE
             self.is_cramped = True
-        self._put_notes(names_partition=True, has_hints=True)
+        self._put_notes(has_hints=True)
         panel = self._reserve_panel() if self._stage.is_crowd else None
 
         centers, self._radius, ring = arrange_devices(self._stage, self._sheet.frame)
@@ -241,12 +236,12 @@ class NetworkPicture(DevicePicture):
                 break
         self._sheet.frame = Box(left, top, width, height - _GAP_ABOVE_NOTES)
 
-    def _put_notes(self, *, names_partition: bool, has_hints: bool) -> None:
+    def _put_notes(self, *, has_hints: bool) -> None:
         """Put the partition's name, the legend and as many notes as fit into the bottom line."""
         board = self._board
         x = _MARGIN + _NOTES_INDENT
         y = self._height - _MARGIN - LINE_HEIGHT
-        if board.partition and names_partition:
+        if board.partition:
             width = self._put_partition_name(board.partition, Point(x, y + LINE_HEIGHT / 2))
             x += width + _NOTE_GAP
         notes = board.legend + board.notes
@@ -262,15 +257,7 @@ class NetworkPicture(DevicePicture):
 
         They extend to the right of `start`, and are vertically centered on it.
         """
-        bounds = (
-            -_PARTITION_NAME_PADDING,
-            0,
-            name.width + 2 * _PARTITION_NAME_PADDING,
-            LINE_HEIGHT,
-        )
-        background = make_box(bounds, corner_radius=0.3, fill="surface")
-        opaque_name = replace(name, shapes=(background, *name.shapes))
-        self._sheet.put(opaque_name, start.x, start.y - LINE_HEIGHT / 2)
+        self._sheet.put(name, start.x, start.y - LINE_HEIGHT / 2)
         if not self._can_heal:
             return name.width
         button_box = Box(

@@ -22,7 +22,7 @@ from emulators.visualization.tiles import Tile, draw_text, fit_text, highlight
 
 MAX_FLIGHTS = 20
 """More messages in transit than this are only counted, except for those that carry a token."""
-MAX_POINTERS = 12
+MAX_POINTERS = 8
 """With more pointers than this, only the route from one device is drawn at a time."""
 LOSS_REACH = 0.6
 """The share of its way that a lost message travels."""

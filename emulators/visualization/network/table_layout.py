@@ -13,15 +13,11 @@ from typing import NamedTuple
 from emulators.visualization.network.annotation_table import Table, draw_conflict_band
 from emulators.visualization.network.board import Board
 from emulators.visualization.network.detail_panel import PANEL_HEIGHT
-from emulators.visualization.network.device_picture import HEAL_BUTTON
 from emulators.visualization.network.layout_canvas import Piece, Sheet
 from emulators.visualization.network.placement import DISC_RIM
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import LINE_HEIGHT
 
-_DIVIDER_HEIGHT = 1.9
-"""The gap between the first two groups of a column, which holds the name of the partition."""
-_DIVIDER_PADDING = 0.8
 _PILL_HEIGHT = 1.9
 """The height that is kept free above a column for the text of a message."""
 _MIN_HEIGHT_ABOVE_ROW = 2.6
@@ -47,14 +43,12 @@ class TablePlacement(NamedTuple):
     radii: dict[int, float]
     """The radii of discs that may have to be smaller than the stage says."""
     panel: Box | None = None
-    divider: Point | None = None
-    """The left end of the middle of the gap for the name of a partition."""
 
 
 def choose_table(board: Board, frame: Box) -> Table | None:
     """Return the first table that fits into a frame, if necessary in place of the notes.
 
-    During a partition the line of notes stays, because it may have to show the partition's name.
+    During a partition the line of notes stays, because it shows the partition's name.
     """
     extra_height = 0 if board.partition else _get_height_of_notes(board)
     for table in board.tables:
@@ -99,25 +93,13 @@ class TableLayout:
         self._board = board
         self._table = table
         self._radius = board.stage.radius
-        self.has_divider = self._can_divide()
-        self._divider_height = _DIVIDER_HEIGHT if self.has_divider else 0
 
     def _measure_spare_height(self) -> float:
         return _measure_spare_height(self._board, self._table, self._sheet.frame)
 
-    def _can_divide(self) -> bool:
-        """Return whether the name of a partition can stand in the table, below the first group."""
-        stage = self._board.stage
-        if self._table.is_row or not stage.groups:
-            return False
-        if self._measure_spare_height() + _get_height_of_notes(self._board) < _DIVIDER_HEIGHT:
-            return False
-        first_group = stage.groups[0]
-        return first_group == tuple(range(len(first_group)))
-
     def displaces_notes(self) -> bool:
         """Return whether the table fits only if it takes over the line of notes below the frame."""
-        return self._measure_spare_height() < self._divider_height
+        return self._measure_spare_height() < 0
 
     def place_devices(self) -> TablePlacement:
         """Put the headings of the table on the sheet, and return where the devices stand.
@@ -125,7 +107,7 @@ class TableLayout:
         Height that the table does not need goes to a panel below it, and to messages above it.
         """
         left, top, width, height = self._sheet.frame
-        spare_height = self._measure_spare_height() - self._divider_height
+        spare_height = self._measure_spare_height()
         panel = None
         if spare_height >= PANEL_HEIGHT + 2 * _PILL_HEIGHT:
             height -= PANEL_HEIGHT
@@ -157,36 +139,21 @@ class TableLayout:
         table = self._table
         strip_width, _ = table.size
         device_count = len(table.strips)
-        max_pitch = (area.height - LINE_HEIGHT - self._divider_height) / device_count
+        max_pitch = (area.height - LINE_HEIGHT) / device_count
         pitch = min(table.pitch + _MAX_EXTRA_PITCH, max_pitch)
-        table_height = LINE_HEIGHT + self._divider_height + device_count * pitch
+        table_height = LINE_HEIGHT + device_count * pitch
         left = area.x + min(area.width - strip_width, _MAX_GUTTER)
         top = area.y + (area.height - table_height) / 2
         if table.band:
             self._sheet.back.append(Piece([draw_conflict_band(table, left, top, table_height)]))
         self._sheet.put(table.legend, left, top)
 
-        stage = self._board.stage
-        centers = []
-        divider = None
-        y = top + LINE_HEIGHT
-        for device in range(device_count):
-            if self.has_divider and device == len(stage.groups[0]):
-                divider = Point(self._find_divider_start(area, left), y + _DIVIDER_HEIGHT / 2)
-                y += _DIVIDER_HEIGHT
-            centers.append(Point(left - self._radius - _DISC_TO_COLUMN, y + pitch / 2))
-            y += pitch
+        x = left - self._radius - _DISC_TO_COLUMN
+        centers = [
+            Point(x, top + LINE_HEIGHT + (device + 0.5) * pitch) for device in range(device_count)
+        ]
         radius = min(self._radius, max(table.radius, pitch / 2 - DISC_RIM - _DISC_CLEARANCE))
-        return TablePlacement(
-            centers, radii=dict.fromkeys(range(device_count), radius), divider=divider
-        )
-
-    def _find_divider_start(self, area: Box, table_left: float) -> float:
-        """Return the x of a partition's name: the table's edge, or less if it would stick out."""
-        name = self._board.partition
-        assert name is not None
-        max_x = area.x + area.width - name.width - HEAL_BUTTON.width - _DIVIDER_PADDING
-        return min(table_left, max_x)
+        return TablePlacement(centers, radii=dict.fromkeys(range(device_count), radius))
 
     def put_strips(self, centers: Sequence[Point]) -> None:
         """Put each device's annotations below its disc in a row, or beside it in a column."""

@@ -76,7 +76,7 @@ VALUES = {"role": "peer", "values": {"a": 1, "b": 2, "c": 3, "d": 4}}
     [
         (6, 6, 6, "+1 more"),
         (12, 12, 12, "click to show everything"),
-        (13, 1, 1, "12 others folded"),
+        (13, 2, 1, "13 of 13"),
     ],
 )
 def test_a_crowd_folds_and_counts_all_but_the_acting_device(count, roles, firsts, folded):
@@ -130,7 +130,7 @@ def test_of_many_pointers_only_the_route_of_the_selected_device_is_drawn():
         step = step_of([{"points": {"next": at - 1 if at else None}} for at in range(count)])
         return len(shapes(picture_of(step, selected=3), dash="dotted"))
 
-    assert (drawn(9), drawn(10)) == (8, 3)
+    assert (drawn(12), drawn(13)) == (11, 3)
 
 
 def test_long_logs_are_aligned_around_their_first_difference():
@@ -222,7 +222,7 @@ def test_close_nodes_of_a_ring_move_just_enough():
 
 def test_a_thousand_devices_are_dots_beside_an_enlarged_one():
     picture = picture_of(step_of([{"role": "peer"}] * 1000, actor=7))
-    assert texts(picture) == ["999 others folded", "7", "peer"]
+    assert texts(picture) == ["1000 of 1000", "peer", "7", "peer"]
 
 
 def test_declared_marks_can_name_the_devices():
@@ -291,3 +291,8 @@ def test_a_message_under_a_card_is_labeled_in_full_past_that_card():
     layout = LinkLayout(sheet, centers, 1, None, lambda row: build_pill(text, (), 2), ())
     layout.draw([], [Link(0, 1, Shape("curve", (), "device 0"), "solid")], [], 0)
     assert [shape.text for piece in sheet.front for shape in piece.shapes if shape.text] == [text]
+
+
+def test_a_message_does_not_list_the_devices_that_its_dots_show():
+    pill = build_pill("secrets {0, 1}", parse_annotations({"dots": {"secrets": {0, 1}}}), 3)
+    assert pill.sayings[0].text == "secrets"

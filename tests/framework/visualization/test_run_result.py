@@ -6,12 +6,12 @@ import pytest
 from msgspec.structs import replace
 
 from emulators.base.time_units import ROUND
-from emulators.runs.run import RunConfig
+from emulators.runs.run import RunConfig, in_steps
 from emulators.visualization.description import EventRow
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.network.link_layout import Flight
 from emulators.visualization.run_result import describe_result
-from tests.framework.export.told_runs import in_steps, page_of, story_in, words
+from tests.framework.export.told_runs import page_of, story_in, words
 from tests.framework.visualization.networks import defects_of, picture_of, shapes, step_of, texts
 
 DECIDED = {"decided": "{devices} decided {value}"}

@@ -168,7 +168,7 @@ def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
     session.select_device(1)
     session.request("finish")
     settled(session)
-    assert shown.headline.text == "Finished"
+    assert shown.headline.text == "Finished: the devices received 4 messages; device 2 crashed"
     assert "heard" in shown.inspector.state.toPlainText()  # the results
 
 
