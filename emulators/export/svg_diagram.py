@@ -130,7 +130,7 @@ def render_story_svg(story: Story, rows: Sequence[int], shows_success: bool = Fa
     title = f"{story.title}: {story.about}"
     panels = [_draw_heading(title, width, color="text")]
     if shows_success and end.is_end and end.tone == GOOD:
-        verdict = f"{SIGNS[GOOD]} {to_plain_text(end.sentence)}: {end.detail}"
+        verdict = f"{SIGNS[GOOD]} {to_plain_text(end.sentence)}; {end.detail}"
         panels.append(_draw_heading(verdict, width, color="good"))
     panels += _draw_failure(history, end, width)
     panels.append(_draw_run(history, end, rows, width))

@@ -221,7 +221,8 @@ def test_the_diagram_of_a_correct_run_has_its_verdict_in_green(tmp_path):
     command(*PING, "--record", tmp_path / "run.jsonl")
     command("export", tmp_path / "run.jsonl", "--to", tmp_path / "run.svg")
     lines = (tmp_path / "run.svg").read_text(encoding="utf-8").splitlines()
-    (verdict,) = (line for line in lines if "✓ Finished: both properties hold" in line)
+    (verdict,) = (line for line in lines if "✓ Finished: device 0 got" in line)
+    assert "pongs; both properties hold" in verdict
     assert 'fill="#08694a"' in verdict
 
 

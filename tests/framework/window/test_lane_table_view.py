@@ -69,15 +69,15 @@ def test_a_line_between_rows_partitions_them_and_heal_ends_that(own):
     assert splits(own) == ()
 
 
-def test_rows_and_lanes_change_their_order_together_at_a_partition(own):
+def test_rows_and_lanes_keep_their_order_at_a_partition(own):
     own.session.request("act_as_typed", "partition 0 2 | 1 3")
     done(own)
     centers = own.network.picture.centers
-    assert sorted(range(4), key=lambda index: centers[index].y) == [0, 2, 1, 3]
+    assert sorted(range(4), key=lambda index: centers[index].y) == [0, 1, 2, 3]
     assert_lanes_continue_rows(own.network, own.spacetime, own)
     for _ in range(2):
         QTest.keyClick(own.network, Qt.Key.Key_Right)
-    assert own.session.selected_device == 2
+    assert own.session.selected_device == 1
 
 
 def test_one_click_on_a_device_opens_its_menu(own):

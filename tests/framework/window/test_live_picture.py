@@ -56,7 +56,7 @@ def test_a_failure_in_a_live_run_says_that_the_person_has_left_the_model(tmp_pat
 
 
 def test_no_property_holds_so_far_of_a_program_that_lacks_a_part():
-    with begun(18, "Replication", 4) as session:
+    with closing(started(RunConfig(18, "Replication", "stepping", 4, 1))) as session:
         assert {light.outcome for light in step_after(session, 3).lights} == {"not judged"}
 
 
