@@ -88,8 +88,6 @@ class Span:
     end: int | None = None
     text: str = ""
     partition: Partition = _NO_PARTITION
-    lanes: tuple[int, ...] = ()
-    """For a partition, an order of the devices that keeps its groups together."""
 
 
 class _ClockCache(NamedTuple):
@@ -97,14 +95,6 @@ class _ClockCache(NamedTuple):
 
     clocks: list[Any]
     later_clocks: Iterator[Any]
-
-
-def find_lane_order(partitions: Sequence[Span], row: int) -> tuple[int, ...]:
-    """Return the order of devices from the latest partition up to a row, or () if there is none."""
-    for span in reversed(partitions):
-        if span.start <= row:
-            return span.lanes
-    return ()
 
 
 class EventIndex:
@@ -263,14 +253,7 @@ class EventIndex:
             else:
                 open_span.end = row
         if partition:
-            self._begin_partition(partition, start)
-
-    def _begin_partition(self, partition: Partition, start: int) -> None:
-        """Add the span of a partition, reordering the lanes no more than necessary."""
-        previous_order = self.partitions[-1].lanes if self.partitions else range(len(self.lanes))
-        lanes = partition.sort_by_group(previous_order)
-        span = Span("partition", device=None, start=start, partition=partition, lanes=lanes)
-        self.partitions.append(span)
+            self.partitions.append(Span("partition", device=None, start=start, partition=partition))
 
     def _format_time(self, event: EventRow) -> str:
         """Return the round of the newest event, or its time if the network is asynchronous."""

@@ -85,6 +85,7 @@ LECTURE = Lecture(
         marks=_annotate_device,
         sentences=ELECTION_SENTENCES,
         reasons=_REASONS,
+        results={"leader": "{devices} ended as the leader"},
         key_moments=BullyMoments,
         unique_roles={"one_leader": "leader"},
         labels={"Vote": _label_vote},

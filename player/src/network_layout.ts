@@ -24,6 +24,12 @@ const NOTE_GAP = 1;
 const MAX_TREE_SHARE = 0.3;
 /** The height of the panel below a table. The panel below a crowd is twice as high. */
 const PANEL_HEIGHT = 3.9;
+const LARGE_SIDE_PANEL_WIDTH = 12.8;
+const SIDE_PANEL_GAP = 0.6;
+const SUMMARY_WIDTH = 10.8;
+/** The summary of a crowd leaves a part of the panel to single devices, unless the panel is low. */
+const SUMMARY_HEIGHT_SHARE = 0.6;
+const MIN_SUMMARY_HEIGHT = 13;
 /** The height to keep free above a column for the label of a message. */
 const PILL_HEIGHT = 1.9;
 /** The minimum height above a row of devices, for arcs and a message. */
@@ -35,10 +41,6 @@ const MAX_EXTRA_PITCH = 4;
 /** The width in front of a column, for arcs and messages. */
 const MIN_ARC_WIDTH = 3;
 const MAX_GUTTER_WIDTH = 23;
-/** The height of the gap in a column that holds the name of a partition. */
-const DIVIDER_HEIGHT = 1.9;
-/** The window has a Heal button after the name of a partition. The page leaves the same space, so that they agree. */
-const HEAL_BUTTON_WIDTH = 3.6;
 const RING_ORIGIN_LABEL: Tile = {
   width: 2.2,
   height: 1.2,
@@ -65,8 +67,6 @@ export class NetworkPicture implements DeviceDiscs {
   /** The selected device, the one that acts, and those involved in the failure, in this order. */
   private readonly foregroundDevices: number[];
   private readonly table: Table | undefined;
-  /** Whether a column of devices has a gap after its first group, which holds the name of the partition. */
-  private readonly hasDivider: boolean;
   /** The area in which the foreground devices are shown enlarged. */
   private panel: Box = [0, 0, 0, 0];
 
@@ -80,7 +80,6 @@ export class NetworkPicture implements DeviceDiscs {
     if (board.score) this.putScore(board.score);
     this.putBlockTree();
     this.table = board.tables.find((table) => this.canFitTable(table));
-    this.hasDivider = this.canDivideColumn();
     this.layOutBottomLine(height - PICTURE_MARGIN - TEXT_LINE_HEIGHT);
 
     const arrangement = this.table ? this.arrangeInTable(this.table) : this.arrangeFreely();
@@ -124,7 +123,7 @@ export class NetworkPicture implements DeviceDiscs {
    */
   private layOutBottomLine(y: number): void {
     const { table, sheet } = this;
-    if (table && this.measureSpareHeight(table) < this.dividerHeight) {
+    if (table && this.measureSpareHeight(table) < 0) {
       const [left, top, width, height] = sheet.frame;
       sheet.frame = [left, top, width, height + TEXT_LINE_HEIGHT];
     } else {
@@ -136,8 +135,8 @@ export class NetworkPicture implements DeviceDiscs {
   private putNotes(y: number): void {
     const { sheet, board, table } = this;
     let x = PICTURE_MARGIN + 0.2;
-    if (board.partition && !this.hasDivider) {
-      this.putPartitionName(board.partition, x, y);
+    if (board.partition) {
+      sheet.putTile(board.partition, x, y);
       x += board.partition.width + NOTE_GAP;
     }
     const notes = [...board.legend, ...board.notes];
@@ -151,14 +150,6 @@ export class NetworkPicture implements DeviceDiscs {
     }
   }
 
-  /** Put the name of a partition on an opaque background, which hides the border behind it. */
-  private putPartitionName(name: Tile, left: number, top: number): void {
-    const padding = 0.3;
-    const box: Box = [-padding, 0, name.width + 2 * padding, TEXT_LINE_HEIGHT];
-    const background: Shape = { kind: "box", at: [...box, 0.3], fill: "surface" };
-    this.sheet.putTile({ ...name, shapes: [background, ...name.shapes] }, left, top);
-  }
-
   // Devices in a table
 
   /** The height that a table gains by taking over the bottom line. It cannot if a tree of blocks lies in between. */
@@ -166,25 +157,10 @@ export class NetworkPicture implements DeviceDiscs {
     return this.board.trees.length > 0 ? 0 : TEXT_LINE_HEIGHT;
   }
 
-  private get dividerHeight(): number {
-    return this.hasDivider ? DIVIDER_HEIGHT : 0;
-  }
-
   /** Return whether a table fits, if necessary in place of the notes. The name of a partition is never given up. */
   private canFitTable(table: Table): boolean {
     const extraHeight = this.board.partition ? 0 : this.reclaimableHeight;
     return this.measureSpareHeight(table) + extraHeight >= 0;
-  }
-
-  /**
-   * Return whether the devices form a column that starts with the first group of a partition and has space for a gap.
-   */
-  private canDivideColumn(): boolean {
-    const { table } = this;
-    const { order, groups: [firstGroup] } = this.board.stage;
-    if (!table || table.is_row || !firstGroup) return false;
-    const hasSpace = this.measureSpareHeight(table) + this.reclaimableHeight >= DIVIDER_HEIGHT;
-    return hasSpace && firstGroup.every((device, index) => order[index] === device);
   }
 
   /** Return how much of the frame's height a table leaves free. It is negative if the table is too high or too wide. */
@@ -203,7 +179,7 @@ export class NetworkPicture implements DeviceDiscs {
 
   /** Position the devices of a table. Spare height goes to a panel below it, and to a message above a column. */
   private arrangeInTable(table: Table): Arrangement {
-    const spareHeight = this.measureSpareHeight(table) - this.dividerHeight;
+    const spareHeight = this.measureSpareHeight(table);
     const [left, top, width, frameHeight] = this.sheet.frame;
     let height = frameHeight;
     if (spareHeight >= PANEL_HEIGHT + 2 * PILL_HEIGHT) {
@@ -218,23 +194,23 @@ export class NetworkPicture implements DeviceDiscs {
 
   /** Put the headings of a table whose devices stand side by side, and return the centers of the devices. */
   private arrangeInRow({ legend, strips, size }: Table, [left, top, width, height]: Box): Point[] {
-    const { order, radius } = this.board.stage;
+    const { radius } = this.board.stage;
     const [stripWidth, stripHeight] = size;
     const tableLeft = left + (width - legend.width - strips.length * stripWidth) / 2;
     // The row stands a little above the middle, unless its strips need more space.
     const y = top + Math.min(0.42 * height, height - stripHeight - radius - STRIP_GAP);
     this.sheet.putTile(legend, tableLeft, y + radius + STRIP_GAP);
-    return strips.map((_, device) => [tableLeft + legend.width + (order.indexOf(device) + 0.5) * stripWidth, y]);
+    return strips.map((_, device) => [tableLeft + legend.width + (device + 0.5) * stripWidth, y]);
   }
 
   /** Put the headings of a table whose devices form a column, shrink the discs to fit, and return their centers. */
   private arrangeInColumn(table: Table, [left, top, width, height]: Box): Point[] {
-    const { sheet, dividerHeight } = this;
-    const { order, groups, radius } = this.board.stage;
+    const { sheet } = this;
+    const { radius } = this.board.stage;
     const [stripWidth] = table.size;
-    const maxPitch = (height - TEXT_LINE_HEIGHT - dividerHeight) / order.length;
+    const maxPitch = (height - TEXT_LINE_HEIGHT) / table.strips.length;
     const pitch = Math.min(table.pitch + MAX_EXTRA_PITCH, maxPitch);
-    const tableHeight = TEXT_LINE_HEIGHT + dividerHeight + order.length * pitch;
+    const tableHeight = TEXT_LINE_HEIGHT + table.strips.length * pitch;
     const tableLeft = left + Math.min(width - stripWidth, MAX_GUTTER_WIDTH);
     const tableTop = top + (height - tableHeight) / 2;
     this.radius = Math.min(radius, Math.max(table.radius, pitch / 2 - DISC_MARGIN - 0.15));
@@ -244,25 +220,8 @@ export class NetworkPicture implements DeviceDiscs {
     }
     sheet.putTile(table.legend, tableLeft, tableTop);
 
-    const centers: Point[] = [];
-    let y = tableTop + TEXT_LINE_HEIGHT;
-    for (const [rank, device] of order.entries()) {
-      if (this.hasDivider && rank === groups[0]!.length) {
-        this.putDivider(tableLeft, y);
-        y += dividerHeight;
-      }
-      centers[device] = [tableLeft - radius - 0.6, y + pitch / 2];
-      y += pitch;
-    }
-    return centers;
-  }
-
-  /** Put the name of the partition into the gap of a column, starting at `left` if it fits there. */
-  private putDivider(left: number, top: number): void {
-    const name = this.board.partition!;
-    const [frameLeft, , frameWidth] = this.sheet.frame;
-    const maxLeft = frameLeft + frameWidth - name.width - HEAL_BUTTON_WIDTH - 0.8;
-    this.putPartitionName(name, Math.min(left, maxLeft), top + (DIVIDER_HEIGHT - TEXT_LINE_HEIGHT) / 2);
+    const x = tableLeft - radius - 0.6;
+    return table.strips.map((_, device) => [x, tableTop + TEXT_LINE_HEIGHT + (device + 0.5) * pitch]);
   }
 
   /**
@@ -299,9 +258,9 @@ export class NetworkPicture implements DeviceDiscs {
   private reservePanelForCrowd(): void {
     const [left, top, width, height] = this.sheet.frame;
     if (width > 0.9 * height) {
-      const panelWidth = width > LARGE_FRAME_WIDTH ? 12.8 : Math.min(8.2, width / 3);
+      const panelWidth = width > LARGE_FRAME_WIDTH ? LARGE_SIDE_PANEL_WIDTH : Math.min(SUMMARY_WIDTH, width / 2);
       this.panel = [left + width - panelWidth, top, panelWidth, height];
-      this.sheet.frame = [left, top, width - panelWidth - PICTURE_MARGIN, height];
+      this.sheet.frame = [left, top, width - panelWidth - SIDE_PANEL_GAP, height];
     } else {
       const panelHeight = 2 * PANEL_HEIGHT;
       this.panel = [left, top + height - panelHeight, width, panelHeight];
@@ -320,7 +279,22 @@ export class NetworkPicture implements DeviceDiscs {
       // A device without annotations gets one empty variant, so that the panel still shows its disc.
       return { device, variants: front.length > 0 ? front : [[]] };
     });
-    fillPanel(sheet, board, this.panel, entries);
+    fillPanel(sheet, board, this.putSummary(), entries);
+  }
+
+  /** Put the summary of a crowd into the corner of the panel, and return the rest of that. */
+  private putSummary(): Box {
+    const [left, top, width, height] = this.panel;
+    const maxHeight = Math.min(height, Math.max(MIN_SUMMARY_HEIGHT, SUMMARY_HEIGHT_SHARE * height));
+    const entries = this.board.summaries.find((tiles) => tiles.reduce((sum, tile) => sum + tile.height, 0) <= maxHeight);
+    if (!entries || width < SUMMARY_WIDTH) return this.panel;
+    let y = top;
+    for (const entry of entries) {
+      this.sheet.putTile(entry, left, y);
+      y += entry.height;
+    }
+    if (width > LARGE_SIDE_PANEL_WIDTH) return [left + SUMMARY_WIDTH, top, width - SUMMARY_WIDTH, height];
+    return [left, y, width, top + height - y];
   }
 
   /** Draw the ring of addresses, with a tick and a label at its top, where address 0 is. */
@@ -352,10 +326,10 @@ export class NetworkPicture implements DeviceDiscs {
   /** Draw the channels. A row shows only those between neighbors, and a column shows none. */
   private drawChannels(): void {
     const { table, centers } = this;
-    const { channels, order } = this.board.stage;
+    const { channels } = this.board.stage;
     if (table && !table.is_row) return;
     for (const { source, destination, pen } of channels) {
-      const areNeighbors = Math.abs(order.indexOf(source) - order.indexOf(destination)) === 1;
+      const areNeighbors = Math.abs(source - destination) === 1;
       if (table && !areNeighbors) continue;
       const line: Shape = { ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] };
       this.sheet.background.push({ shapes: [line], link: [source, destination] });

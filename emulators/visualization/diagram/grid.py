@@ -20,7 +20,7 @@ from emulators.visualization.diagram.axis import (
 from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
 from emulators.visualization.drawing import measure_text
-from emulators.visualization.history import EventIndex, Span, find_lane_order
+from emulators.visualization.history import EventIndex, Span
 from emulators.visualization.partitions import Partition
 from emulators.visualization.shapes import Box
 
@@ -103,7 +103,7 @@ class Grid:
 
         table_ys = viewport.lane_ys or {}
         if step.devices and all(view.index in table_ys for view in step.devices):
-            self.lanes = sorted(range(len(step.devices)), key=lambda device: table_ys[device])
+            self.lanes = sorted(step.list_lanes(), key=lambda device: table_ys[device])
             self.names: list[str] = []
             self.lane_ys = {device: table_ys[device] for device in self.lanes}
             # These lanes cannot move to make room for the strip.
@@ -242,9 +242,9 @@ def build_grid(history: EventIndex, step: Step, viewport: Viewport, selected: in
         devices = focus.lanes if focus else _select_unfolded_devices(history, step, last_row)
         if 0 <= selected < len(step.devices):
             devices = (*devices, selected)
-        lanes = [*order_by_partition(history, sorted(set(devices)), last_row), FOLDED_LANE]
+        lanes = [*sorted(set(devices)), FOLDED_LANE]
     else:
-        lanes = order_by_partition(history, range(len(step.devices)), last_row)
+        lanes = step.list_lanes()
     if focus is None:
         return Grid(history, step, viewport, lanes)
 
@@ -289,14 +289,6 @@ def _select_unfolded_devices(history: EventIndex, step: Step, last_row: int) -> 
     row = min(last_row, step.event) if step.event >= 0 else last_row
     # The history has an entry for each number of events, starting with none.
     return history.unfolded_devices[row + 1]
-
-
-def order_by_partition(history: EventIndex, lanes: Iterable[int], row: int) -> list[int]:
-    """Sort lanes so that the groups of the latest partition up to a row stay together."""
-    order = find_lane_order(history.partitions, row)
-    if not order:
-        return list(lanes)
-    return sorted(lanes, key=order.index)
 
 
 def _choose_lane_names(

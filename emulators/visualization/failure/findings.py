@@ -18,6 +18,7 @@ from emulators.base.device_names import with_names
 from emulators.base.outcomes import (
     BAD,
     FINISHED,
+    GOOD,
     HOLDS,
     NOT_JUDGED,
     NOTHING_TO_JUDGE,
@@ -72,6 +73,8 @@ class RunFindings(NamedTuple):
     """The failure in the form that `emulators.explanation` can explain."""
     unique_roles: Mapping[str, str] = {}
     """The lecture's `Picture.unique_roles`."""
+    describe_result: Callable[[Step, bool], str | None] | None = None
+    """The run's `Narrator.describe_result`."""
 
 
 class _FailureRank(IntEnum):
@@ -110,7 +113,11 @@ def collect_findings(
         for light, judgement in zip(lights, judgements, strict=True)
     )
     findings = RunFindings(
-        lights, undecided_lights, verdict=verdict, unique_roles=narrator.picture.unique_roles
+        lights,
+        undecided_lights,
+        verdict=verdict,
+        unique_roles=narrator.picture.unique_roles,
+        describe_result=narrator.describe_result,
     )
 
     candidates = _list_failure_candidates(result, describer, judgements, verdict)
@@ -297,6 +304,13 @@ def apply_findings(step: Step, findings: RunFindings) -> Step:
     if step.is_end and findings.verdict is not None:
         step = _apply_verdict(step, findings.verdict)
         lights = findings.lights
+        outcome = findings.verdict.outcome_text
+        if failure is None and outcome and findings.describe_result is not None:
+            result = findings.describe_result(step, findings.verdict.tone == GOOD)
+            if result is not None:
+                separator = "; " if ": " in outcome else ": "
+                headline = (Part(shorten(outcome + separator + result)),)
+                step = replace(step, sentence=headline, above=())
     else:
         lights = _select_lights(findings, step.number)
     return replace(step, lights=flag_shared_roles(lights, step.devices, findings.unique_roles))

@@ -42,6 +42,7 @@ from emulators.visualization.narration.stack_frames import get_program_frames
 from emulators.visualization.narration.step_builder import DetailLevel, OpenStep, StepBuilder
 from emulators.visualization.narration.step_observations import StepObserver
 from emulators.visualization.narration.step_tracer import StepTracer
+from emulators.visualization.run_result import describe_result
 
 
 class _ClosedStep(NamedTuple):
@@ -87,6 +88,7 @@ class Narrator(Observer, ProgramRewriter):
         self._max_rows = most
 
         self.steps: dict[int, Step] = {}
+        self._first_step: Step | None = None
         self.step_count = 0
         self.omitted_event_count = 0
         """The number of events that came after the last possible row."""
@@ -208,6 +210,13 @@ class Narrator(Observer, ProgramRewriter):
         self.steps[number] = replace(self.steps[number], is_end=True, timers=())
         self.stop_tracing()
         return self.steps[number]
+
+    def describe_result(self, end: Step, is_good: bool) -> str | None:
+        """Say what the run has come to at its `end`, given whether its verdict `is_good`."""
+        # If the rows cover only a part of the run, counting them would give wrong numbers.
+        rows = () if self.omitted_event_count or self._first_step is None else self.rows
+        start = self._first_step if self.names_attributes else None
+        return describe_result(end, start, rows, self._layout.picture.results, is_good)
 
     def stop_tracing(self) -> None:
         """Free the history of a run that will not go on."""
@@ -466,13 +475,18 @@ class Narrator(Observer, ProgramRewriter):
         """
         events = self.rows[self._first_open_row :]
         self._first_open_row = len(self.rows)
-        if not self.is_wanted(number):
+        is_wanted = self.is_wanted(number)
+        if number > 0 and not is_wanted:
             return
         detail = self._choose_detail(number)
         send_series = SendSeries() if open_step is None else self._send_series
         draft = self._step_builder.draft_step(number, open_step, events, send_series, detail)
-        self._handling.keep_draft(number, draft)
-        self.steps[number] = self._step_builder.build_step(number, open_step, draft, detail)
+        step = self._step_builder.build_step(number, open_step, draft, detail)
+        if number == 0:  # The result compares the end with it, even after a jump.
+            self._first_step = step
+        if is_wanted:
+            self._handling.keep_draft(number, draft)
+            self.steps[number] = step
 
     def _choose_detail(self, number: int) -> DetailLevel:
         if self.shows_state(number) or self.step_observer.has_violation_at(number):

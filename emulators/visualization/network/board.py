@@ -30,10 +30,13 @@ from emulators.visualization.network.cards import (
     is_kind_redundant,
 )
 from emulators.visualization.network.cell_tiles import draw_log_legend, find_focus_index
+from emulators.visualization.network.changed_attributes import ChangedAttributes
 from emulators.visualization.network.column_table import ColumnTableBuilder
+from emulators.visualization.network.crowd_summary import draw_summaries
 from emulators.visualization.network.discs import draw_disc
 from emulators.visualization.network.lane_board import LaneBoard, LaneBoardBuilder
 from emulators.visualization.network.links import (
+    MAX_FLIGHTS,
     MAX_POINTERS,
     Link,
     build_message_links,
@@ -51,7 +54,7 @@ from emulators.visualization.network.stage import (
     find_line_direction,
 )
 from emulators.visualization.partitions import combine_splits
-from emulators.visualization.tiles import Tile, draw_text, join_horizontally
+from emulators.visualization.tiles import Rows, Tile, draw_text, join_horizontally
 
 _TRANSIT_TRIANGLE = Shape("polygon", (0, 0, 0.9, 0.4, 0, 0.8), fill="muted")
 _TRANSIT_SIGN = Tile(width=0.9, height=0.8, shapes=(_TRANSIT_TRIANGLE,))
@@ -87,6 +90,8 @@ class Board(Struct, frozen=True):
     legend: tuple[Tile, ...] = ()
     lane_board: LaneBoard | None = None
     """The table of the lecture view."""
+    summaries: tuple[Rows, ...] = ()
+    """What the devices of a crowd have in common. The first variant that fits is shown."""
 
 
 class BoardBuilder:
@@ -99,20 +104,18 @@ class BoardBuilder:
     def __init__(self, steps: Sequence[Step] = ()) -> None:
         self._lane_boards = LaneBoardBuilder(steps, for_page=True) if steps else None
         self._column_tables = ColumnTableBuilder()
+        self._attributes = ChangedAttributes()
         self._card_cache = _CardCache()
         self._static_board: Board | None = None
         self._static_inputs: object = None
 
-    def build(
-        self, step: Step, rows: Sequence[EventRow], flying: int, lanes: Sequence[int] = ()
-    ) -> Board:
+    def build(self, step: Step, rows: Sequence[EventRow], flying: int) -> Board:
         """Return the board of a step.
 
-        `rows` are the events of the run, and `flying` is the number of messages in transit. A table
-        lists the devices in the order of the diagram's `lanes`.
+        `rows` are the events of the run, and `flying` is the number of messages in transit.
         """
         offending_devices = _list_offending_devices(step)
-        board = self._update_static_board(step, offending_devices, tuple(lanes))
+        board = self._update_static_board(step, offending_devices)
         front = offending_devices
         acting_disc: tuple[Shape, ...] = ()
         if 0 <= step.actor < len(step.devices):
@@ -129,14 +132,12 @@ class BoardBuilder:
             acting=acting_disc,
             messages=build_message_links(step, rows, together=False),
             together=build_message_links(step, rows, together=True) if step.broadcast else (),
-            notes=board.notes + _draw_transit_notes(flying),
+            notes=_draw_transit_notes(flying),
             score=draw_score(step.score) if step.score else None,
-            lane_board=self._lane_boards.build(step, lanes) if self._lane_boards else None,
+            lane_board=self._lane_boards.build(step) if self._lane_boards else None,
         )
 
-    def _update_static_board(
-        self, step: Step, offending_devices: tuple[int, ...], lanes: tuple[int, ...]
-    ) -> Board:
+    def _update_static_board(self, step: Step, offending_devices: tuple[int, ...]) -> Board:
         """Return the board without actor and messages. It is rebuilt only if its inputs change."""
         inputs = (
             step.devices,
@@ -145,20 +146,17 @@ class BoardBuilder:
             step.failure,
             step.is_end,
             offending_devices,
-            lanes,
         )
         if self._static_board is None or inputs != self._static_inputs:
-            self._static_board = self._build_static_board(step, offending_devices, lanes)
+            self._static_board = self._build_static_board(step, offending_devices)
             self._static_inputs = inputs
         return self._static_board
 
-    def _build_static_board(
-        self, step: Step, offending_devices: tuple[int, ...], lanes: tuple[int, ...]
-    ) -> Board:
+    def _build_static_board(self, step: Step, offending_devices: tuple[int, ...]) -> Board:
         """Draw the parts of a board that depend on neither the acting device nor the messages."""
         views = _prepare_views(step)
         labels = tuple(view.label for view in views)
-        stage = build_stage(step.network, labels, lanes)
+        stage = build_stage(step.network, labels)
         direction = None if stage.is_crowd else find_line_direction(step.network, len(views))
         has_table = direction is not None
 
@@ -171,17 +169,17 @@ class BoardBuilder:
         faces, cards = self._card_cache.draw(views, context, stage, offending_devices, has_table)
         arrows = _Arrows() if has_table else _choose_arrows(detailed_views, offending_devices)
 
-        if stage.is_crowd and any(face.marks for face in faces):
-            note = f"{len(faces) - 1} others folded"
-            legend: tuple[Tile, ...] = ()
-        else:
-            note = arrows.note
-            legend = _draw_legend(logs)
+        summaries: tuple[Rows, ...] = ()
+        if stage.is_crowd:
+            annotations = [view.marks for view in views]
+            if detailed_views and not any(annotations):
+                annotations = self._attributes.update(step)
+            summaries = draw_summaries(step.devices, annotations)
         return Board(
             stage,
             cards,
-            notes=(draw_text(note, "muted"),) if note else (),
-            legend=legend,
+            summaries=summaries,
+            legend=() if stage.is_crowd else _draw_legend(logs),
             links=build_wait_links(step) + arrows.permanent_links,
             routes=arrows.routes,
             tables=self._build_tables(step, direction, faces, context),
@@ -213,11 +211,13 @@ def _list_offending_devices(step: Step) -> tuple[int, ...]:
 
 
 def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
-    """Return the devices of a step, without the condition "ended" once a game is over.
+    """Return the devices of a step, without the condition "ended" if it would only take space.
 
-    That leaves more space for the annotations, which explain the score.
+    That is at the end of a game, or of a run in which all devices have finished.
     """
-    if not step.score or not step.is_end:
+    if not step.is_end:
+        return step.devices
+    if not step.score and any("ended" not in view.flags for view in step.devices):
         return step.devices
     return tuple(
         replace(view, condition="") if view.flags == ("ended",) else view for view in step.devices
@@ -264,16 +264,17 @@ def _draw_transit_notes(message_count: int) -> tuple[Tile, ...]:
     if message_count == 0:
         return ()
     text = draw_text(f"{message_count} in transit", "muted")
+    if message_count > MAX_FLIGHTS:
+        return (text,)
     return (join_horizontally([_TRANSIT_SIGN, text]),)
 
 
 class _Arrows(NamedTuple):
-    """The links that show how devices are related, with a note if some of them are hidden."""
+    """The links that show how devices are related."""
 
     permanent_links: tuple[Link, ...] = ()
     routes: tuple[tuple[Link, ...], ...] = ()
     """For each device, the links that are drawn only while it acts or is selected."""
-    note: str = ""
 
 
 def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[int]) -> _Arrows:
@@ -286,15 +287,19 @@ def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[in
     pointers = tuple(_get_pointers(view) for view in views)
     if not any(pointers):
         return _Arrows(routes=build_partner_links(tuple(view.related for view in views)))
-    links = tuple(arrow.link for arrow in build_pointer_arrows(pointers))
-    if len(links) <= MAX_POINTERS:
+    arrows = build_pointer_arrows(pointers)
+    links = tuple(arrow.link for arrow in arrows)
+    # One arrow per device, all with the same meaning, forms a tree or a ring that is easy to read.
+    has_one_meaning = len({arrow.name for arrow in arrows}) == 1
+    is_simple = has_one_meaning and len(links) <= len(views) <= MAX_MEDIUM_NETWORK
+    if len(links) <= MAX_POINTERS or is_simple:
         return _Arrows(permanent_links=links)
     links_of_offenders = tuple(
         link
         for link in links
         if link.source in offending_devices or link.destination in offending_devices
     )
-    return _Arrows(links_of_offenders, build_routes(pointers), note="one device's arrows at a time")
+    return _Arrows(links_of_offenders, build_routes(pointers))
 
 
 def _get_pointers(view: DeviceView) -> tuple[Mark, ...]:

@@ -7,7 +7,6 @@ player/src/network_layout.ts does the same for a page, and a test compares the t
 
 from __future__ import annotations
 
-import itertools
 import math
 from collections.abc import Callable, Mapping, Sequence
 
@@ -15,11 +14,12 @@ from msgspec.structs import replace
 
 from emulators.scenarios.topology import TopologyGraph, circle
 from emulators.visualization.description import NOBODY, RunningTimer
-from emulators.visualization.drawing import Shape, make_box, make_centered_text
+from emulators.visualization.drawing import Shape, make_centered_text
 from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.board import Board
 from emulators.visualization.network.card_layout import LARGE_FRAME_WIDTH, CardLayout
 from emulators.visualization.network.cards import MAX_SMALL_NETWORK
+from emulators.visualization.network.crowd_summary import SUMMARY_WIDTH
 from emulators.visualization.network.detail_panel import PANEL_HEIGHT, DetailPanel
 from emulators.visualization.network.device_picture import HEAL_BUTTON, DevicePicture
 from emulators.visualization.network.discs import scale_disc
@@ -53,15 +53,16 @@ _GAP_ABOVE_NOTES = 0.1
 _GAP_ABOVE_TREE = 0.3
 _MAX_TREE_HEIGHT_SHARE = 0.3
 
-_PARTITION_NAME_PADDING = 0.3
 _HEAL_BUTTON_GAP = 0.6
 _HEAL_BUTTON_OVERHANG = 0.2
 """How far the button may reach into the margin."""
 
 _MIN_ASPECT_FOR_SIDE_PANEL = 0.9
 _LARGE_SIDE_PANEL_WIDTH = 12.8
-_SIDE_PANEL_WIDTH = 8.2
-_SIDE_PANEL_GAP = 0.3
+_SIDE_PANEL_GAP = 0.6
+_SUMMARY_HEIGHT_SHARE = 0.6
+_MIN_SUMMARY_HEIGHT = 13
+"""The summary of a crowd leaves a part of the panel to single devices, unless the panel is low."""
 
 _SELECTION_RING_DISTANCE = 0.45
 _MAX_CHANNEL_CLICK_DISTANCE = 0.6
@@ -186,13 +187,9 @@ class NetworkPicture(DevicePicture):
             if self._board.legend:
                 self.folded += 1
         else:
-            self._put_notes(
-                names_partition=not table_layout.has_divider, has_hints=any(table.rests)
-            )
+            self._put_notes(has_hints=any(table.rests))
 
         placement = table_layout.place_devices()
-        if placement.divider and self._board.partition:
-            self._put_partition_name(self._board.partition, placement.divider)
         self._radius_overrides = placement.radii
         self._put_devices(placement.centers)
         table_layout.put_strips(self.centers)
@@ -207,7 +204,7 @@ class NetworkPicture(DevicePicture):
         if self._board.tables:
             self.folded = _COST_OF_MISSING_TABLE
             self.is_cramped = True
-        self._put_notes(names_partition=True, has_hints=True)
+        self._put_notes(has_hints=True)
         panel = self._reserve_panel() if self._stage.is_crowd else None
 
         centers, self._radius, ring = arrange_devices(self._stage, self._sheet.frame)
@@ -215,7 +212,7 @@ class NetworkPicture(DevicePicture):
         self._put_cards(ring)
         if panel:
             variants = {device: self._get_front_variants(device) for device in self._front}
-            self._fill_panel(panel, variants)
+            self._fill_panel(self._put_summary(panel), variants)
         if ring:
             self._put_ring(ring)
 
@@ -239,12 +236,12 @@ class NetworkPicture(DevicePicture):
                 break
         self._sheet.frame = Box(left, top, width, height - _GAP_ABOVE_NOTES)
 
-    def _put_notes(self, *, names_partition: bool, has_hints: bool) -> None:
+    def _put_notes(self, *, has_hints: bool) -> None:
         """Put the partition's name, the legend and as many notes as fit into the bottom line."""
         board = self._board
         x = _MARGIN + _NOTES_INDENT
         y = self._height - _MARGIN - LINE_HEIGHT
-        if board.partition and names_partition:
+        if board.partition:
             width = self._put_partition_name(board.partition, Point(x, y + LINE_HEIGHT / 2))
             x += width + _NOTE_GAP
         notes = board.legend + board.notes
@@ -260,15 +257,7 @@ class NetworkPicture(DevicePicture):
 
         They extend to the right of `start`, and are vertically centered on it.
         """
-        bounds = (
-            -_PARTITION_NAME_PADDING,
-            0,
-            name.width + 2 * _PARTITION_NAME_PADDING,
-            LINE_HEIGHT,
-        )
-        background = make_box(bounds, corner_radius=0.3, fill="surface")
-        opaque_name = replace(name, shapes=(background, *name.shapes))
-        self._sheet.put(opaque_name, start.x, start.y - LINE_HEIGHT / 2)
+        self._sheet.put(name, start.x, start.y - LINE_HEIGHT / 2)
         if not self._can_heal:
             return name.width
         button_box = Box(
@@ -291,9 +280,25 @@ class NetworkPicture(DevicePicture):
         if width > LARGE_FRAME_WIDTH:
             panel_width = _LARGE_SIDE_PANEL_WIDTH
         else:
-            panel_width = min(_SIDE_PANEL_WIDTH, width / 3)
+            panel_width = min(SUMMARY_WIDTH, width / 2)
         self._sheet.frame = Box(left, top, width - panel_width - _SIDE_PANEL_GAP, height)
         return Box(left + width - panel_width, top, panel_width, height)
+
+    def _put_summary(self, panel: Box) -> Box:
+        """Put the summary of a crowd into the corner of a panel, and return the rest of that."""
+        left, top, width, height = panel
+        max_height = min(height, max(_MIN_SUMMARY_HEIGHT, _SUMMARY_HEIGHT_SHARE * height))
+        for entries in self._board.summaries:
+            if width < SUMMARY_WIDTH or sum(entry.height for entry in entries) > max_height:
+                continue
+            y = top
+            for entry in entries:
+                self._sheet.put(entry, left, y)
+                y += entry.height
+            if width > _LARGE_SIDE_PANEL_WIDTH:
+                return Box(left + SUMMARY_WIDTH, top, width - SUMMARY_WIDTH, height)
+            return Box(left, y, width, top + height - y)
+        return panel
 
     def _fill_panel(self, box: Box, variants_by_device: Mapping[int, Sequence[Rows]]) -> None:
         """Show devices with their annotations in a panel, until one of them does not fit."""
@@ -345,10 +350,7 @@ class NetworkPicture(DevicePicture):
             return self._stage.channels
         if not self._table.is_row:
             return []
-        neighbors = [set(pair) for pair in itertools.pairwise(self._stage.order)]
-        return [
-            link for link in self._stage.channels if {link.source, link.destination} in neighbors
-        ]
+        return [link for link in self._stage.channels if abs(link.source - link.destination) == 1]
 
     @property
     def _shows_dots(self) -> bool:
