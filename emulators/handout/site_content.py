@@ -122,7 +122,10 @@ def collect_site_content(
             files[example_path] = render_page(example).encode()
         lecture = _build_lecture(number, given, example_path)
         files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
-        entry = build_entry(number, lecture.title, lecture.file, lecture.text, lecture.tasks)
+        picture = _find_first_picture(number, given)
+        entry = build_entry(
+            number, lecture.title, lecture.file, lecture.text, lecture.tasks, picture
+        )
         entries.append(entry)
     course_data = {
         "title": current_course().title or DEFAULT_TITLE,
@@ -167,6 +170,13 @@ def _build_lecture(number: int, handout: Mapping[str, bytes], example_path: str)
 
 def _format_text_path(lecture_number: int) -> str:
     return f"docs/lectures/{lecture_number:02}.md"
+
+
+def _find_first_picture(lecture_number: int, handout: Mapping[str, bytes]) -> str | None:
+    """Return the site's path of the first picture that students get with a lecture's text."""
+    text_path = _format_text_path(lecture_number)
+    pictures = _collect_pictures({text_path: handout.get(text_path, b"")}, handout)
+    return next((f"pictures/{path}" for path in pictures), None)
 
 
 def _load_cases(lecture_number: int) -> tuple[list[Case], HiddenCases]:

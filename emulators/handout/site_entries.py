@@ -10,15 +10,13 @@ from typing import Any
 from emulators.handout.markdown import extract_opening_paragraph
 from emulators.handout.site_tasks import SiteTask
 
-_TARGET_SUMMARY_LENGTH = 150
-"""A summary takes further sentences as long as it stays within this many characters."""
-_MAX_SUMMARY_LENGTH = 250
-"""A lecture whose first sentence is longer than this gets no summary."""
+_MAX_SUMMARY_LENGTH = 400
+"""A lecture with a longer introduction gets no summary, since a part would stop in mid-thought."""
 _SENTENCE_BOUNDARY = re.compile(r"(?<=[.?!])\s+(?=[\"“]?[A-Z])")
 
 
 def build_entry(
-    number: int, title: str, file: str, text: str, tasks: Sequence[SiteTask]
+    number: int, title: str, file: str, text: str, tasks: Sequence[SiteTask], picture: str | None
 ) -> dict[str, Any]:
     """Return a lecture's entry on the front page: `LectureEntry` in site/src/course/course.ts."""
     cases = itertools.chain.from_iterable(task.cases for task in tasks)
@@ -27,22 +25,19 @@ def build_entry(
         "title": title,
         "file": file,
         "summary": summarize(text),
+        "picture": picture,
         "points": sum(case.points for case in cases if not case.bonus),
         "tasks": [_outline_task(task) for task in tasks],
     }
 
 
 def summarize(text: str) -> str:
-    """Return the first sentences of a lecture's text, or "" if it has no usable introduction."""
-    summary, *further_sentences = _SENTENCE_BOUNDARY.split(extract_opening_paragraph(text))
+    """Return the paragraph that opens a lecture's text, or "" if it cannot stand on its own."""
+    paragraph = extract_opening_paragraph(text)
     # A sentence that ends in a colon announces something that the summary would lack.
-    if len(summary) > _MAX_SUMMARY_LENGTH or summary.endswith(":"):
-        return ""
-    for sentence in further_sentences:
-        if len(summary) + len(sentence) >= _TARGET_SUMMARY_LENGTH or sentence.endswith(":"):
-            break
-        summary += f" {sentence}"
-    return summary
+    sentences = _SENTENCE_BOUNDARY.split(paragraph)
+    summary = " ".join(sentence for sentence in sentences if not sentence.endswith(":"))
+    return summary if len(summary) <= _MAX_SUMMARY_LENGTH else ""
 
 
 def _outline_task(task: SiteTask) -> dict[str, Any]:

@@ -26,6 +26,7 @@ def find_solved_templates(numbers: Iterable[int]) -> Iterator[str]:
     """Yield a warning wherever the template of one of the lectures `numbers` earns points.
 
     A template is graded for its own lecture, and for any other that gives points for its classes.
+    An algorithm that its own lecture declares is there on purpose, and may be another's bonus task.
     """
     course = current_course()
     cases_by_lecture = _load_valid_suites()
@@ -35,7 +36,11 @@ def find_solved_templates(numbers: Iterable[int]) -> Iterator[str]:
         if not classes:
             continue
         for lecture, cases in cases_by_lecture.items():
-            rewards_classes = any(case.points and case.algorithm in classes for case in cases)
+            rewards_classes = any(
+                case.points and case.algorithm in classes
+                for case in cases
+                if not (case.bonus and case.algorithm in course[number].algorithms)
+            )
             if lecture != number and not rewards_classes:
                 continue
             prepare_data(lecture)

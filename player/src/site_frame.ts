@@ -4,7 +4,7 @@
 
 import type { Caption, Step } from "./description";
 import { createButton, createElement, getElement } from "./elements";
-import { createTextPart } from "./sentences";
+import { createTextPart, formatSentence } from "./sentences";
 
 /** The factors by which the texts above the pictures are scaled down. The style sheet sets a minimum size. */
 const TEXT_SCALES = [1, 0.9, 0.8, 0.7, 0.6];
@@ -109,4 +109,12 @@ export function rewordWithoutFailure(step: Step, failureStep: Step): Step {
   const cause = separatorIndex < 0 ? aside : aside.slice(0, separatorIndex);
   const sentence = cause.length > 0 ? cause : [createTextPart("The run goes wrong here")];
   return { ...step, sentence, above: aside.slice(cause.length + 1), broadcast: null };
+}
+
+/** Return a copy of a run's last step without the texts that the site's verdict already has. */
+export function rewordWithoutVerdict(step: Step, verdict: string): Step {
+  const isRepeated = (text: string) => verdict.toLowerCase().includes(text.toLowerCase());
+  const detail = isRepeated(step.detail) ? "" : step.detail;
+  if (!isRepeated(formatSentence(step.sentence))) return { ...step, detail };
+  return { ...step, detail, sentence: [createTextPart("The run ends here")], tone: "" };
 }

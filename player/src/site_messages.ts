@@ -33,6 +33,8 @@ export interface Opening {
   step: number | null;
   /** The line that the site's verdict on the run names. */
   verdictLine: LineMark | null;
+  /** The text of that verdict. It is empty for an example. */
+  verdictText: string;
   /** Whether the site's verdict describes the failure, so that the player need not repeat it. */
   verdictShowsFailure: boolean;
   /** Whether Python can answer questions about the run and carry out actions in it. */

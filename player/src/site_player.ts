@@ -23,7 +23,7 @@ import { Player } from "./player";
 import { createMessageQuestion, createSendingQuestion, createValueQuestion, type Question } from "./questions";
 import { type Direction, FORWARD } from "./run";
 import { formatDeviceName } from "./sentences";
-import { adaptPageToSite, fitStepTexts, fitSubtitle, rewordWithoutFailure, showPreviousCaption } from "./site_frame";
+import { adaptPageToSite, fitStepTexts, fitSubtitle, rewordWithoutFailure, rewordWithoutVerdict, showPreviousCaption } from "./site_frame";
 import { connectSiteKeys } from "./site_keys";
 import type { Action, FromPlayer, Opening, ToPlayer } from "./site_messages";
 import type { StepFilter } from "./step_filter";
@@ -83,6 +83,8 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
   private isBusy = false;
   /** Whether the player describes the failure. It does not while the site's verdict does. */
   private showsFailure = false;
+  /** What the site says about this run above the player. */
+  private verdictText = "";
   /** What the site was last told: the line marks as JSON, and whether the Why card is open. */
   private reportedMarks: string | undefined;
   private reportedWhyOpen: boolean | undefined;
@@ -104,6 +106,7 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     this.whyCard.isOpen = failureExplanation !== null && !isEmptyAnswer(failureExplanation) && !opening.view;
     if (story.arrows.length <= MAX_UNFOLDED_MESSAGES) this.spaceTimeView.unfoldFailuresByDefault();
     this.hideUnavailableControls();
+    this.verdictText = opening.verdictText;
     this.setShowsFailure(!opening.verdictShowsFailure);
     document.body.classList.toggle("tabled", story.boards.some((board) => board.tables.length > 0));
     document.body.classList.toggle("scored", story.steps.some((step) => step.score));
@@ -246,6 +249,7 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
 
   /** Describe the failure from now on, because the site no longer shows its verdict on this run. */
   private takeOverFromVerdict(): void {
+    this.verdictText = "";
     this.setShowsFailure(true);
     this.whyCard.isOpen = false;
     // The editor now has the marks of a newer verdict. Treating ours as reported keeps them from replacing those.
@@ -562,7 +566,8 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
   protected override get headlineStep(): Step {
     const usualStep = super.headlineStep;
     const isHeadedByFailure = usualStep !== this.step;
-    return isHeadedByFailure && !this.showsFailure ? rewordWithoutFailure(this.step, usualStep) : usualStep;
+    const step = isHeadedByFailure && !this.showsFailure ? rewordWithoutFailure(this.step, usualStep) : usualStep;
+    return step.is_end ? rewordWithoutVerdict(step, this.verdictText) : step;
   }
 
   protected override showTexts(): void {

@@ -54,6 +54,15 @@ function storageWithPassedTasks(count: number): Record<string, string> {
 const readStatus = (student: Student, lecture: number) =>
   student.text(`#lectures li:has([href="#lecture=${lecture}"]) .status`);
 
+test("each lecture has a picture, and the first is in view at once", async (t) => {
+  const { page } = await visit(t);
+  const pictures = page.locator("#lectures img");
+  assert.equal(await pictures.count(), course.lectures.length);
+  await pictures.first().evaluate((picture: HTMLImageElement) => picture.decode());
+  const { y, height } = (await pictures.first().boundingBox())!;
+  assert.ok(y + height < PROJECTOR.height);
+});
+
 test("a new student sees the title and all lectures, and is led to the first", async (t) => {
   const { page } = await visit(t);
   assert.equal(await page.innerText("h1:visible"), course.title);

@@ -86,6 +86,14 @@ for (const { size, lectures } of process.env.LECTURES === "all" ? ALL : CROWDED)
     }
   });
 
+test("the editor has 19 rows on a projector, even below a long task", async () => {
+  await resize(PROJECTOR);
+  await openLecture(18);
+  const rowHeight = await page.$eval(".cm-line", (line) => getComputedStyle(line).lineHeight);
+  const { height } = (await page.locator("#editor").boundingBox())!;
+  assert.ok(height >= 19 * parseFloat(rowHeight), `${height} pixels`);
+});
+
 test("a long task is folded, and opens whole beside the editor until something is run", async () => {
   await resize(PROJECTOR);
   await openLecture(18);

@@ -116,7 +116,7 @@ describe("without Python", () => {
   visitForSuite({ python: false });
 
   test("task, code, network, diagram and controls are in sight on a laptop", async () => {
-    assert.deepEqual(await findOutOfSight({ "#task-text": 60, "#checklist": 100 }), []);
+    assert.deepEqual(await findOutOfSight({ "#task-text": 60, "#whole-task": 20 }), []);
   });
 
   test("options, log and command line are folded away", async () => {
@@ -149,7 +149,7 @@ describe("without Python", () => {
   test("every button that needs Python says why it cannot work", async () => {
     for (const button of ["#main", "#points", "#go", "#explore", "#stress", "#checklist button"]) {
       await page.evaluate(() => document.getElementById("verdict")!.replaceChildren());
-      if (button === "#checklist button") await page.click("#whole-task"); // the hints have taken the room of the checks
+      if (button === "#checklist button") await page.click("#whole-task"); // the checks are folded away
       if (["#explore", "#stress"].includes(button)) await student.chooseToRun(button);
       else await page.locator(button).first().click();
       assert.match(await student.text("#verdict"), /cannot run here/, button);

@@ -299,6 +299,14 @@ describe("with a program that gets stuck", () => {
     await waitForVerdict("You chose “partition 1 | 0 2”");
   });
 
+  test("the end of a run does not repeat the verdict", async () => {
+    await student.type("--lecture 0 --algorithm PingPong --type async --devices 3");
+    const player = await student.playerFrame();
+    await player.press("#next", "End");
+    assert.match(await student.text("#verdict"), /properties hold/);
+    assert.doesNotMatch(await player.innerText("#headline.end"), /properties hold/);
+  });
+
   test("a live run waits at its last step, until it is ended", async () => {
     await student.begin(`${RUN} --live`);
     await waitForVerdict("The run is live");

@@ -18,6 +18,8 @@ export interface LectureEntry {
   file: string;
   /** Plain text, which may be empty. */
   summary: string;
+  /** The path of the first picture in its text. */
+  picture: string | null;
   /** The points that its cases can earn, without bonus points. */
   points: number;
   tasks: TaskOutline[];

@@ -5,6 +5,7 @@ import type { Course, LectureEntry, TaskOutline } from "../course/course.js";
 import { toPlainText } from "../course/markdown.js";
 import { getCurrentView, showView } from "../current_view.js";
 import { createElement, getElement } from "../elements.js";
+import { getFileUrl } from "../offline/edition.js";
 import { pluralize } from "../phrases.js";
 import { LectureProgress, roundPoints, sumPoints, watchProgress } from "../screen/progress.js";
 import { readStoredProgram } from "../work/program.js";
@@ -130,6 +131,10 @@ function createLectureCard(status: LectureStatus): HTMLElement {
     createElement("span", {}, lecture.title),
   );
   const card = createElement("li", { className: "card" }, createElement("h2", {}, link));
+  if (lecture.picture) {
+    // The card's text says what the lecture is about, so a screen reader can skip the picture.
+    card.append(createElement("img", { src: getFileUrl(lecture.picture), alt: "" }));
+  }
   if (lecture.summary) card.append(createElement("p", { className: "summary" }, lecture.summary));
   card.append(createStatusLine(status));
   card.classList.toggle("started", status.isStarted);

@@ -40,7 +40,7 @@ const highlightStyle = HighlightStyle.define([
 
 const theme = EditorView.theme({
   "&": { color: "var(--ink)", backgroundColor: "var(--card)" },
-  ".cm-scroller": { fontFamily: "var(--code)", lineHeight: "1.45" },
+  ".cm-scroller": { fontFamily: "var(--code)", lineHeight: "1.3" },
   ".cm-content": { caretColor: "var(--ink)" },
   ".cm-gutters": { backgroundColor: "var(--card)", color: "var(--soft)", border: "0" },
   ".cm-activeLine, .cm-activeLineGutter": {

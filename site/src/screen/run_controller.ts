@@ -42,6 +42,8 @@ export interface ResultDisplay {
   verdictMark: CodeMark | null;
   /** Whether the verdict describes the run's failure, so that the player need not. */
   verdictShowsFailure: boolean;
+  /** What the report says about the run, which the player does not repeat. */
+  verdictText: string;
   /** The faulty line that a search has found. */
   locatedMark?: CodeMark | null;
 }
@@ -214,6 +216,7 @@ export class RunController {
       files,
       verdictMark,
       verdictShowsFailure: isFailure,
+      verdictText: text,
     });
     const advice = isFailure ? renderHint(hint) : renderBackticks(toSentence(hint));
     showMessage(text, { tone: outcome.verdict?.tone, advice: [advice, playerNote], remark });
@@ -234,7 +237,7 @@ export class RunController {
       const stageElement = getElement("stage");
       stageElement.style.visibility = "";
       stageElement.classList.remove("outdated");
-      this.#stage.showRun(run, verdictMark, display.verdictShowsFailure);
+      this.#stage.showRun(run, verdictMark, display.verdictText, display.verdictShowsFailure);
     } else {
       this.#stage.detachVerdict();
     }

@@ -52,11 +52,17 @@ export class Stage {
    * Show a run of the student's program. `verdictLine` is the line that its verdict is about. If
    * the verdict already describes the run's failure, the player does not repeat it.
    */
-  showRun(run: Run, verdictLine: LineMark | null, verdictShowsFailure: boolean): void {
+  showRun(
+    run: Run,
+    verdictLine: LineMark | null,
+    verdictText: string,
+    verdictShowsFailure: boolean,
+  ): void {
     this.#requestCount++;
     this.#openPlayer(run.page, {
       step: run.step,
       verdictLine,
+      verdictText,
       verdictShowsFailure,
       canAct: run.handle !== "",
       autoplay: false,
@@ -77,6 +83,7 @@ export class Stage {
     this.#openPlayer(page, {
       step: null,
       verdictLine: null,
+      verdictText: "",
       verdictShowsFailure: false,
       canAct: false,
       autoplay: true,

@@ -344,6 +344,7 @@ export class TaskController {
       files: gradedCase.files,
       verdictMark: createResultMark(result),
       verdictShowsFailure: result.run !== null,
+      verdictText: describeResult(result),
       locatedMark: createLocatedMark(gradedCase.lineSearch),
     });
     if (result.state === "to do") {
@@ -366,8 +367,7 @@ export class TaskController {
 
   /** Say in the report that a case has reached a `todo` in the program. */
   #reportUnimplemented(caseName: string, { result, files }: GradedCase, playerNote: Advice): void {
-    const text = `${capitalize(OUTCOMES["to do"])}: ${result.happened}`;
-    showMessage(this.#getTaskPrefix(caseName) + text, {
+    showMessage(this.#getTaskPrefix(caseName) + describeResult(result), {
       tone: "open",
       advice: [renderBackticks(result.hint), playerNote],
       remark: this.#noteIfOutdated(files),
@@ -419,6 +419,10 @@ export class TaskController {
   #noteIfOutdated(files: ProgramFiles): string {
     return this.#isOutdated(files) ? OUTDATED_NOTE : "";
   }
+}
+
+function describeResult({ state, happened }: CaseResult): string {
+  return state === "to do" ? `${capitalize(OUTCOMES[state])}: ${happened}` : happened;
 }
 
 /**

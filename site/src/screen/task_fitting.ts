@@ -11,11 +11,10 @@ import { isPhoneScreen } from "./screen_size.js";
 
 type CardPart = "text" | "checks";
 
-/**
- * The share of the column's height that the card may take, by the part that has priority. When that
- * is the checks, the editor shows the lines of their results, and so needs more room.
- */
-const MAX_HEIGHT_SHARE: Record<CardPart, number> = { text: 0.56, checks: 0.42 };
+/** The share of the column's height that the card may take. The editor gets the rest. */
+const MAX_HEIGHT_SHARE = 0.38;
+/** In a low window, the card may still take this many pixels, for the beginning of its text. */
+const USEFUL_HEIGHT = 240;
 
 let priorityPart: CardPart = "text";
 
@@ -102,7 +101,8 @@ export function fitTaskCard(): void {
 
 /** Fold parts of the card until it is low enough. The button that unfolds them takes room too. */
 function foldToFit(card: HTMLElement, unfoldButton: HTMLElement): void {
-  const maxHeight = MAX_HEIGHT_SHARE[priorityPart] * getElement("workplace").clientHeight;
+  let maxHeight = MAX_HEIGHT_SHARE * getElement("workplace").clientHeight;
+  if (priorityPart === "text") maxHeight = Math.max(maxHeight, USEFUL_HEIGHT);
   if (card.scrollHeight <= maxHeight) return;
   unfoldButton.hidden = false;
   const keepsText = priorityPart === "text" && !getElement("task-text").hidden;

@@ -119,6 +119,11 @@ def test_a_template_that_solves_a_later_lecture_is_named(course, out):
     assert "exercise44.py, which already earns 3 of the 3 points of lecture 42" in warnings
 
 
+@slow
+def test_a_declared_algorithm_may_be_the_bonus_task_of_another_lecture(out):
+    assert "already earns" not in hand_out(out, "--lectures", 4)
+
+
 @pytest.mark.slow
 def test_what_only_looks_like_a_link_a_picture_or_a_case_is_not_mistaken(course):
     append(course / "docs/lectures/42.md", "\nV[i](e) grows. ![Answers](answers.md)\n")

@@ -10,8 +10,10 @@ def test_a_summary_is_the_opening_of_the_text_without_its_markup():
     assert summarize(text) == "Ten friends use letters and send. Why?"
 
 
-def test_a_summary_ends_with_a_whole_sentence():
-    assert summarize(f"# Title\n\nShort. Long{' word' * 40}. Short.") == "Short."
+def test_a_summary_is_the_whole_paragraph_or_nothing():
+    paragraph = f"Suppose this. Or{' that' * 40}. Which is it?"
+    assert summarize(f"# Title\n\n{paragraph}") == paragraph
+    assert summarize(f"# Title\n\n{paragraph} {paragraph}") == ""
 
 
 @pytest.mark.parametrize(
