@@ -6,6 +6,7 @@ It holds no reference to the run, so it can be stored as JSON and passed between
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections.abc import Iterator, Mapping
 from itertools import groupby
@@ -16,6 +17,10 @@ import msgspec
 _MAX_WIDTH = 98
 _STEP_INDENT = " " * 3
 _CODE_INDENT = " " * 9
+_CODE_REFERENCE = re.compile(
+    r" in line \d+| in given code|, and line \d+ ignored it| Changed meanwhile: .*"
+)
+"""The phrases with which `status_text` and `hidden_changes` point from a step to the code."""
 
 
 class WhyStep(msgspec.Struct, frozen=True):
@@ -55,7 +60,7 @@ class WhyLine(msgspec.Struct, frozen=True):
     step: int = 0
     """The number of the step in which the line ran."""
     summary: str = ""
-    """What the line changed, sent or checked, for a reader who may not see its code."""
+    """What the line changed, sent or checked, without its code."""
 
 
 class Why(msgspec.Struct, frozen=True):
@@ -83,6 +88,10 @@ class Why(msgspec.Struct, frozen=True):
     """What the devices are called, by index, such as `"server 0"`. A device whose entry is empty or
     missing has no name of its own.
     """
+    fact: str = ""
+    """For a question about a value, how that has changed, without a reference to the code."""
+    inputs: tuple[int, ...] = ()
+    """For a question, the numbers of the messages that the deciding step has used."""
 
     @property
     def device_names(self) -> dict[int, str]:
@@ -93,8 +102,9 @@ class Why(msgspec.Struct, frozen=True):
         """Return the explanation as a dictionary for JSON."""
         # Going through JSON turns the tuples into lists.
         data: dict[str, Any] = msgspec.json.decode(msgspec.json.encode(self))
-        if not self.names:
-            del data["names"]
+        for key in ("names", "fact", "inputs"):
+            if not data[key]:
+                del data[key]
         return data
 
     @classmethod
@@ -103,16 +113,15 @@ class Why(msgspec.Struct, frozen=True):
         return msgspec.convert(data, cls)
 
     def without_code(self) -> Why:
-        """Return a copy that has no lines of code. Each step summarizes its lines instead."""
-        steps = []
-        for step, lines in self.timeline():
-            if step is None:
-                continue
-            effects = [step.effect, *(line.summary for line in lines)]
-            distinct_effects = dict.fromkeys(effect for effect in effects if effect)
-            effect = "; ".join(distinct_effects)
-            steps.append(msgspec.structs.replace(step, effect=effect, lines=()))
-        return msgspec.structs.replace(self, steps=tuple(steps), lines=())
+        """Return a copy that tells only the events: no lines, line numbers or variables."""
+        steps = tuple(
+            msgspec.structs.replace(
+                step, text=_CODE_REFERENCE.sub("", step.text), effect="", lines=()
+            )
+            # The code may handle messages in another order than it has received them.
+            for step in sorted(self.steps, key=lambda step: step.step)
+        )
+        return msgspec.structs.replace(self, sentence=self.fact, steps=steps, lines=())
 
     def timeline(self) -> list[tuple[WhyStep | None, list[WhyLine]]]:
         """Return each step with its lines. Lines that belong to no step are paired with None."""

@@ -43,6 +43,31 @@ def compose_answer_sentence(graph: DependenceGraph, criterion: SlicingCriterion)
     return f"{line} caused this: {values}." if values else f"{line} caused this."
 
 
+def compose_fact(history: TraceHistory, criterion: SlicingCriterion) -> str:
+    """Say what has happened to a value, or has failed to happen, without naming a line."""
+    subject = criterion.subject
+    owner = format_actor(subject.device, history.names)
+    if subject.kind == subjects.MISSING:
+        return f"There is no {subject.path[0]} from {owner}."
+    if subject.kind != subjects.VALUE:
+        return ""
+    if subject not in history.values or criterion.call is not None:
+        return f"{capitalize_first(owner)} sets this value."
+
+    name = f"{history.values[subject].name.lstrip('_')} of {owner}"
+    if not criterion.changes:
+        return f"Nothing has set {name}."
+    change = criterion.changes[-1]
+    old, new = format_pair(change.old, change.new)
+    if change.step == 0 and not change.is_untraced:
+        return f"{name} has been {new} from the start."
+    if change.new is ABSENT:
+        return f"{name} is no longer {old}."
+    if change.old is ABSENT or old == new:
+        return f"{name} becomes {new}."
+    return f"{name} changes from {old} to {new}."
+
+
 def _format_location(execution: Execution | None) -> str:
     """Return "line 12" for an execution. None stands for code that is not traced."""
     return "given code" if execution is None else f"line {execution.statement.lines[0]}"

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
-from emulators.explanation.answer_sentence import compose_answer_sentence
+from emulators.explanation.answer_sentence import compose_answer_sentence, compose_fact
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import is_in_constructor, may_have_effect
 from emulators.explanation.history_search import IsProvided
@@ -21,13 +21,13 @@ from emulators.explanation.omissions.lost_state import find_loss_in_restart
 from emulators.explanation.omissions.search import find_omissions
 from emulators.explanation.report_helpers import attach_device_names
 from emulators.explanation.selection import Selection
-from emulators.explanation.slicing import compute_slice
+from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.slicing_criteria.finder import find_criterion
 from emulators.explanation.status_text import compose_notes
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.timeline import Timeline
-from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution, Write
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.statements import Statement
 from emulators.properties import subjects
@@ -164,8 +164,45 @@ def answer_question(history: TraceHistory, subject: Subject, step: int | None) -
     restart = find_loss_in_restart(graph, [criterion], distances={})
     timeline = Timeline(selection, [criterion], [restart] if restart else [])
     timeline.add_relevant_faults(_find_answer_clock(history, criterion, answers))
-    sentence = replace_unprintable(compose_answer_sentence(graph, criterion))
-    return _add_cause_and_names(replace(timeline.build(), sentence=sentence), history, criterion)
+    why = replace(
+        timeline.build(),
+        sentence=replace_unprintable(compose_answer_sentence(graph, criterion)),
+        fact=replace_unprintable(compose_fact(history, criterion)),
+        inputs=_find_inputs(_find_cause(criterion), distances),
+    )
+    return _add_cause_and_names(why, history, criterion)
+
+
+def _find_inputs(cause: Cause | None, distances: Slice) -> tuple[int, ...]:
+    """Return the numbers of the messages that have gone into the handling of a cause."""
+    if cause is None:
+        return ()
+    messages = [cause]
+    for execution in list_near_executions(distances):
+        if execution.cause is not cause:
+            continue
+        if all(message.taken_by is not execution for message in execution.messages):
+            messages += execution.messages
+        # A message that completes a quorum counts with those before it.
+        for _, write in execution.reads:
+            if write is not None and (write.execution.cause in messages or not cause.envelope):
+                messages += _list_contributions(write)
+    serials = [message.envelope[SERIAL] for message in messages if message.envelope]
+    return tuple(dict.fromkeys(serials))
+
+
+def _list_contributions(last_write: Write) -> list[Cause]:
+    """Return the causes for which one statement has added to a collection or a counter."""
+    causes = []
+    write: Write | None = last_write
+    while write is not None and write.execution.statement is last_write.execution.statement:
+        is_update = any(source is write.previous for _, source in write.execution.reads)
+        if write.is_attribute and not is_update:
+            break
+        if write.has_changed:
+            causes.append(write.execution.cause)
+        write = write.previous
+    return causes
 
 
 def _find_answering_executions(

@@ -44,6 +44,7 @@ class WhyCommand:
         origin = self._stepper.position
         subject = self._find_subject(question)
         why = self._printer.inquiry.answer(subject)
+        answer_lines = self._format_answer(subject, why)  # before the run leaves this step
 
         lines = []
         if subject is None:
@@ -53,7 +54,7 @@ class WhyCommand:
             with suppress_output():
                 self._stepper.go_to(why.step)
             lines.append(format_headline(self._printer.describe_step()))
-        lines += self._format_answer(why)
+        lines += answer_lines
         if hints := self._list_hints(why, origin):
             lines.append(f"({'; '.join(hints)})")
 
@@ -93,15 +94,16 @@ class WhyCommand:
             return []
         why = self._printer.inquiry.answer(subject=None)
         if any(step.printed for step in why.steps):
-            return self._format_answer(why)
+            return self._format_answer(None, why)
         return []
 
-    def _format_answer(self, why: Why) -> list[str]:
+    def _format_answer(self, subject: Subject | None, why: Why) -> list[str]:
         """Return the lines of an answer, without its code if that is hidden."""
-        if self._printer.shows_code or not why.lines:
+        if self._printer.shows_code:
             return _format_with_step_numbers(why)
-        lines = _format_with_step_numbers(why.without_code())
-        lines.append(f"  {CODE_IS_HIDDEN}")
+        lines = _format_with_step_numbers(self._printer.inquiry.retell(subject, why))
+        if why.lines:
+            lines.append(f"  {CODE_IS_HIDDEN}")
         return lines
 
 

@@ -38,6 +38,7 @@ from emulators.visualization.why_questions.question_parser import (
     parse_device_index,
     parse_question,
 )
+from emulators.visualization.why_questions.retelling import Reteller
 
 
 class Inquiry:
@@ -100,6 +101,12 @@ class Inquiry:
         if violation is None:
             return Why(problem="The run has not failed up to this step.")
         return queries.explain(config, violation, program=program)
+
+    def retell(self, subject: Subject | None, why: Why) -> Why:
+        """Return the result of `answer` for a reader who does not see the code."""
+        if subject is None:
+            return why.without_code()
+        return Reteller(self._step, self._lookahead.rows, self._describe_step).retell(subject, why)
 
 
 def explain_subject(

@@ -22,6 +22,8 @@ class WhyAnswer(NamedTuple):
     subject: Subject | None
     """What was asked about, or None for the failure of the run."""
     why: Why
+    retelling: Why
+    """The same answer in the lecture's words, without code."""
 
     @property
     def explains_failure(self) -> bool:
@@ -44,7 +46,8 @@ def answer_question(
         subject = question
 
     why = inquiry.answer(subject)
-    answer = WhyAnswer(question_number, stepper.branch.number, position, subject, why)
+    retelling = inquiry.retell(subject, why)
+    answer = WhyAnswer(question_number, stepper.branch.number, position, subject, why, retelling)
     if answer.explains_failure:
         controller.snapshot_maker.failure_explanations[stepper.branch] = why
     controller.report("answered", answer)

@@ -57,6 +57,14 @@ class WhyNavigator(QObject):
         return self._trail[-1] if self._trail else None
 
     @property
+    def messages(self) -> tuple[int, ...]:
+        """The numbers of the messages that the diagram highlights for the shown answer."""
+        answer = self.answer
+        if answer is None or answer.explains_failure or not self._is_run_at_step_of(answer):
+            return ()
+        return tuple(step.message for step in answer.retelling.steps if step.message)
+
+    @property
     def is_waiting(self) -> bool:
         """Whether a question has not been answered yet."""
         return self._pending_question is not None
@@ -189,7 +197,7 @@ class WhyNavigator(QObject):
             return True
         why = answer.why
         step_numbers = {answer.position, why.step}
-        step_numbers.update(step.step for step in why.steps)
+        step_numbers.update(step.step for step in why.steps + answer.retelling.steps)
         step_numbers.update(line.step for line in why.lines)
         return snapshot.position in step_numbers
 

@@ -10,7 +10,10 @@ from typing import NamedTuple
 
 from PyQt6.QtGui import QFont, QFontInfo, QFontMetrics
 
+from emulators.base.device_names import Names
 from emulators.explanation.answer import Why, WhyLine, WhyStep
+from emulators.visualization.description import NOBODY
+from emulators.visualization.sentences import highlight_devices
 from emulators.window.views.rich_text import (
     NO_BREAK_SPACE,
     format_breakable,
@@ -29,10 +32,10 @@ from emulators.window.widgets.theme import Theme
 
 # The start window uses this module too, and should not have to import the model for this constant.
 _NO_STEP = -1
+_HEADLINE_SCALE = 1.5
 
-# The target of a link is one of these kinds, a slash and a number, such as "step/7".
 STEP_LINK = "step"
-MESSAGE_LINK = "message"
+"""The target of a link is this, a slash and a number, such as "step/7"."""
 
 # These are in columns of the monospace font.
 _CODE_INDENT = 2
@@ -61,8 +64,16 @@ class WhyHtml:
     """The step at which the run is, which is highlighted."""
     end: int = _NO_STEP
     """The position of the run's end, which is called "End" instead of having a number."""
-    can_ask: bool = False
-    """Whether a step with a message has a link that asks why it was sent."""
+
+    def format_headline(self, text: str, names: Names) -> WhyRow:
+        """Return a sentence in large type, with each device in its color."""
+        html = ""
+        for part in highlight_devices(text, names):
+            is_plain = part.device == NOBODY
+            color = self.theme.text if is_plain else self.theme.get_device_color(part.device)
+            html += format_colored(part.text, color)
+        style = f"font-size:{_HEADLINE_SCALE * self._em:.0f}px; font-weight:bold"
+        return WhyRow(format_paragraph(html, style=style))
 
     def format_rows(self, why: Why) -> Iterator[WhyRow]:
         """Yield the paragraphs of an explanation: its summary, its steps, and its notes."""
@@ -107,8 +118,6 @@ class WhyHtml:
         parts = [format_link(f"{STEP_LINK}/{step.step}", heading, color)]
         if step.effect:
             parts.append(format_breakable(step.effect))
-        if step.message and self.can_ask:
-            parts.append(format_link(f"{MESSAGE_LINK}/{step.message}", "<u>why?</u>", theme.muted))
 
         html = f"{item_number}. " + "  ".join(parts)
         style = f"background:{theme.lit}" if step.step == self.position else ""

@@ -10,7 +10,6 @@ from PyQt6.QtCore import QEvent, Qt, QUrl
 from PyQt6.QtGui import QFont
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
-from emulators.explanation.answer import Why
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.visualization.why_questions.question_parser import format_question
@@ -19,9 +18,9 @@ from emulators.window.model.answers import WhyAnswer
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
-from emulators.window.views.code_view import create_show_code_button, get_hidden_code_note
+from emulators.window.views.code_view import create_show_code_button
 from emulators.window.views.paragraph_view import ParagraphView
-from emulators.window.views.why_html import MESSAGE_LINK, STEP_LINK, WhyHtml, name_step
+from emulators.window.views.why_html import STEP_LINK, WhyHtml, name_step
 from emulators.window.widgets.buttons import FlatButton
 from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget, signal
 
@@ -31,7 +30,6 @@ _WRAPPED_QUESTION_SCALE = 0.6
 """About how much of its width a question needs if it wraps once."""
 _SPACING = 6
 _LEFT_MARGIN = 4
-_LINK_TOOLTIPS = {STEP_LINK: "Go to this step", MESSAGE_LINK: "Ask why this message was sent"}
 
 
 class _ButtonLabels(NamedTuple):
@@ -53,7 +51,8 @@ _OTHER_END_LABELS = {
 class WhyPane(QWidget):
     """Shows a question and its answer. A click on a step or a line goes to that step.
 
-    While the session hides the code, each step only says what its lines have done.
+    While the session hides the code, it shows the retelling of the answer. The lecture view always
+    begins with the sentence of that retelling.
     """
 
     laid_out = signal()
@@ -63,6 +62,7 @@ class WhyPane(QWidget):
         super().__init__()
         self._session = session
         self._questions = questions
+        self._lecture_view_switch = actions["lecture"]
         self._layout_key: tuple[int, int, int] | None = None
         """The question's number, the width and the font size when `laid_out` was last emitted."""
         self._has_user_scrolled = False
@@ -72,7 +72,7 @@ class WhyPane(QWidget):
         self.steps = ParagraphView(
             "Answer", "The steps that matter. Up and Down select one; Shift+Return goes there"
         )
-        self.steps.describe_link = _describe_link
+        self.steps.describe_link = lambda target: "Go to this step"
         self.steps.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
         self._create_buttons(back_tooltip=actions["why-back"].toolTip())
         self._lay_out()
@@ -134,6 +134,7 @@ class WhyPane(QWidget):
         self.steps.anchorClicked.connect(self._on_link_clicked)
         self.steps.scroll_bar.actionTriggered.connect(self._on_user_scrolled)
         self._questions.changed.connect(self._show_new_answer)
+        self._lecture_view_switch.toggled.connect(lambda is_on: self._show_new_answer())
         self._session.moved.connect(lambda snapshot: self.refresh())
         self._session.theme_changed.connect(lambda theme: self.refresh())
         self._session.code_toggled.connect(lambda shows_code: self._show_new_answer())
@@ -181,8 +182,7 @@ class WhyPane(QWidget):
         hides_code = bool(answer.why.lines) and not self._session.shows_code
         self.show_code_button.setVisible(hides_code)
         self._update_buttons(answer, snapshot)
-        why = self._remove_code(answer.why) if hides_code else answer.why
-        self._show_explanation(why, snapshot)
+        self._show_explanation(answer, snapshot)
 
         layout_key = (answer.question_number, self.width(), self.steps.fontInfo().pixelSize())
         if layout_key != self._layout_key:
@@ -200,12 +200,7 @@ class WhyPane(QWidget):
         for button in self._toolbar_buttons + self._corner_buttons:
             button.setFont(button_font)
 
-    def _remove_code(self, why: Why) -> Why:
-        """Return an explanation without its lines of code, and with a note that says so."""
-        note = f"{get_hidden_code_note(self._session)} {why.problem}".strip()
-        return replace(why.without_code(), problem=note)
-
-    def _show_explanation(self, why: Why, snapshot: Snapshot) -> None:
+    def _show_explanation(self, answer: WhyAnswer, snapshot: Snapshot) -> None:
         """Show the steps, and scroll to the first marked line unless the user has scrolled."""
         formatter = WhyHtml(
             self._session.theme,
@@ -213,9 +208,14 @@ class WhyPane(QWidget):
             self.width(),
             position=snapshot.position,
             end=snapshot.end,
-            can_ask=True,
         )
-        rows = list(formatter.format_rows(why))
+        why = answer.why if self._session.shows_code else answer.retelling
+        sentence = answer.retelling.sentence
+        if sentence and self._lecture_view_switch.isChecked():
+            headline = formatter.format_headline(sentence, why.device_names)
+            rows = [headline, *formatter.format_rows(replace(why, sentence=""))]
+        else:
+            rows = list(formatter.format_rows(why))
         html = "".join(row.html for row in rows)
         marked_indices = [index for index, row in enumerate(rows) if row.is_marked]
         # The sentence at the top is the answer or a slip, so it matters more than any line.
@@ -306,12 +306,7 @@ class WhyPane(QWidget):
             self._questions.follow_up(other_end)
 
     def _on_link_clicked(self, url: QUrl) -> None:
-        """Go to the step of a link, or ask why its message was sent."""
-        kind, _, number = url.toString().partition("/")
-        if kind == STEP_LINK:
-            self._session.request("go_to", int(number))
-        else:
-            self._questions.follow_up(subjects.message(int(number)))
+        self._session.request("go_to", int(url.toString().removeprefix(f"{STEP_LINK}/")))
 
 
 def _create_question_label() -> QLabel:
@@ -321,12 +316,6 @@ def _create_question_label() -> QLabel:
     label.setWordWrap(True)
     label.setIndent(_LEFT_MARGIN)
     return label
-
-
-def _describe_link(target: str) -> str:
-    """Return the tooltip for a link with a target such as "step/7"."""
-    kind, _, _ = target.partition("/")
-    return _LINK_TOOLTIPS[kind]
 
 
 def _measure_buttons(buttons: Iterable[QWidget]) -> int:
