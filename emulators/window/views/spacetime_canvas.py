@@ -11,6 +11,7 @@ import math
 from collections.abc import Callable, Mapping
 from typing import cast
 
+from msgspec.structs import replace
 from PyQt6.QtCore import QSize, Qt
 from PyQt6.QtGui import QFocusEvent, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QWidget
@@ -70,6 +71,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
 
         self._lane_ys: Mapping[int, float] | None = None
         self._clock_kind = "none"
+        self._highlighted_rows: tuple[int, ...] = ()
         self._relation_to_selection: Callable[[int], str] | None = None
         self._comparison: BranchComparison | None = None
         self._comparison_location: tuple[int, int] | None = None
@@ -143,6 +145,19 @@ class SpaceTimeCanvas(QAbstractScrollArea):
                 self._scroll_into_view(row)
             self.setAccessibleDescription(self.describe_event(row))
         self.surface.update()
+
+    def highlight(self, rows: tuple[int, ...]) -> None:
+        """Let the messages of some events stand out in place of the current one, or none for ()."""
+        if rows == self._highlighted_rows:
+            return
+        self._highlighted_rows = rows
+        self._has_user_scrolled = False
+        self._is_unfolded = bool(rows and find_failure_focus(self._step))
+        self.follow = True
+        self._update_scroll_range()
+        if rows:
+            self._scroll_into_view(rows[0])
+            self._scroll_into_view(rows[-1])
 
     def describe_event(self, row: int) -> str:
         """Return a text about an event: what happened, when, and its Lamport clock if any."""
@@ -364,7 +379,10 @@ class SpaceTimeCanvas(QAbstractScrollArea):
             clock=self._format_clock if self._shows_clocks else None,
             message=session.selected_message,
         )
-        self.picture = Diagram(self._history, self._step, self.compute_grid(), choices)
+        step = self._step
+        if self._highlighted_rows:
+            step = replace(step, batch=self._highlighted_rows, broadcast=None)
+        self.picture = Diagram(self._history, step, self.compute_grid(), choices)
 
         # The mesh is a slice of the shapes that is large and changes little, so it is cached.
         shapes = self.picture.shapes
