@@ -175,7 +175,9 @@ def _format_text_path(lecture_number: int) -> str:
 def _find_first_picture(lecture_number: int, handout: Mapping[str, bytes]) -> str | None:
     """Return the site's path of the first picture that students get with a lecture's text."""
     text_path = _format_text_path(lecture_number)
-    pictures = _collect_pictures({text_path: handout.get(text_path, b"")}, handout)
+    # A picture that the text folds away may be the answer to a question.
+    text = re.sub(rb"(?is)<details\b.*?</details\s*>", b"", handout.get(text_path, b""))
+    pictures = _collect_pictures({text_path: text}, handout)
     return next((f"pictures/{path}" for path in pictures), None)
 
 

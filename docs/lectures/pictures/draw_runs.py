@@ -84,6 +84,11 @@ RUNS = {
         "r 53|Marker",
     ),
     "14": PictureRun(SOLUTIONS, "MonitorDevice --type sync --devices 3 --seed 1 --set ENTRIES=1"),
+    "15": PictureRun(
+        SOLUTIONS,
+        "ReplicationNetwork --type sync --devices 7 --seed 1 --set OPERATIONS_PER_CLIENT=1",
+        r"^(read|write)(?!.* from )",
+    ),
     "16": PictureRun(TEMPLATES, "Sanders --type sync --devices 4 --seed 1 --max-rounds 5"),
     "17": PictureRun(TEMPLATES, "AtLeastOnce --devices 2 --seed 37 --loss 0.3 --set OPERATIONS=1"),
     "18": PictureRun(

@@ -13,8 +13,8 @@ type CardPart = "text" | "checks";
 
 /** The share of the column's height that the card may take. The editor gets the rest. */
 const MAX_HEIGHT_SHARE = 0.38;
-/** In a low window, the card may still take this many pixels, for the beginning of its text. */
-const USEFUL_HEIGHT = 240;
+/** It may take this share if it would otherwise show none of its text. */
+const FIRST_PARAGRAPH_SHARE = 0.56;
 
 let priorityPart: CardPart = "text";
 
@@ -101,13 +101,18 @@ export function fitTaskCard(): void {
 
 /** Fold parts of the card until it is low enough. The button that unfolds them takes room too. */
 function foldToFit(card: HTMLElement, unfoldButton: HTMLElement): void {
-  let maxHeight = MAX_HEIGHT_SHARE * getElement("workplace").clientHeight;
-  if (priorityPart === "text") maxHeight = Math.max(maxHeight, USEFUL_HEIGHT);
+  const columnHeight = getElement("workplace").clientHeight;
+  const maxHeight = MAX_HEIGHT_SHARE * columnHeight;
   if (card.scrollHeight <= maxHeight) return;
   unfoldButton.hidden = false;
   const keepsText = priorityPart === "text" && !getElement("task-text").hidden;
   const foldableElements = keepsText ? listFoldablesKeepingText() : listFoldablesKeepingChecks();
   for (const element of foldableElements) {
+    const isFirstParagraph = element.matches("#task-text > :first-child");
+    if (isFirstParagraph && card.scrollHeight <= FIRST_PARAGRAPH_SHARE * columnHeight) {
+      unfoldButton.hidden = card.querySelector(".folded") === null;
+      return;
+    }
     element.classList.add("folded");
     unfoldButton.textContent = getUnfoldLabel();
     if (card.scrollHeight <= maxHeight) return;

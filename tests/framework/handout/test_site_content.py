@@ -45,6 +45,14 @@ TEXT = """# Echoes
 
 See [the notes](../../data/echo.txt), [devices](../device.md), and [nothing](nowhere.md).
 
+<details><summary>The answer</summary>
+
+![The answer](answer.svg)
+
+</details>
+
+![An echo](echo.svg)
+
 ## Tasks
 
 Before all tasks.
@@ -125,6 +133,8 @@ def files(tmp_path_factory):
         "lectures/lecture46.py": "from emulators.course import Lecture\n"
         "LECTURE = Lecture('Talk')\n",
         "docs/lectures/46.md": "# A talk\n\nWe only talk.\n",
+        "docs/lectures/answer.svg": "<svg/>",
+        "docs/lectures/echo.svg": "<svg/>",
     }
     for name, text in added.items():
         append(course / name, text)
@@ -143,6 +153,12 @@ def of_tasks(lecture, *fields):
 
 def sentences(lecture):
     return {task["label"]: [row["sentence"] for row in task["cases"]] for task in lecture["tasks"]}
+
+
+def test_a_card_has_the_first_picture_that_is_not_folded_away(files):
+    entries = json.loads(files["course.json"])["lectures"]
+    pictures = {entry["number"]: entry["picture"] for entry in entries}
+    assert (pictures[45], pictures[46]) == ("pictures/docs/lectures/echo.svg", None)
 
 
 def test_a_heading_gives_label_title_level_and_bonus(shown):
