@@ -187,6 +187,8 @@ def _find_inputs(cause: Cause | None, distances: Slice) -> tuple[int, ...]:
         for _, write in execution.reads:
             if write is not None and (write.execution.cause in messages or not cause.envelope):
                 messages += _list_contributions(write)
+    if not any(message.envelope for message in messages):
+        messages = [message for message in reversed(cause.batch) if message.number < cause.number]
     serials = [message.envelope[SERIAL] for message in messages if message.envelope]
     return tuple(dict.fromkeys(serials))
 

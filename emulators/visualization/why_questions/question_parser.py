@@ -284,13 +284,22 @@ def _count_attribute_lines(state: Sequence[StateLine]) -> int:
 # From a subject back to words
 
 
-def format_question(subject: Subject, names: Names = NO_NAMES) -> str:
-    """Return a subject as a question, such as "Why does term have this value at server 1?"."""
+def format_question(
+    subject: Subject, names: Names = NO_NAMES, rows: Sequence[EventRow] = ()
+) -> str:
+    """Return a subject as a question, such as "Why does term have this value at server 1?".
+
+    A message that occurs in `rows` is called by its text, and any other by its number.
+    """
     kind, device, path = subject
-    if kind == subjects.MESSAGE:
-        return f"Why was message {path[0]} sent?"
-    if kind == subjects.IGNORED:
-        return f"What became of message {path[0]}?"
+    if kind in (subjects.MESSAGE, subjects.IGNORED):
+        if not path[0]:
+            return "What happens in this step?"
+        texts = (row.text for row in rows if row.message == path[0])
+        message = next(texts, f"message {path[0]}")
+        if kind == subjects.MESSAGE:
+            return f"Why was {message} sent?"
+        return f"What became of {message}?"
     owner = "the run" if device is None else device_name(device, names)
     if kind == subjects.DEVICE:
         return f"Where is {owner} waiting?"

@@ -16,13 +16,12 @@ from emulators.base.device_names import capitalize_first, device_name
 from emulators.explanation.answer import Why, WhyStep
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
-from emulators.visualization.description import EventRow, Step, is_step_row
+from emulators.visualization.description import EventRow, Sentence, Step, is_step_row
 from emulators.visualization.sentences import (
     as_clause,
     build_event_sentence,
     collect_device_names,
     format_event_row,
-    highlight_devices,
     to_plain_text,
 )
 
@@ -61,7 +60,7 @@ class Reteller:
         most_important = list(dict.fromkeys(entries))[:_MAX_ENTRIES]
         most_important.reverse()  # Within a step, a cause goes before its effect.
         steps = sorted(most_important, key=lambda entry: entry.step)
-        return replace(why, sentence=sentence, steps=tuple(steps), lines=())
+        return replace(why, sentence=sentence, steps=tuple(steps), lines=(), notes=())
 
     # -- the kinds of question; each lists its most important entry first
 
@@ -86,7 +85,7 @@ class Reteller:
         send = self._sends[serial]
         if subject.kind == subjects.IGNORED:
             fate = self._fates[serial]
-            return self._describe_fate(fate), self._make_entries([fate, send])
+            return to_plain_text(self._describe_fate(fate)), self._make_entries([fate, send])
 
         causes = self._find_inputs(why)
         if not causes:  # It may follow from a request or a timeout.
@@ -108,7 +107,7 @@ class Reteller:
 
         if missing := self._find_missing_messages(device):
             missing.sort(key=lambda row: (row.kind in _FAULT_KINDS, row.row), reverse=True)
-            reason = highlight_devices(self._describe_fate(missing[0]), self._names)
+            reason = self._describe_fate(missing[0])
             clause = to_plain_text(as_clause(reason, self._names))
             return f"{capitalize_first(name)} waits; {clause}", self._make_entries(missing)
 
@@ -179,11 +178,11 @@ class Reteller:
 
     # -- sentences
 
-    def _describe_fate(self, fate: EventRow) -> str:
+    def _describe_fate(self, fate: EventRow) -> Sentence:
         if fate.kind == "receive":
-            return to_plain_text(self._describe_step(fate.step).sentence)
+            return self._describe_step(fate.step).sentence
         template = _IN_TRANSIT if fate.kind == "send" else ""
-        return to_plain_text(build_event_sentence(fate, self._names, template))
+        return build_event_sentence(fate, self._names, template)
 
     def _find_headline(self, event: EventRow, cause: EventRow | None = None) -> str:
         """Return the key moment of the reaction that an event is part of, or else its headline.

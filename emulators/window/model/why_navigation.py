@@ -57,14 +57,6 @@ class WhyNavigator(QObject):
         return self._trail[-1] if self._trail else None
 
     @property
-    def messages(self) -> tuple[int, ...]:
-        """The numbers of the messages that the diagram highlights for the shown answer."""
-        answer = self.answer
-        if answer is None or answer.explains_failure or not self._is_run_at_step_of(answer):
-            return ()
-        return tuple(step.message for step in answer.retelling.steps if step.message)
-
-    @property
     def is_waiting(self) -> bool:
         """Whether a question has not been answered yet."""
         return self._pending_question is not None
@@ -86,6 +78,14 @@ class WhyNavigator(QObject):
         if self.answer is None:
             return self._closed_trail_start is not None
         return len(self._trail) > 1 or self.is_away
+
+    def find_highlighted_rows(self) -> tuple[int, ...]:
+        """Return the events so far of the shown answer's messages, until the run moves on."""
+        answer = self.answer
+        if answer is None or answer.explains_failure or not self._is_run_at_step_of(answer):
+            return ()
+        messages = {step.message for step in answer.retelling.steps if step.message}
+        return tuple(event.row for event in self._session.events if event.message in messages)
 
     def set_quiet(self, is_quiet: bool) -> None:
         """Choose whether a failure is explained only when the user asks."""

@@ -10,10 +10,7 @@ from typing import NamedTuple
 
 from PyQt6.QtGui import QFont, QFontInfo, QFontMetrics
 
-from emulators.base.device_names import Names
 from emulators.explanation.answer import Why, WhyLine, WhyStep
-from emulators.visualization.description import NOBODY
-from emulators.visualization.sentences import highlight_devices
 from emulators.window.views.rich_text import (
     NO_BREAK_SPACE,
     format_breakable,
@@ -65,15 +62,10 @@ class WhyHtml:
     end: int = _NO_STEP
     """The position of the run's end, which is called "End" instead of having a number."""
 
-    def format_headline(self, text: str, names: Names) -> WhyRow:
-        """Return a sentence in large type, with each device in its color."""
-        html = ""
-        for part in highlight_devices(text, names):
-            is_plain = part.device == NOBODY
-            color = self.theme.text if is_plain else self.theme.get_device_color(part.device)
-            html += format_colored(part.text, color)
+    def format_headline(self, text: str) -> WhyRow:
+        """Return a sentence in large type."""
         style = f"font-size:{_HEADLINE_SCALE * self._em:.0f}px; font-weight:bold"
-        return WhyRow(format_paragraph(html, style=style))
+        return WhyRow(format_paragraph(escape(text), style=style))
 
     def format_rows(self, why: Why) -> Iterator[WhyRow]:
         """Yield the paragraphs of an explanation: its summary, its steps, and its notes."""

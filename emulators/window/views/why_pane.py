@@ -57,6 +57,8 @@ class WhyPane(QWidget):
 
     laid_out = signal()
     """Emitted when the pane may need another height, because of a new answer, width or font."""
+    highlighted = signal(object)
+    """Emitted with the rows of the events that the diagram should highlight."""
 
     def __init__(self, session: Session, questions: WhyNavigator, actions: Actions) -> None:
         super().__init__()
@@ -169,6 +171,7 @@ class WhyPane(QWidget):
 
     def refresh(self) -> None:
         """Show the question, its buttons and its answer, with the current step highlighted."""
+        self.highlighted.emit(self._questions.find_highlighted_rows())
         answer = self._questions.answer
         snapshot = self._session.snapshot
         if answer is None or snapshot is None:
@@ -177,7 +180,9 @@ class WhyPane(QWidget):
         if answer.subject is None:
             self.question.setText("Why did the run fail?")
         else:
-            self.question.setText(format_question(answer.subject, answer.why.device_names))
+            # A class knows a message by its label, and not by its number.
+            rows = self._session.events if self._lecture_view_switch.isChecked() else ()
+            self.question.setText(format_question(answer.subject, answer.why.device_names, rows))
 
         hides_code = bool(answer.why.lines) and not self._session.shows_code
         self.show_code_button.setVisible(hides_code)
@@ -212,7 +217,7 @@ class WhyPane(QWidget):
         why = answer.why if self._session.shows_code else answer.retelling
         sentence = answer.retelling.sentence
         if sentence and self._lecture_view_switch.isChecked():
-            headline = formatter.format_headline(sentence, why.device_names)
+            headline = formatter.format_headline(sentence)
             rows = [headline, *formatter.format_rows(replace(why, sentence=""))]
         else:
             rows = list(formatter.format_rows(why))

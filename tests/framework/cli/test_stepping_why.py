@@ -1,6 +1,7 @@
 """The command why goes to the step that has made something so, and prints the line."""
 
 import contextlib
+import re
 
 import pytest
 
@@ -15,9 +16,9 @@ def walked(tmp_path):
     """Step through a program to its end."""
     with contextlib.ExitStack() as stack:
 
-        def walked(source=OFFERS):
-            (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
-            config = RunConfig(1, "Talker", "stepping", 3, seed=1, exercises=tmp_path)
+        def walked(source=OFFERS, folder=tmp_path):
+            (folder / "exercise1.py").write_text(source, encoding="utf-8")
+            config = RunConfig(1, "Talker", "stepping", 3, seed=1, exercises=folder)
             walk = stack.enter_context(contextlib.closing(TerminalStepper(*in_steps(config))))
             walk.stepper.finish()
             return walk
@@ -100,6 +101,18 @@ def test_an_answer_is_about_the_present_branch(walked, typed):
 )
 def test_a_run_that_fails_or_hangs_shows_its_line(walked, typed, source, line, code):
     assert code in typed(walked(source), line)[1]
+
+
+@pytest.mark.parametrize("line", ["why", "why 2", "why 1 best", "why message 3", "why not 2"])
+def test_an_answer_about_hidden_code_has_only_events_in_order(walked, typed, tmp_path, line):
+    solutions = tmp_path / "tests" / "solutions"
+    solutions.mkdir(parents=True)
+    (tmp_path / "course.toml").write_text('title = "Offers"', encoding="utf-8")
+    _, said = typed(walked(HANGS, solutions), line)
+    assert not re.search(r"(?i)line \d|_best|offer\.price", said)
+    steps = [int(number) for number in re.findall(r"\(step\s+(\d+)\)", said)]
+    assert steps
+    assert steps == sorted(steps)
 
 
 def test_a_file_that_was_edited_since_is_not_shown_as_the_program(walked, typed, tmp_path):

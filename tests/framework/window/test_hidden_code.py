@@ -64,7 +64,7 @@ def test_a_solution_is_recognized_by_its_folder_or_its_content(tmp_path):
 @pytest.mark.slow
 def test_an_exception_is_explained_without_code_until_a_button_asks_for_it(solution):
     assert SECRET not in all_text(solution)
-    assert "The solution's code is hidden" in solution.why.steps.toPlainText()
+    assert solution.why.show_code_button.isVisible()
     assert "Offer" in solution.why.steps.toPlainText()
     QTest.mouseClick(solution.why.show_code_button, Qt.MouseButton.LeftButton)
     settled(solution.session)
@@ -80,8 +80,22 @@ def test_an_answer_without_code_has_the_values(solution):
     solution.session.ask("1 best")
     settled(solution.session)
     text = solution.why.steps.toPlainText().replace("\u200b", "")
-    assert "['apples'] = 30, was 0" in text
+    assert "from {'apples': 0} to {'apples': 30}" in text
+    assert not re.search(r"(?i)line \d|_best|offer\.price", text)
     assert SECRET not in text
+
+
+@pytest.mark.slow
+def test_the_lecture_view_answers_with_a_headline_and_highlights_its_message(solution):
+    solution.actions_table["lecture"].setChecked(True)
+    go_to(solution, 3)
+    headline = solution.headline.text
+    go_to(solution, 5)
+    solution.session.ask("1 price")
+    settled(solution.session)
+    assert solution.why.steps.toPlainText().splitlines()[0] == headline
+    rows = solution.questions.find_highlighted_rows()
+    assert {solution.session.events[row].message for row in rows} == {1}
 
 
 @pytest.mark.slow
