@@ -110,6 +110,7 @@ class MainWindow(QMainWindow):
         self.spacetime = SpaceTimeView(session)
         self.inspector = Inspector(session)
         self.why = WhyPane(session, self.questions, self.actions_table)
+        self.why.highlighted.connect(self.spacetime.highlight)
         self.panels = Panels(session)
         self.area = MainArea(
             session,
