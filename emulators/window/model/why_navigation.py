@@ -79,6 +79,14 @@ class WhyNavigator(QObject):
             return self._closed_trail_start is not None
         return len(self._trail) > 1 or self.is_away
 
+    def find_highlighted_rows(self) -> tuple[int, ...]:
+        """Return the events so far of the shown answer's messages, until the run moves on."""
+        answer = self.answer
+        if answer is None or answer.explains_failure or not self._is_run_at_step_of(answer):
+            return ()
+        messages = {step.message for step in answer.retelling.steps if step.message}
+        return tuple(event.row for event in self._session.events if event.message in messages)
+
     def set_quiet(self, is_quiet: bool) -> None:
         """Choose whether a failure is explained only when the user asks."""
         self._is_quiet = is_quiet
@@ -189,7 +197,7 @@ class WhyNavigator(QObject):
             return True
         why = answer.why
         step_numbers = {answer.position, why.step}
-        step_numbers.update(step.step for step in why.steps)
+        step_numbers.update(step.step for step in why.steps + answer.retelling.steps)
         step_numbers.update(line.step for line in why.lines)
         return snapshot.position in step_numbers
 

@@ -11,11 +11,10 @@ import { isPhoneScreen } from "./screen_size.js";
 
 type CardPart = "text" | "checks";
 
-/**
- * The share of the column's height that the card may take, by the part that has priority. When that
- * is the checks, the editor shows the lines of their results, and so needs more room.
- */
-const MAX_HEIGHT_SHARE: Record<CardPart, number> = { text: 0.56, checks: 0.42 };
+/** The share of the column's height that the card may take. The editor gets the rest. */
+const MAX_HEIGHT_SHARE = 0.38;
+/** It may take this share if it would otherwise show none of its text. */
+const FIRST_PARAGRAPH_SHARE = 0.56;
 
 let priorityPart: CardPart = "text";
 
@@ -102,12 +101,18 @@ export function fitTaskCard(): void {
 
 /** Fold parts of the card until it is low enough. The button that unfolds them takes room too. */
 function foldToFit(card: HTMLElement, unfoldButton: HTMLElement): void {
-  const maxHeight = MAX_HEIGHT_SHARE[priorityPart] * getElement("workplace").clientHeight;
+  const columnHeight = getElement("workplace").clientHeight;
+  const maxHeight = MAX_HEIGHT_SHARE * columnHeight;
   if (card.scrollHeight <= maxHeight) return;
   unfoldButton.hidden = false;
   const keepsText = priorityPart === "text" && !getElement("task-text").hidden;
   const foldableElements = keepsText ? listFoldablesKeepingText() : listFoldablesKeepingChecks();
   for (const element of foldableElements) {
+    const isFirstParagraph = element.matches("#task-text > :first-child");
+    if (isFirstParagraph && card.scrollHeight <= FIRST_PARAGRAPH_SHARE * columnHeight) {
+      unfoldButton.hidden = card.querySelector(".folded") === null;
+      return;
+    }
     element.classList.add("folded");
     unfoldButton.textContent = getUnfoldLabel();
     if (card.scrollHeight <= maxHeight) return;
