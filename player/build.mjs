@@ -8,6 +8,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { minify } from "terser";
 import { findInternalProperties } from "./internal_properties.mjs";
 
 const ROOT = fileURLToPath(new URL(".", import.meta.url));
@@ -43,7 +44,9 @@ async function bundleScript() {
     mangleProps: new RegExp(`^(${internalProperties.join("|")})$`),
     write: false,
   });
-  return script.text.trim().replaceAll("</script", "<\\/script");
+  // Every report embeds the player, and terser saves a few percent that esbuild leaves.
+  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 2 } });
+  return code.replaceAll("</script", "<\\/script");
 }
 
 async function bundleStyle() {
