@@ -91,6 +91,11 @@ class KeyMomentTracker:
         oldest_turn = next(iter(self._open_turns.values()))
         return oldest_turn.steps[0]
 
+    @property
+    def steps(self) -> Sequence[int]:
+        """The steps that have a key moment so far, in ascending order."""
+        return self._key_steps
+
     def has_open_turn(self, device: int) -> bool:
         """Return whether a device has had an event since its last turn ended."""
         return device in self._open_turns
