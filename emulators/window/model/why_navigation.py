@@ -106,6 +106,13 @@ class WhyNavigator(QObject):
         if self.answer is not None:
             self._send_question(subject, self.answer.position)
 
+    @property
+    def can_trace_message(self) -> bool:
+        """Whether `ask_again` would ask about a selected message or an answer, and not the step."""
+        if self._find_selected_message() != NO_MESSAGE:
+            return True
+        return self.answer is not None and self._is_run_at_step_of(self.answer)
+
     def ask_again(self) -> None:
         """Handle the "Why?" key, by choosing the question that fits the situation.
 
