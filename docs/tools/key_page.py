@@ -34,7 +34,9 @@ def render_page() -> str:
         "# Keys and stepping commands",
         _INTRODUCTION,
         "## Window keys",
-        _render_window_keys(),
+        _render_window_keys(is_listed=True),
+        "These keys are in no menu:",
+        _render_window_keys(is_listed=False),
         _WINDOW_KEY_NOTES,
         "## Start window keys",
         _render_start_keys(),
@@ -48,10 +50,10 @@ def render_page() -> str:
     return join_blocks(blocks)
 
 
-def _render_window_keys() -> str:
+def _render_window_keys(is_listed: bool) -> str:
     rows = []
     for action in ACTIONS:
-        if action.keys:
+        if action.is_listed == is_listed:
             keys = _format_keys(action.keys)
             rows.append((keys, format_prose(action.text), format_prose(action.tip)))
     return format_table(("Key", "Action", "Effect"), rows)

@@ -7,7 +7,7 @@ the window, or something that the class sees there.
 | --- | --- |
 | choose *Submit X* at server 0 | `Choose` |
 | press Space, press C twice, press Shift+Space 3 times | `Press` |
-| run until `leader`, run until `key moment` twice | `RunUntil` |
+| run until `leader`, run until `Vote` twice | `RunUntil` |
 | type the action `lose Reply` | `TypeAction` |
 | cut off `0 1` | `CutOff` |
 | the headline says “Blocked…” | `Headline` |

@@ -1,4 +1,4 @@
-"""Finds the next step that changes an annotation, for a one-word condition such as ``leader``.
+"""Finds the next step that is a key moment, or that shows a word such as ``leader``.
 
 A step shows a device as it is when it next stops. The real run has not come that far yet, so the
 search reads the steps of a copy that runs ahead.
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import closing
+from itertools import repeat
 
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.runs.config import RunConfig
@@ -17,12 +18,16 @@ from emulators.runs.stepping.breakpoints import (
     parse_annotation_name,
 )
 from emulators.runs.stepping.stepper import Stepper
+from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import EventRow, Mark, Step
-from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.lookahead import Lookahead, NoChange
+from emulators.visualization.narration.narrator import Narrator
 
 _MAX_STEPS = 3000
 """The search gives up after this many steps, because a live run may never end."""
+_STEPS_PER_YIELD = 20
 _KEY_MOMENT = "key moment"
+NO_FURTHER_KEY_MOMENT = "There is no further key moment"
 
 
 def find_changed_annotations(step: Step) -> dict[str, str]:
@@ -65,12 +70,60 @@ def iter_coming_steps(
             yield step, lookahead.rows
 
 
+def seek_key_moment(
+    config: RunConfig, stepper: Stepper, fallback: Iterable[int | None] = ()
+) -> Iterator[int | None]:
+    """Yield None for each step that is passed, and then the number of the next key moment.
+
+    Raises `NoChange` if there is none. A run that has no earlier one either is searched with
+    `fallback` instead. No step is described, so this is much faster than other searches.
+    """
+    picture = config.declared_lecture.picture
+    if picture.key_moments is None:
+        yield from fallback
+        raise NoChange("This algorithm has no key moments")
+
+    narrator = Narrator()
+    narrator.is_wanted = lambda number: False
+    with suppress_output():
+        copy = stepper.new_emulator(narrator)
+        narrator.watch(copy, picture)
+    try:
+        is_over = False
+        while not is_over and not (copy.is_live and copy.steps >= stepper.position + _MAX_STEPS):
+            with suppress_output():
+                copy.advance(copy.steps + _STEPS_PER_YIELD)
+                is_over = copy.ended or copy.is_waiting
+                if is_over:
+                    with copy.watchdog:
+                        narrator.describe_pending_steps()
+            for number in narrator.key_moments.steps:
+                if stepper.position < number < narrator.key_moments.first_open_step:
+                    yield number
+                    return
+            yield from repeat(None, _STEPS_PER_YIELD)
+    finally:
+        with suppress_output():
+            copy.close()
+        narrator.stop_tracing()
+
+    if not narrator.key_moments.steps:
+        yield from fallback
+    if not is_over:
+        raise NoChange(f"No key moment in the next {_MAX_STEPS:,} steps")
+    raise NoChange("No further key moment until you act" if copy.is_live else NO_FURTHER_KEY_MOMENT)
+
+
 def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
     """Search for the next step that changes the annotation `word`, and yield its number last.
 
     None is yielded for each step before it, so that the caller can show progress or cancel.
     Raises `UsageError` if there is no such step.
     """
+    if word.lower() == _KEY_MOMENT:
+        yield from seek_key_moment(config, stepper)
+        return
+
     changing_words: dict[str, str] = {}
     known_words: set[str] = set()
     step_count = 0
@@ -87,8 +140,6 @@ def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[
         yield None
 
     scope = f"in the next {step_count:,} steps" if step_count == _MAX_STEPS else "from here on"
-    if word == _KEY_MOMENT:
-        raise UsageError(f"there is no key moment {scope}")
     advice = _advise_on_failed_search(word, known_words, changing_words)
     raise UsageError(f"no device gets a role or annotation {word!r} {scope}; {advice}")
 

@@ -9,11 +9,12 @@ from __future__ import annotations
 from PyQt6.QtCore import QObject
 
 from emulators.base.device_names import capitalize_first, device_name
-from emulators.visualization.description import Step
+from emulators.visualization.description import NO_ROW, Step
 from emulators.visualization.failure.failures import DEADLOCK
 from emulators.window.actions import Actions
+from emulators.window.model.navigation import WAITING_NOTE
 from emulators.window.model.session import NO_SELECTION, Session
-from emulators.window.model.snapshot import NO_STEP, Snapshot
+from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.views.open_questions import has_pending_question
@@ -21,8 +22,8 @@ from emulators.window.widgets.labels import shorten_label
 
 SELECT_A_DEVICE = "Select a device first: click it, or press ← or →"
 _BACKWARD_ACTIONS = ("back", "single-back", "change-back", "start")
-_FORWARD_ACTIONS = ("step", "single", "change", "round", "until", "run")
-_MESSAGE_ACTIONS = ("drop", "duplicate", "delay", "hold")
+_FORWARD_ACTIONS = ("step", "single", "moment", "moment-clicker", "change", "round")
+_MESSAGE_ACTIONS = ("pick", "drop", "duplicate", "delay", "hold")
 _FAULTS_BY_ACTION = {"crash": "crash", "revive": "restart", "isolate": "isolate"}
 
 
@@ -36,6 +37,8 @@ class ActionStates(QObject):
         self._actions = actions
         session.moved.connect(self.update)
         session.device_selected.connect(self.update)
+        session.message_selected.connect(self.update)
+        session.selected.connect(self.update)
         session.filter_changed.connect(self.update)
         session.code_toggled.connect(self.update)
         session.remote_changed.connect(lambda on: actions.mirror("remote", on))
@@ -78,8 +81,14 @@ class ActionStates(QObject):
     def _find_explanation_refusals(self, snapshot: Snapshot) -> dict[str, str]:
         """Return the refusals for the menu "Why", by action id."""
         has_question = self._questions.answer is not None or self._questions.can_go_back
-        has_failure = snapshot.failure_step != NO_STEP
+        has_failure = snapshot.step.failure is not None
+        has_subject = (
+            snapshot.step.event != NO_ROW
+            or snapshot.step.is_focused
+            or self._questions.can_trace_message
+        )
         return {
+            "why": _refuse_if(not has_subject, "Click a value or a message to ask why"),
             "why-back": _refuse_if(not has_question, "No question is open"),
             "avoid": _refuse_if(not has_failure, "This run has no violation so far"),
             "explore": _find_explore_refusal(snapshot),
@@ -115,6 +124,9 @@ def _find_navigation_refusals(session: Session, snapshot: Snapshot) -> dict[str,
     backward_refusal = _refuse_if(_is_at_start(session, snapshot), "This is the start of the run")
     forward_refusal = _refuse_if(_is_at_end(session, snapshot), "This is the end of the run")
     refusals = dict.fromkeys(_BACKWARD_ACTIONS, backward_refusal)
+    refusals["run"] = refusals["until"] = forward_refusal
+    if snapshot.is_waiting:
+        forward_refusal = WAITING_NOTE
     refusals.update(dict.fromkeys(_FORWARD_ACTIONS, forward_refusal))
 
     selection_refusal = _refuse_if(session.selected_device == NO_SELECTION, SELECT_A_DEVICE)
@@ -156,8 +168,13 @@ def _find_editing_refusals(session: Session, snapshot: Snapshot) -> dict[str, st
         "unbookmark": _refuse_if(snapshot.caption is None, "This step has no bookmark"),
     }
     for name in _MESSAGE_ACTIONS:
-        refusals[name] = _refuse_if(not snapshot.waiting, "No message is in transit")
-    for name in ("heal", "release", "swap"):
+        if snapshot.find_message(session.selected_message) is None:  # The action opens the list.
+            refusals[name] = _refuse_if(not snapshot.waiting, "No message is in transit")
+        else:
+            refusals[name] = capitalize_first(session.find_refusal(name))
+    live_refusal = capitalize_first(session.find_refusal("live"))
+    refusals["clients"] = _refuse_if(not snapshot.has_been_live, live_refusal)
+    for name in ("heal", "release", "swap", "partition"):
         refusals[name] = capitalize_first(session.find_refusal(name))
     for name, fault in _FAULTS_BY_ACTION.items():
         refusals[name] = _find_fault_refusal(session, fault)

@@ -37,6 +37,8 @@ class ActionEntry:
     """Whether the switch is on only while its key is held down."""
     repeats: bool = False
     """Whether the action is repeated while its key is held down."""
+    is_listed: bool = True
+    """Whether the menus and "All keys" show the action. If not, only the manual has its key."""
 
     def is_offered(self, is_story: bool) -> bool:
         """Return whether a window has this action, depending on whether it shows a story."""
@@ -56,6 +58,7 @@ def _create_theme_entry(name: str, number: int) -> ActionEntry:
         tip=f"Switch to the “{title}” color theme",
         method="session.set_theme",
         arguments=(name,),
+        is_listed=False,
     )
 
 
@@ -104,10 +107,10 @@ _RUN = (
         "session.fast_forward", is_switch=True, needs_key_held=True),
     ActionEntry("broadcasts", "Broadcast as one step", ("K",),
         "Treat a device's broadcast to several devices as a single step",
-        "session.join_broadcasts", is_switch=True),
+        "session.join_broadcasts", is_switch=True, is_listed=False),
     ActionEntry("only", "Messages of the selected device", ("D",),
         "Stop only at messages to or from the selected device; press again to stop at all steps",
-        "session.follow_device"),
+        "session.follow_device", is_listed=False),
     ActionEntry("restart", "Restart", ("Ctrl+R",),
         "Restart with the same seed but without your actions; the old run stays in History",
         "session.request", ("restart", False), only_for=PROGRAM),
@@ -116,6 +119,12 @@ _RUN = (
         "session.request", ("restart", True), only_for=PROGRAM),
 )
 _GO = (
+    ActionEntry("moment", "Next key moment", ("Z",),
+        "Go to the next step that the lecture is about, or to the next change if the run has no "
+        "key moments", "session.request", ("go_to_key_moment",)),
+    ActionEntry("moment-clicker", "Next key moment, by clicker", (".",),
+        "The same as Z, except in a captioned run. Many clickers send this key to blank the screen",
+        "session.request", ("go_to_key_moment",), only_for=PROGRAM, is_listed=False),
     ActionEntry("change", "Next change", ("C",),
         "Go to the next key moment, or the next step that changes a device's annotations",
         "session.request", ("go_to_change", True)),
@@ -127,7 +136,7 @@ _GO = (
         "session.request", ("run_to_next_round",), only_for=PROGRAM),
     ActionEntry("next", "Next message of the selected device", ("N",),
         "Go to the next message that the selected device sends or receives",
-        "session.run_to_device_event"),
+        "session.run_to_device_event", is_listed=False),
     ActionEntry("turn", "Next bookmark", ("J", "PgDown"),
         "Reveal the answer or go to the next bookmark; if there are no bookmarks, go to the "
         "next step. Clickers send Page Down", "session.turn_page", (True,), repeats=True),
@@ -182,7 +191,7 @@ _ACT = (
         "session.request", ("act_as_typed", "release"), only_for=PROGRAM),
     ActionEntry("clients", "Clients by hand", ("V",),
         "Make the run live: it has no automatic clients, and waits for you instead of ending. "
-        "Switching this off restarts the run",
+        "If the run has to start over, you are asked first",
         "session.set_live", only_for=PROGRAM, is_switch=True),
     ActionEntry("swap", "Swap sync and async", ("E",),
         "Switch between the synchronous and the asynchronous network",
@@ -252,10 +261,11 @@ _VIEW = (
     ActionEntry("clocks", "Clocks: none, Lamport, vector", ("L",),
         "Show no clocks, Lamport clocks or vector clocks in the diagram", "cycle_clocks"),
     ActionEntry("layout", "Next network layout", ("G",),
-        "Arrange the devices in a circle, a line, a star or a grid", "cycle_layout"),
+        "Arrange the devices in a circle, a line, a star or a grid",
+        "cycle_layout", is_listed=False),
     ActionEntry("motion", "Animate messages", ("A",),
         "Animate messages in transit during single steps and slow playback",
-        "network.animate", is_switch=True, begins_on=True),
+        "network.animate", is_switch=True, begins_on=True, is_listed=False),
     *(_create_theme_entry(name, number) for number, name in enumerate(THEME_NAMES, start=1)),
     ActionEntry("theme", "Next theme", ("T",),
         "Cycle through the light, dark and high-contrast themes", "cycle_theme"),

@@ -16,7 +16,6 @@ from emulators.window.actions import Actions
 from emulators.window.model.session import Session
 from emulators.window.views.bookmark_menu import BookmarkMenu
 from emulators.window.views.step_menus import FilterMenu, SpeedMenu
-from emulators.window.widgets.theme import THEME_NAMES
 
 _LINE = "-"
 """The menu item that stands for a separator line."""
@@ -26,21 +25,10 @@ class _MenuSpec(NamedTuple):
     """A menu's contents. An item is an action id, a submenu, or a function that creates one."""
 
     title: str
-    items: tuple[str | _MenuSpec | Callable[[Session, Actions], QMenu | None], ...]
+    items: tuple[str | _MenuSpec | Callable[[Session], QMenu | None], ...]
 
 
-# These share one signature, so that `_MENUS` can list them as items.
-
-
-def _create_speed_menu(session: Session, actions: Actions) -> QMenu:
-    return SpeedMenu(session)
-
-
-def _create_filter_menu(session: Session, actions: Actions) -> QMenu:
-    return FilterMenu(session, actions)
-
-
-def _create_bookmark_menu(session: Session, actions: Actions) -> QMenu | None:
+def _create_bookmark_menu(session: Session) -> QMenu | None:
     """Create the list of bookmarks, or return None for a story, which has no such menu."""
     return BookmarkMenu(session) if session.story is None else None
 
@@ -50,12 +38,12 @@ _MENUS = (
     _MenuSpec("&File", ("open", "save", "picture", _LINE, "close")),
     _MenuSpec("&Edit", ("undo", "redo", _LINE, "bookmark", "unbookmark")),
     _MenuSpec("&Run", (
-        "step", "back", "single", "single-back", _create_filter_menu, _LINE,
-        "run", "fast", _create_speed_menu, _LINE,
+        "step", "back", "single", "single-back", FilterMenu, _LINE,
+        "run", "fast", SpeedMenu, _LINE,
         "restart", "new-seed",
     )),
     _MenuSpec("&Go", (
-        "change", "change-back", "round", "next", _LINE,
+        "moment", "change", "change-back", "round", _LINE,
         "turn", "turn-back", _create_bookmark_menu, _LINE,
         "start", "until", "end",
     )),
@@ -74,8 +62,8 @@ _MENUS = (
         _MenuSpec("Lists", (
             "bottom", _LINE, "queue", "messages", "history", "output", "breakpoints",
         )), _LINE,
-        _MenuSpec("Diagrams", ("whole", "follow", "clocks", _LINE, "layout", "motion")),
-        _MenuSpec("Theme", (*(f"theme-{name}" for name in THEME_NAMES), _LINE, "theme")),
+        _MenuSpec("Diagrams", ("whole", "follow", "clocks")),
+        "theme",
         _MenuSpec("Keyboard focus", ("panel", "panel-back")),
     )),
     _MenuSpec("&Help", ("controls",)),
@@ -107,7 +95,7 @@ def _create_menu(spec: _MenuSpec, session: Session, actions: Actions) -> QMenu |
             if isinstance(item, _MenuSpec):
                 submenu = _create_menu(item, session, actions)
             else:
-                submenu = item(session, actions)
+                submenu = item(session)
             if submenu is not None:
                 _attach_menu(submenu, menu)
     if all(action.isSeparator() for action in menu.actions()):

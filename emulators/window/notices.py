@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from PyQt6.QtCore import QObject, QTimer
+from PyQt6.QtCore import QObject, Qt, QTimer
+from PyQt6.QtWidgets import QMessageBox
 
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.window.model.session import Session
@@ -11,8 +12,8 @@ from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.widgets.banner import Banner
 from emulators.window.widgets.qt_helpers import signal
 
-_BUSY_DELAY_MS = 700
-"""How long the run may work without progress before the window says what it is busy with."""
+_BUSY_DELAY_MS = 400
+"""How long the run may work without showing a step before the window says what it is busy with."""
 
 
 class Notices(QObject):
@@ -23,7 +24,8 @@ class Notices(QObject):
     """
 
     notice_shown = signal(str)
-    busy_text_changed = signal(str)
+    busy_text_changed = signal(object)
+    """Emitted with the wordings of what the run is busy with, the longest first."""
 
     def __init__(self, session: Session, questions: WhyNavigator, banner: Banner) -> None:
         super().__init__(banner)
@@ -31,6 +33,8 @@ class Notices(QObject):
         self._questions = questions
         self._banner = banner
         self._program_errors: tuple[str, ...] = ()
+        self._progress: str | None = None
+        """How far a search or a jump has come."""
         self._busy_timer = QTimer(self)
         self._busy_timer.setInterval(_BUSY_DELAY_MS)
         self._busy_timer.timeout.connect(self._update_busy_text)
@@ -38,12 +42,13 @@ class Notices(QObject):
         session.failed.connect(self._show_error)
         session.noted.connect(self._show_note)
         session.move_requested.connect(self._hide_note)
-        session.playback.switched.connect(self._append_note)
+        session.restart_needed.connect(self._confirm_restart)
         session.theme_changed.connect(banner.set_theme)
         session.opened.connect(self._on_opened)
         session.moved.connect(self._on_moved)
         session.busy.connect(self._on_busy_changed)
-        session.progressed.connect(self._postpone_busy_text)
+        session.progressed.connect(self._on_progressed)
+        session.looked_ahead.connect(self._on_looked_ahead)
         banner.set_theme(session.theme)
 
     def stop(self) -> None:
@@ -62,14 +67,17 @@ class Notices(QObject):
         self._banner.show_message(text, self._session.theme, bad=False)
         self.notice_shown.emit(text)
 
-    def _append_note(self, text: str) -> None:
-        """Add a sentence to the banner, except in full screen or while it shows a program error."""
-        if self._session.is_presented or self._shows_program_error:
-            return
-        if self._banner.text:
-            self._show_note(f"{self._banner.text}. {text}")
-        else:
-            self._show_note(text)
+    def _confirm_restart(self, is_live: bool) -> None:
+        clients = "without" if is_live else "with"
+        box = QMessageBox(self._banner.window())
+        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        box.setWindowTitle("Clients by hand")
+        box.setText(f"Start the run over, {clients} its automatic clients?")
+        restart_button = box.addButton("Start over", QMessageBox.ButtonRole.AcceptRole)
+        assert restart_button is not None
+        restart_button.clicked.connect(lambda: self._session.set_live(is_live, may_restart=True))
+        box.setDefaultButton(box.addButton(QMessageBox.StandardButton.Cancel))
+        box.open()
 
     def _hide_note(self) -> None:
         if not self._shows_program_error:
@@ -81,7 +89,10 @@ class Notices(QObject):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Show the first new error of the program, or hide one that the run has gone back past."""
-        self._postpone_busy_text()
+        self._progress = None
+        if self._busy_timer.isActive():
+            self._busy_timer.start()
+            self.busy_text_changed.emit(())
         # If this very step has failed, the headline or the strip below it says so already.
         errors = () if snapshot.step.failure else snapshot.failures
         new_errors = [error for error in errors if error not in self._program_errors]
@@ -97,28 +108,37 @@ class Notices(QObject):
             self._busy_timer.start()
         else:
             self._busy_timer.stop()
-            self.busy_text_changed.emit("")
+            self.busy_text_changed.emit(())
 
-    def _postpone_busy_text(self) -> None:
-        """Restart the delay before the busy text, because the run has just made progress."""
-        if self._busy_timer.isActive():
-            self._busy_timer.start()
+    def _on_progressed(self, position: int) -> None:
+        self._progress = f"step {position:,}"
+
+    def _on_looked_ahead(self, step_count: int) -> None:
+        self._progress = f"{step_count:,} steps"
 
     def _update_busy_text(self) -> None:
         self.busy_text_changed.emit(self._describe_activity())
 
-    def _describe_activity(self) -> str:
-        """Return what the run is busy with, or an empty string during playback."""
+    def _describe_activity(self) -> tuple[str, ...]:
+        """Return the wordings of what the run is busy with. There are none during playback."""
         session = self._session
-        if session.is_running:
-            return ""
+        progress = self._progress
         if session.searched_states is not None:
-            return f"Searching from this step: {session.searched_states:,} states … Escape cancels"
+            progress = f"{session.searched_states:,} states"
+        if progress is not None:
+            return (
+                f"Working: {progress} … Escape cancels",
+                f"{progress} … Escape cancels",
+                f"{progress} · Esc",
+            )
+        if session.is_running:
+            return ()
+        general_wordings = ("Working … Escape cancels", "Esc cancels")
         if self._questions.is_waiting:
-            return "Looking for the answer … Escape cancels"
+            return ("Looking for the answer … Escape cancels", *general_wordings)
         current_line = session.find_current_line()
         if current_line is None:
-            return "Working … Escape cancels"
+            return general_wordings
         device, location = current_line
         subject = "the file" if device is None else device_name(device, session.names)
-        return f"{capitalize_first(subject)} is busy at {location}"
+        return (f"{capitalize_first(subject)} is busy at {location}", *general_wordings)

@@ -27,6 +27,7 @@ export class Footer {
     this.markers = createSliderMarkers(run);
     getElement("#marks").append(...this.markers.map(({ element }) => element));
     this.slider.max = String(run.story.steps.length - 1);
+    getElement("#moment").hidden = !run.hasKeyMoments;
     document.body.classList.toggle("captioned", run.hasCaptions);
   }
 
@@ -62,11 +63,13 @@ export class Footer {
     }
   }
 
-  private showButtons({ isAtStart, isAtEnd, hasOpenQuestion, isPlaying }: FooterState): void {
+  private showButtons({ stepIndex, isAtStart, isAtEnd, hasOpenQuestion, isPlaying }: FooterState): void {
     const isFinished = isAtEnd && !hasOpenQuestion;
     labelNextButton(hasOpenQuestion ? "Answer" : "Next");
     setAriaState(getElement("#next"), "aria-disabled", isFinished);
     setAriaState(getElement("#back"), "aria-disabled", isAtStart);
+    const hasKeyMoment = hasOpenQuestion || this.run.findNextKeyMoment(stepIndex) !== null;
+    setAriaState(getElement("#moment"), "aria-disabled", !hasKeyMoment);
     const startLabel = isFinished ? "Replay" : "Play";
     getElement("#play").textContent = isPlaying ? "Pause" : startLabel;
     // During playback, a screen reader could not keep up with the steps.

@@ -79,7 +79,7 @@ export class Player implements NetworkListener, WhyListener {
     getElement("#about").textContent = story.about;
     getElement("#show-why").hidden = !failureExplanation;
     getElement("#caption").hidden = !this.run.hasCaptions;
-    getElement("#key-moment").hidden = !story.steps.some((step) => step.key_moment);
+    getElement("#key-moment").hidden = !this.run.hasKeyMoments;
     getElement("#state").hidden = !this.hasStates;
     getElement("#code").hidden = story.sources.length === 0;
   }
@@ -156,6 +156,12 @@ export class Player implements NetworkListener, WhyListener {
     const stopIndex = this.run.findNextStop(this.stepIndex, direction, { ...this.filter, ...filterOverrides });
     const captionIndex = this.findNextCaption(direction);
     this.goToIndex(direction === FORWARD ? Math.min(stopIndex, captionIndex) : Math.max(stopIndex, captionIndex));
+  }
+
+  /** Go to the next key moment, but not past a question. In a run without key moments, go to the next change. */
+  goToKeyMoment(): void {
+    if (this.hasOpenQuestion || !this.run.hasKeyMoments) this.move(FORWARD, { changes: true });
+    else this.goToIndex(this.run.findNextKeyMoment(this.stepIndex) ?? this.stepIndex);
   }
 
   /** Do what Next and Back do: go from caption to caption, or from step to step in a run without captions. */

@@ -71,6 +71,21 @@ export class Run {
     return clamp(index, 0, steps.length - 1);
   }
 
+  get hasKeyMoments(): boolean {
+    return this.story.steps.some((step) => step.key_moment);
+  }
+
+  /** Return the index of the next step that is a key moment or asks a question, or null if there is none. */
+  findNextKeyMoment(startIndex: number): number | null {
+    const { steps, captions } = this.story;
+    const questionSteps = captions.filter(({ answer }) => answer).map(({ step }) => step);
+    for (let index = startIndex + 1; index < steps.length; index++) {
+      const step = steps[index]!;
+      if (step.key_moment?.step === step.number || questionSteps.includes(step.number)) return index;
+    }
+    return null;
+  }
+
   /**
    * Return the index of the next step whose headline or events contain a text, or null if none does.
    * The search ignores case, and wraps around at the ends.

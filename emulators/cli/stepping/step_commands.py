@@ -26,6 +26,7 @@ from emulators.visualization.why_questions.question_parser import (
 
 KEY_HELP = (
     ("space", "take one step (also: right, page down)"),
+    ("z", "run to the next key moment, or to the next change if the run has no key moments"),
     ("n", "run to the next step that changes a device's annotations"),
     ("t", "switch between one step per broadcast and one step per message"),
     ("o", "stop only at messages to or from one device, or of one message class"),
@@ -49,6 +50,7 @@ _KEYWORD_BY_ALIAS = {
     "q": "quit",
     "b": "back",
     "n": "next",
+    "z": "moment",
     "c": "exit",
 }
 _HELP_INDENT = 25
@@ -74,6 +76,7 @@ def _bind_handlers(terminal: TerminalStepper) -> CommandHandlers:
         "goto": terminal.go_to,
         "until": terminal.run_until,
         "next": partial(terminal.step, to_change=True),
+        "moment": terminal.go_to_key_moment,
         "together": terminal.toggle_broadcasts,
         "only": terminal.filter_messages,
         "exit": terminal.leave,

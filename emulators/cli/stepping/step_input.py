@@ -113,6 +113,7 @@ class KeyDispatcher:
             "left": walk.back,
             "page up": walk.back,
             "n": partial(walk.step, to_change=True),
+            "z": walk.go_to_key_moment,
             "t": walk.toggle_broadcasts,
             "o": self._prompt_for_filter,
             "f": self._fast_forward,

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import signal
 import sys
+import threading
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -33,7 +34,7 @@ from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.typed_actions import perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.stand_ins.output_capture import suppress_output
-from emulators.visualization.annotation_search import seek_annotation
+from emulators.visualization.annotation_search import seek_annotation, seek_key_moment
 from emulators.visualization.device_menu import list_offers
 
 RUN_IS_OVER = "The run is over"
@@ -143,6 +144,18 @@ class TerminalStepper:
         if is_backward or self.stepper.position != step:
             print(f"Now at {self._describe_position()}")
 
+    def go_to_key_moment(self) -> None:
+        """Go to the next key moment, or to the next change in a run that has no key moments."""
+        if self.stepper.ended or self.stepper.is_waiting:
+            self.step()  # This says why the run cannot go on.
+            return
+        later_steps = range(self.stepper.position + 1, sys.maxsize)
+        changes = self.printer.iter_stops(later_steps, changes=True)
+        target = _complete_search(seek_key_moment(self.config, self.stepper, changes))
+        with suppress_output():
+            self.stepper.go_to(target)
+        self.printer.print_step(target)
+
     def run_until(self, condition: str) -> None:
         """Run until a typed condition holds, or until the mark that it names changes."""
         if mark_name := parse_annotation_name(condition):
@@ -152,9 +165,7 @@ class TerminalStepper:
 
     def _run_to_mark(self, mark_name: str) -> None:
         """Run to the next step that changes a mark of a device, such as ``leader``."""
-        with self._showing_progress():
-            search = seek_annotation(self.config, self.stepper, mark_name)
-            target = next(step for step in search if step is not None)
+        target = _complete_search(seek_annotation(self.config, self.stepper, mark_name))
         with self._printing_steps():
             self.stepper.go_to(target)
         print(f"Stopped at {self._describe_position()} ({mark_name})")
@@ -413,3 +424,16 @@ class TerminalStepper:
             print(f"watch {path} plays it from bookmark to bookmark")
         if unplayed_note := describe_unplayed_bookmarks(self.stepper):
             print(unplayed_note)
+
+
+def _complete_search(search: Iterator[int | None]) -> int:
+    """Return the step that a search finds. Ctrl-C ends only the search, with a `UsageError`."""
+    canceled = threading.Event()
+    progress = Progress("Searching", unit="steps", details=lambda: "Ctrl-C cancels")
+    with handle_signals({"SIGINT": lambda *_: canceled.set()}), progress:
+        while not canceled.is_set():
+            step = next(search)
+            if step is not None:
+                return step
+            progress.update()
+    raise UsageError("the search was stopped")

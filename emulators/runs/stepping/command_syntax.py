@@ -105,6 +105,11 @@ _MOVING_COMMANDS = (
         description="run to the next step that changes a device's annotations",
     ),
     CommandSyntax(
+        keyword="moment",
+        usage="",
+        description="run to the next key moment, or to the next change if the run has none",
+    ),
+    CommandSyntax(
         keyword="together",
         usage="",
         description="switch between one step per broadcast and one step per message",

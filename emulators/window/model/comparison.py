@@ -10,6 +10,7 @@ import sys
 from dataclasses import replace
 from typing import NamedTuple
 
+from emulators.base.device_names import capitalize_first
 from emulators.base.errors import UsageError
 from emulators.events.envelopes import Envelope
 from emulators.events.model import is_step_event
@@ -89,7 +90,7 @@ def avoid_violation(walk: RunController) -> None:
     """Search for a run without the violation that the current step shows, and compare the two.
 
     `walk` is the controller of the run, which ends up where it was. Raises `UsageError` if there is
-    no violation, or no such run is found.
+    no violation.
     """
     walk.rebuild_if_closed()
     branch = walk.stepper.branch
@@ -99,6 +100,9 @@ def avoid_violation(walk: RunController) -> None:
         raise UsageError(_NO_VIOLATION)
     try:
         difference, other_run = _find_avoiding_run(walk, step.failure.step)
+    except UsageError as outcome:  # To find nothing is an answer too.
+        walk.show_note(capitalize_first(str(outcome)))
+        return
     finally:
         walk.move_to(branch, position)
 

@@ -42,6 +42,7 @@ class RunGoal:
 
     search: Iterator[int | None] | None = None
     """An unfinished search for `next_stop`. It yields None for each step that is not a stop."""
+    searched_steps: int = 0
     next_stop: int = 0
     """The position that `search` has found."""
     step_filter: StepFilter = field(default_factory=StepFilter)

@@ -19,7 +19,11 @@ from emulators.runs.stepping.breakpoints import (
     parse_annotation_name,
     parse_condition,
 )
-from emulators.visualization.annotation_search import find_changed_annotations, seek_annotation
+from emulators.visualization.annotation_search import (
+    find_changed_annotations,
+    seek_annotation,
+    seek_key_moment,
+)
 from emulators.visualization.lookahead import NoChange
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
@@ -39,7 +43,7 @@ _ACCELERATION = 1.05
 """Each step on the way to a timeout is faster by this factor, so that many do not take long."""
 _MAX_STEPS_CHECKED_FOR_ANNOTATIONS = 20
 """The limit for one slice if a breakpoint names an annotation. Each step is then described."""
-_WAITING_NOTE = "Nothing happens until you act: right-click a device, or press Enter to end the run"
+WAITING_NOTE = "Nothing happens until you act: right-click a device, or press Enter to end the run"
 
 
 class _AnnotationHit(NamedTuple):
@@ -118,12 +122,19 @@ class RunNavigator(WindowRunState):
         """Go to the next or the previous step that changes a device's annotations."""
         self._go_to_nearest_stop(self.step_filter._replace(changes=True), forwards)
 
+    def go_to_key_moment(self) -> None:
+        """Go to the next key moment, or to the next change in a run that has no key moments."""
+        self.rebuild_if_closed()
+        is_change = partial(self._check_stop, StepFilter(changes=True))
+        changes = search_forward(self.stepper.position, is_change)
+        self._set_goal(RunGoal(search=seek_key_moment(self.config, self.stepper, changes)))
+
     def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
         """Set off for the next or the previous step that passes a filter."""
         self.rebuild_if_closed()
         position = self.stepper.position
         if forwards and self.stepper.is_waiting:
-            self.show_note(_WAITING_NOTE)
+            self.show_note(WAITING_NOTE)
         elif step_filter.skips_steps:
             start_search = search_forward if forwards else search_backward
             search = start_search(position, partial(self._check_stop, step_filter))
@@ -230,7 +241,7 @@ class RunNavigator(WindowRunState):
             self.goal = None
             return
         if self.stepper.is_waiting:
-            self.show_note(_WAITING_NOTE)
+            self.show_note(WAITING_NOTE)
             if not goal.is_play:
                 return
         self.goal = goal
@@ -264,6 +275,8 @@ class RunNavigator(WindowRunState):
             is_stop_found = self._continue_search(goal, stop_count=1)
             if is_stop_found:
                 self._go_to_found_stop(goal)
+            else:
+                self.report("looked_ahead", goal.searched_steps)
 
     def _play_to_next_stop(self, goal: RunGoal, stop_count: int) -> None:
         """Advance Play past `stop_count` stops, which are the steps that pass the filter.
@@ -310,6 +323,7 @@ class RunNavigator(WindowRunState):
         found_count = 0
         try:
             for stop in search:
+                goal.searched_steps += 1
                 if stop is not None:
                     goal.search = None  # One stop is enough, if time runs out before the others.
                     goal.next_stop = stop

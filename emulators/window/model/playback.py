@@ -71,8 +71,6 @@ class Playback(QObject):
 
     ticked = signal()
     speed_changed = signal()
-    switched = signal(str)
-    """Emitted with a note when the default speed changes between steps and simulated time."""
 
     def __init__(self, allow: Callable[[float], object], parent: QObject) -> None:
         super().__init__(parent)
@@ -142,9 +140,6 @@ class Playback(QObject):
         self._update_default_speed(snapshot)
         if self.speed != previous_speed:
             self.speed_changed.emit()
-        has_switched_unit = self.speed.follows_clock != previous_speed.follows_clock
-        if has_switched_unit and previous_snapshot is not None:
-            self.switched.emit(f"The speed is now {self.speed.description}")
 
     def _update_default_speed(self, snapshot: Snapshot) -> None:
         """Choose the speed that Play uses unless the user has chosen a speed.

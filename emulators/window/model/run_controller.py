@@ -84,6 +84,19 @@ class RunController(RunNavigator):
         except UsageError as error:
             self.report("refused", str(error))
 
+    def set_live(self, on: bool, may_restart: bool) -> None:
+        """Switch the automatic clients off or on. If the run has to start over, ask first."""
+        stepper = self.stepper
+        if on == stepper.has_been_live:
+            return
+        needs_restart = not on or stepper.emulator.workload().needs_restart
+        if needs_restart and stepper.position > 0 and not may_restart:
+            self.report("restart_needed", on)
+        elif on:
+            self.act_as_typed("live")
+        else:
+            self.restart_with_clients()
+
     def _act(self, line: str, should_confirm: bool) -> None:
         """Carry out an action, go to the step that shows it, and report any notes on it.
 

@@ -36,9 +36,9 @@ from emulators.window.model.run_controller import RunController
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.qt_helpers import signal
 
-ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver", "pick")
+ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver", "pick", "set_live")
 """The requests with which the user acts on the run."""
-_STEP_REQUESTS = ("step", "back", "go_to_change", "run_to_next_round")
+_STEP_REQUESTS = ("step", "back", "go_to_change", "go_to_key_moment", "run_to_next_round")
 """The requests that pile up while the user holds a key."""
 _VIEW_REQUESTS = ("inspect", "show_code", "use_filter")
 """The requests that only change what is shown. Any other cancels a search by the model checker."""
@@ -50,7 +50,6 @@ _IMMEDIATE_REQUESTS = (
     "run",
     "finish",
     "restart",
-    "restart_with_clients",
     "open",
     "add_breakpoint",
     "remove_breakpoint",

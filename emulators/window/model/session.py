@@ -43,7 +43,7 @@ NO_MESSAGE = 0
 """The selected message while there is none. Messages are numbered from 1."""
 FAST_FORWARD_SPEED = 15.0
 """The steps per second of fast-forward, at which the user can still stop where they want."""
-_MOVING_REQUESTS = (*ACTION_REQUESTS, "step", "back", "go_to", "finish")
+_MOVING_REQUESTS = (*ACTION_REQUESTS, "step", "back", "go_to", "go_to_key_moment", "finish")
 _SELECT_DEVICE_NOTE = "Select a device first: click it, or choose it in the list of devices"
 
 
@@ -56,6 +56,8 @@ class Session(QObject):
     """Emitted with each new snapshot. A long jump has only one, when it stops."""
     progressed = signal(int)
     """Emitted with some of the positions that a long jump passes."""
+    looked_ahead = signal(int)
+    """Emitted with the number of steps that the search for a stop has examined so far."""
     busy = signal(bool)
     running = signal(bool)
     move_requested = signal()
@@ -66,6 +68,8 @@ class Session(QObject):
     noted = signal(str)
     acted = signal(str)
     refused = signal(str)
+    restart_needed = signal(bool)
+    """Emitted with the argument of `set_live` if the user has to agree to start the run over."""
     program_missing = signal(str)
     compared = signal(object)
     answered = signal(object)
@@ -329,14 +333,9 @@ class Session(QObject):
             self.pause()
         self.request("explore", check)
 
-    def set_live(self, on: bool) -> None:
+    def set_live(self, on: bool, may_restart: bool = False) -> None:
         """Make the run live, or start it over with its automatic clients."""
-        if self.snapshot is None:
-            return
-        if on and not self.snapshot.is_live:
-            self.request("act_as_typed", "live")
-        elif not on and self.snapshot.has_been_live:
-            self.request("restart_with_clients")
+        self.request("set_live", on, may_restart)
 
     def undo(self) -> None:
         """Undo the last edit of the run or of its bookmarks."""

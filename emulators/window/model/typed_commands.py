@@ -42,6 +42,7 @@ class TypedCommands:
             "goto": partial(session.request, "go_to"),
             "until": partial(session.request, "run_until"),
             "next": partial(session.go_to_change, forwards=True),
+            "moment": partial(session.request, "go_to_key_moment"),
             "together": self._toggle_broadcasts,
             "only": self._filter_messages,
             "exit": partial(session.request, "finish"),

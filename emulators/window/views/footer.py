@@ -24,9 +24,9 @@ Wordings = tuple[str, ...]
 """Several wordings of the same hint, the longest first."""
 
 # The label of each button, by the name of its action.
-_LEFT_BUTTONS = {"back": "◀ Back", "step": "Next ▶", "change": "Next change", "run": "Play"}
+_LEFT_BUTTONS = {"back": "◀ Back", "step": "Next ▶", "moment": "Next key moment", "run": "Play"}
 _RIGHT_BUTTONS = {"why": "Why?", "undo": "Undo"}
-_FULL_VIEW_BUTTONS = ("change", "why")
+_FULL_VIEW_BUTTONS = ("why",)
 _PAUSE_LABEL = "Pause"
 _BUTTON_KEYS_HINT = ("Shift+Return presses the button; ← and → move on", "Shift+Return presses it")
 
@@ -76,7 +76,7 @@ class Footer(QWidget):
         self.session = session
         self._actions = actions
         self._is_lecture_view = False
-        self._busy_text = ""
+        self._busy_wordings: Wordings = ()
         self._is_button_focused = False
 
         self.timeline = TimelineRow(session, self)
@@ -207,9 +207,9 @@ class Footer(QWidget):
 
     # -- the hint
 
-    def show_busy(self, text: str) -> None:
-        """Say in place of the hint what the run is busy with. An empty text restores the hint."""
-        self._busy_text = text
+    def show_busy(self, wordings: Wordings) -> None:
+        """Say in place of the hint what the run is busy with. No wordings restore the hint."""
+        self._busy_wordings = wordings
         self._update_hint()
 
     def explain_button_keys(self, on: bool) -> None:
@@ -219,8 +219,8 @@ class Footer(QWidget):
 
     def _update_hint(self) -> None:
         snapshot = self.session.snapshot
-        if self._busy_text:
-            self.hint.set_wordings((self._busy_text, "Working …"))
+        if self._busy_wordings:
+            self.hint.set_wordings(self._busy_wordings)
         elif self._is_button_focused:
             self.hint.set_wordings(_BUTTON_KEYS_HINT)
         elif snapshot is not None:

@@ -12,7 +12,6 @@ from PyQt6.QtWidgets import QMenu
 from emulators.visualization.description import NOBODY
 from emulators.visualization.sentences import name_device
 from emulators.visualization.step_filter import StepFilter
-from emulators.window.actions import Actions
 from emulators.window.model.playback import CLOCK_SPEEDS, STEP_SPEEDS, PlaySpeed
 from emulators.window.model.session import Session
 from emulators.window.views.menu_items import escape_ampersands
@@ -51,13 +50,12 @@ class SpeedMenu(QMenu):
 class FilterMenu(QMenu):
     """Chooses the steps at which the run stops, such as only the messages of one device or type."""
 
-    def __init__(self, session: Session, actions: Actions) -> None:
+    def __init__(self, session: Session) -> None:
         super().__init__("Stop at")
         self._session = session
         clear_filter = partial(session.set_filter, StepFilter())
         self._every_step_item = _add_checkable_item(self, "Every step", clear_filter)
         self.addSeparator()
-        self.addActions([actions["broadcasts"], actions["only"]])
         self.devices = QMenu("Messages of one device", self)
         self.types = QMenu("Messages of one type", self)
         for submenu in (self.devices, self.types):
