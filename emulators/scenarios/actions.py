@@ -77,7 +77,7 @@ class Action:
     sender: int | None = None
     destination: int | None = None
     message: str = ""
-    """The name of the message class that a rule matches."""
+    """The name of the message class that a rule matches, or the start of a label in quotes."""
     field: str = ""
     """The field that ``change`` sets to `value`, or a path into one, as in ``entries.0.term``."""
     value: Scalar = None

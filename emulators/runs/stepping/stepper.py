@@ -16,6 +16,9 @@ from typing import Any
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.events.header_schema import StoredViolation
+from emulators.events.message_selectors import (
+    is_label_selector,
+)
 from emulators.events.model import Event, Trace, is_step_event
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
@@ -106,7 +109,7 @@ def _is_same_run(branch: Branch, seed: int, actions: list[Action], program: Prog
 
 def check_message_class(name: str | None, emulator: SteppingEmulator) -> None:
     """Raise `UsageError` if `name` is given, and the program has no message class of that name."""
-    if name:
+    if name and not is_label_selector(name):
         parse_condition(f"message.type == {name!r}").validate(emulator)
 
 

@@ -1,0 +1,37 @@
+"""A selector says which messages a rule, a filter or a condition is about.
+
+It is the name of a class, or the first words of a label in double quotes. A label is needed where
+one class is drawn in several ways, such as Bully's `Vote` as "Election" and "Coordinator 3".
+"""
+
+from __future__ import annotations
+
+import re
+
+
+def is_label_selector(selector: str) -> bool:
+    """Return whether a selector is the beginning of a label, and not the name of a class."""
+    return selector.startswith('"')
+
+
+def normalize_label(label: str) -> str:
+    """Return the words of a label in lower case, without punctuation."""
+    return " ".join(re.findall(r"\w+", label.lower()))
+
+
+def list_label_prefixes(label: str) -> list[str]:
+    """Return all that names a label: "vote" and "vote yes" for ``Vote (yes)``."""
+    words = normalize_label(label).split()
+    return [" ".join(words[:count]) for count in range(1, len(words) + 1)]
+
+
+def label_starts_with(label: str, words: str) -> bool:
+    """Return whether a label begins with these whole words. Case and punctuation do not count."""
+    return f"{normalize_label(label)} ".startswith(f"{normalize_label(words)} ")
+
+
+def selects_message(selector: str, class_name: str, label: str) -> bool:
+    """Return whether a selector matches a message. An empty one matches all."""
+    if is_label_selector(selector):
+        return label_starts_with(label, selector)
+    return selector in ("", class_name)
