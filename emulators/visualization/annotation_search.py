@@ -11,6 +11,9 @@ from contextlib import closing
 from itertools import repeat
 
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.events.message_selectors import (
+    label_starts_with,
+)
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.breakpoints import (
     CONDITION_EXAMPLES,
@@ -19,12 +22,15 @@ from emulators.runs.stepping.breakpoints import (
 )
 from emulators.runs.stepping.stepper import Stepper
 from emulators.stand_ins.output_capture import suppress_output
+from emulators.visualization.annotations import describe_annotation_value
 from emulators.visualization.description import EventRow, Mark, Step
 from emulators.visualization.lookahead import Lookahead, NoChange
 from emulators.visualization.narration.narrator import Narrator
 
 _MAX_STEPS = 3000
 """The search gives up after this many steps, because a live run may never end."""
+_MAX_STEPS_TO_ANNOTATION = 100
+"""How long after a message such as "Token" an annotation of that name may still appear."""
 _STEPS_PER_YIELD = 20
 _KEY_MOMENT = "key moment"
 NO_FURTHER_KEY_MOMENT = "There is no further key moment"
@@ -40,6 +46,29 @@ def find_changed_annotations(step: Step) -> dict[str, str]:
     if step.key_moment is not None and step.key_moment.step == step.number:
         explanations[_KEY_MOMENT] = "the next key moment of the lecture"
     return explanations
+
+
+def changes_annotation(step: Step, words: str) -> bool:
+    """Return whether a step changes what words such as ``leader`` or ``term 3`` name."""
+    if words.lower() == _KEY_MOMENT:
+        return _KEY_MOMENT in find_changed_annotations(step)
+    annotations = (mark for device in step.devices for mark in device.marks if mark.changed)
+    return any(_is_called(annotation, words) for annotation in annotations)
+
+
+def shows_message(step: Step, rows: Sequence[EventRow], words: str) -> bool:
+    """Return whether a step sends or receives a message whose label begins with these words."""
+    if step.event < 0:
+        return False
+    event = rows[step.event]
+    return bool(event.type) and label_starts_with(event.text, words)
+
+
+def _is_called(annotation: Mark, words: str) -> bool:
+    if annotation.kind == "role":
+        return label_starts_with(annotation.text, words)
+    label = f"{annotation.name} {describe_annotation_value(annotation)}"
+    return label_starts_with(words, annotation.name) and label_starts_with(label, words)
 
 
 def _get_search_word(annotation: Mark) -> str:
@@ -117,7 +146,8 @@ def seek_key_moment(
 def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
     """Search for the next step that changes the annotation `word`, and yield its number last.
 
-    None is yielded for each step before it, so that the caller can show progress or cancel.
+    A message with that label counts too if the word is capitalized, or names no annotation.
+    None is yielded for each step on the way, so that the caller can show progress or cancel.
     Raises `UsageError` if there is no such step.
     """
     if word.lower() == _KEY_MOMENT:
@@ -127,20 +157,38 @@ def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[
     changing_words: dict[str, str] = {}
     known_words: set[str] = set()
     step_count = 0
+    is_annotation = False
+    message_step = None
     for step, rows in iter_coming_steps(config, stepper):
         changing_words |= find_changed_annotations(step)
-        if word in changing_words:
+        if changes_annotation(step, word) or (
+            word[0].isupper() and shows_message(step, rows, word)
+        ):
             yield step.number
             return
-        for device in step.devices:
-            known_words.update(_get_search_word(annotation) for annotation in device.marks)
+        annotations = [annotation for device in step.devices for annotation in device.marks]
+        known_words.update(map(_get_search_word, annotations))
+        is_annotation |= any(_is_called(annotation, word) for annotation in annotations)
+        if message_step is None and shows_message(step, rows, word):
+            message_step = step.number
+        if (
+            message_step
+            and not is_annotation
+            and step.number > message_step + _MAX_STEPS_TO_ANNOTATION
+        ):
+            break
         if step.event >= 0:
             known_words.add(rows[step.event].type)
         step_count += 1
         yield None
 
+    if message_step is not None and not is_annotation:
+        yield message_step
+        return
     scope = f"in the next {step_count:,} steps" if step_count == _MAX_STEPS else "from here on"
     advice = _advise_on_failed_search(word, known_words, changing_words)
+    if word[0].isupper():
+        raise UsageError(f"no message or annotation is called {word!r} {scope}; {advice}")
     raise UsageError(f"no device gets a role or annotation {word!r} {scope}; {advice}")
 
 

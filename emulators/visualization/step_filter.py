@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from emulators.events.message_selectors import (
+    selects_message,
+)
 from emulators.visualization.description import NOBODY, EventRow, Step
 
 if TYPE_CHECKING:
@@ -27,7 +30,7 @@ class StepFilter(NamedTuple):
     device: int = NOBODY
     """Stop only at the steps that involve this device."""
     type: str = ""
-    """Stop only at messages of the class with this name."""
+    """Stop only at the messages that this selector matches: a class, or a label in quotes."""
 
     @property
     def skips_steps(self) -> bool:
@@ -45,7 +48,7 @@ class StepFilter(NamedTuple):
             return True
         if self.changes and not step.changes_mark:
             return False
-        if self.type and event.type != self.type:
+        if self.type and not (event.type and selects_message(self.type, event.type, event.text)):
             return False
 
         is_within_broadcast = self.broadcasts and step.is_inner

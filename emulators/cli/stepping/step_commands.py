@@ -9,6 +9,7 @@ import textwrap
 from collections.abc import Callable
 from functools import partial
 
+from emulators.base.usage_error import UsageError
 from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.runs.stepping.command_syntax import (
@@ -19,6 +20,7 @@ from emulators.runs.stepping.command_syntax import (
     dispatch_command,
     split_command,
 )
+from emulators.runs.stepping.shown_names import ShownNames
 from emulators.visualization.why_questions.question_parser import (
     list_askable_names,
     parse_device_index,
@@ -66,7 +68,11 @@ def execute_line(walk: TerminalStepper, line: str) -> None:
         walk.step()
     else:
         keyword = _KEYWORD_BY_ALIAS.get(keyword, keyword)
+        names = ShownNames(walk.config, walk.stepper)
+        _, argument = split_command(names.translate_command(f"{keyword} {argument}"))
         dispatch_command(keyword, argument, _bind_handlers(walk))
+        if names.warning is not None:
+            print(names.warning)
 
 
 def _bind_handlers(terminal: TerminalStepper) -> CommandHandlers:
@@ -132,7 +138,10 @@ def _find_common_prefix(texts: list[str]) -> str:
 
 def _list_names_of_device(terminal: TerminalStepper, question: str) -> list[str]:
     """Return the names that can be asked about in the device with which a question begins."""
-    index = parse_device_index(question)
+    try:
+        index = parse_device_index(terminal.shown_devices.translate(question, after="^"))
+    except UsageError:
+        return []
     if index is None:
         return []
     devices = terminal.printer.describe_step().devices

@@ -31,7 +31,6 @@ _MAX_KEY_REPEAT_INTERVAL = 0.25
 """The longest time, in seconds, between two repetitions of a key that is held down."""
 
 _MAX_ANSWER_LENGTH = 1000
-_MAX_INDEX_DIGITS = 9
 _KEY_SUMMARY = "Keys: space step, b back, enter finish, q quit, : command, ? all keys"
 _DIRECTION_BY_KEY = {
     "space": "step",
@@ -208,10 +207,11 @@ class KeyDispatcher:
 
     def _prompt_for_device(self) -> None:
         """Ask for a device and print its state. If one digit is enough, Enter is not needed."""
-        default = self._terminal.get_acting_device()
+        devices = self._terminal.shown_devices
+        default = devices.spell(self._terminal.get_acting_device())
         last_index = len(self._terminal.stepper.emulator.ids) - 1
-        is_one_digit_enough = len(str(last_index)) == 1
-        max_length = 1 if is_one_digit_enough else _MAX_INDEX_DIGITS
+        is_one_digit_enough = len(str(last_index)) == 1 and not devices.hides_indices
+        max_length = 1 if is_one_digit_enough else _MAX_ANSWER_LENGTH
         answer = self._prompt(f"State of which device? (enter: {default}) ", max_length)
         if answer is not None:
             execute_line(self._terminal, f"state {answer or default}")

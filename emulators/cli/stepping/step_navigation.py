@@ -26,10 +26,13 @@ from emulators.export.saved_run import describe_unplayed_bookmarks, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.signal_handlers import handle_signals
-from emulators.runs.stepping.breakpoints import parse_annotation_name, parse_condition
+from emulators.runs.stepping.breakpoints import (
+    BreakCondition,
+)
 from emulators.runs.stepping.command_syntax import QueuePosition, parse_message_selection
 from emulators.runs.stepping.message_choice import find_first_message, resolve_message_choice
 from emulators.runs.stepping.refusals import check_device_index
+from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.typed_actions import perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
@@ -158,10 +161,11 @@ class TerminalStepper:
 
     def run_until(self, condition: str) -> None:
         """Run until a typed condition holds, or until the mark that it names changes."""
-        if mark_name := parse_annotation_name(condition):
-            self._run_to_mark(mark_name)
+        target = ShownNames(self.config, self.stepper).parse_condition(condition)
+        if isinstance(target, str):
+            self._run_to_mark(target)
         else:
-            self._run_to_condition(condition)
+            self._run_to_condition(target)
 
     def _run_to_mark(self, mark_name: str) -> None:
         """Run to the next step that changes a mark of a device, such as ``leader``."""
@@ -170,12 +174,10 @@ class TerminalStepper:
             self.stepper.go_to(target)
         print(f"Stopped at {self._describe_position()} ({mark_name})")
 
-    def _run_to_condition(self, text: str) -> None:
+    def _run_to_condition(self, condition: BreakCondition) -> None:
         """Run until a typed condition holds, and say where the run has stopped and why."""
         stepper = self.stepper
         emulator = stepper.emulator
-        condition = parse_condition(text)
-        condition.validate(emulator)
         with self._printing_steps():
             is_met = stepper.run_until(lambda event: condition(emulator, event))
 
@@ -257,6 +259,11 @@ class TerminalStepper:
         for invocation in self.stepper.trace.of("invoke"):
             describer.note(invocation)
         return describer.clause(event)
+
+    @property
+    def shown_devices(self) -> ShownDevices:
+        """Translates between the devices' indices and what the user sees and types."""
+        return ShownNames(self.config, self.stepper).devices
 
     def _read_device_names(self) -> Names:
         return read_device_names(self.stepper.emulator, self.config.declared_lecture.picture)
@@ -350,10 +357,12 @@ class TerminalStepper:
         index = self._resolve_device(device)
         with self._showing_progress():
             offers = list_offers(self.printer.describe_step(), index)
-        width = max(len(offer.line) for offer in offers)
-        for offer in offers:
+        devices = self.shown_devices
+        lines = [devices.spell_action(offer.line) for offer in offers]
+        width = max(map(len, lines))
+        for line, offer in zip(lines, offers, strict=True):
             refusal = f" (not now: {offer.refusal})" if offer.refusal else ""
-            print(f"  {offer.line:{width}}  {offer.title}{refusal}")
+            print(f"  {line:{width}}  {offer.title}{refusal}")
 
     def print_state(self, device: int | None) -> None:
         """Print the line, marks and variables of a device, or of the acting device for None."""

@@ -13,6 +13,9 @@ from typing import Any, NamedTuple
 from emulators.base.input_limits import check_digits, parse_literal
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.events.event_text import format_groups
+from emulators.events.message_selectors import (
+    is_label_selector,
+)
 from emulators.scenarios.actions import LINK_BASE, Action
 
 _ActionFields = dict[str, Any]
@@ -87,7 +90,8 @@ def _parse_serial_or_rule(words: list[str]) -> _ActionFields:
     if not words or words[0].isdecimal():
         return _parse_serial(words)
     fields: _ActionFields = {}
-    if words[0].isidentifier() and words[0] not in _FIELD_BY_PREPOSITION:
+    is_selector = words[0].isidentifier() or is_label_selector(words[0])
+    if is_selector and words[0] not in _FIELD_BY_PREPOSITION:
         class_name, *words = words
         # A rule without the name of a class matches every message.
         fields["message"] = "" if class_name == "all" else class_name

@@ -82,8 +82,8 @@ _SHORTHANDS = (
 
 Examples are ``round 5``, ``device 2`` (it sends or receives) and ``Vote`` (a type of message).
 """
-_BARE_WORDS = re.compile(r"[^\W\d_]+(?:[ _-][^\W\d_]+)*")
-"""Words of letters only, joined by single spaces, underscores or hyphens."""
+_BARE_WORDS = re.compile(r"[^\W\d_]+(?:[ _-][^\W\d_]+| #?\d+)*:?")
+"""Words such as ``gave up``, ``promised #4`` or ``to 0:``."""
 _TYPO_SIMILARITY = 0.75
 """How similar an unknown attribute must be to a known one to count as a typo."""
 
@@ -160,7 +160,7 @@ class BreakCondition:
     def validate(self, emulator: SteppingEmulator) -> None:
         """Raise `UsageError` for a device, message type or attribute that the run cannot have."""
         self._validate_device_indices(emulator)
-        message_classes = {cls.__name__: cls for cls in _all_subclasses(MessageStub)}
+        message_classes = find_message_classes()
         self._validate_message_types(message_classes)
         self._validate_attributes(emulator, message_classes.values())
 
@@ -215,6 +215,11 @@ class BreakCondition:
         return text
 
 
+def find_message_classes() -> dict[str, type]:
+    """Return the message classes that have been loaded, by name."""
+    return {cls.__name__: cls for cls in _all_subclasses(MessageStub)}
+
+
 def _all_subclasses(cls: type) -> Iterator[type]:
     """Yield the direct and indirect subclasses of a class."""
     subclass: type
@@ -228,7 +233,7 @@ def _possible_attribute_names(classes: Iterable[type]) -> set[str]:
 
     An instance may get an attribute at any time, so every name that a method mentions counts.
     """
-    names = {"type", "name", "value", "message", "envelope"}
+    names = {"type", "drawn_as", "name", "value", "message", "envelope"}
     names.update(Event._fields, Envelope._fields)
     classes_and_bases = {base for cls in classes for base in cls.__mro__}
     for cls in classes_and_bases:

@@ -6,6 +6,7 @@ interface has a handler for each keyword, which `dispatch_command` calls with th
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
@@ -122,7 +123,7 @@ _MOVING_COMMANDS = (
             "that meet both conditions; with no arguments, clear the filter"
         ),
         example="only 2",
-        parse=str.split,
+        parse=re.compile(r'"[^"]*"|\S+').findall,
     ),
     CommandSyntax(keyword="exit", usage="", description="stop stepping and let the run finish"),
     CommandSyntax(

@@ -13,6 +13,10 @@ from typing import Any
 
 from emulators.base.errors import StudentError
 from emulators.Device import Device, WorkerDevice
+from emulators.events.message_selectors import (
+    list_label_prefixes,
+)
+from emulators.events.value_text import format_value
 from emulators.inspection.attributes import UNKNOWN, class_attribute, get_static_attribute
 from emulators.MessageStub import MessageStub
 
@@ -90,7 +94,12 @@ def _read_device_property(device: Device, name: str, descriptor: property) -> An
 
 
 def _read_object_attribute(owner: Any, name: str) -> Any:
-    """Return an attribute, or `MISSING`. The `type` of a message is the name of its class."""
+    """Return an attribute, or `MISSING`.
+
+    The `type` of a message is the name of its class, and `drawn_as` has the prefixes of its label.
+    """
+    if isinstance(owner, MessageStub) and name == "drawn_as":
+        return list_label_prefixes(format_value(owner))
     if isinstance(owner, MessageStub) and name == "type":
         return type(owner).__name__
     return getattr(owner, name, MISSING)

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import re
 import time
 
 from emulators.base.time_units import seconds
 from emulators.runs.stepping.breakpoints import parse_annotation_name
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.annotation_search import find_changed_annotations, iter_coming_steps
-from emulators.visualization.description import NO_ROW
+from emulators.visualization.description import NO_ROW, EventRow
 from emulators.window.model.run_controller import RunController
 
 _MAX_STEPS_AHEAD = 200
@@ -24,9 +25,7 @@ def offer_conditions(controller: RunController) -> None:
     annotations, message_types = _find_annotations_and_message_types(controller)
     offers = {word: meaning for word, meaning in annotations.items() if parse_annotation_name(word)}
     for name in sorted(message_types):
-        # Only a capitalized name is a shorthand for a message type.
-        condition = name if name[0].isupper() else f"message.type == {name!r}"
-        offers[condition] = "a message of this type is sent or received"
+        offers.setdefault(name, "a message of this type is sent or received")
     offers.update(_list_general_conditions(controller.stepper.emulator))
     controller.report("conditions_found", offers)
 
@@ -42,16 +41,22 @@ def _find_annotations_and_message_types(
     deadline = time.perf_counter() + _MAX_SEARCH_SECONDS
     last_step = controller.stepper.position + _MAX_STEPS_AHEAD
     annotations: dict[str, str] = {}
-    message_types = {row.type for row in controller.lookahead.rows}
+    message_types = {_name_message(row) for row in controller.lookahead.rows}
     with controller.output.capture():
         for step, rows in iter_coming_steps(controller.config, controller.stepper):
             annotations.update(find_changed_annotations(step))
             if step.event != NO_ROW:
-                message_types.add(rows[step.event].type)
+                message_types.add(_name_message(rows[step.event]))
             if step.number >= last_step or time.perf_counter() > deadline:
                 break
     message_types.discard("")  # This is the type of an event without a message.
     return annotations, message_types
+
+
+def _name_message(event: EventRow) -> str:
+    """Return the first word of a message as it is drawn, or else the name of its class."""
+    first_word = re.match(r"[^\W\d]\w*", event.text)
+    return first_word[0] if event.type and first_word else event.type
 
 
 def _list_general_conditions(emulator: SteppingEmulator) -> dict[str, str]:

@@ -9,8 +9,6 @@ from dataclasses import dataclass, field
 from emulators.events.model import Event
 from emulators.runs.stepping.breakpoints import (
     BreakCondition,
-    parse_annotation_name,
-    parse_condition,
 )
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.step_filter import StepFilter
@@ -84,15 +82,12 @@ class BreakpointList:
         """All breakpoints, as the window lists them."""
         return (*self._conditions, *self.mark_names)
 
-    def add(self, text: str, emulator: SteppingEmulator) -> None:
-        """Add a typed breakpoint. Raises `UsageError` if it does not fit the run."""
-        annotation_name = parse_annotation_name(text)
-        if not annotation_name:
-            condition = parse_condition(text)
-            condition.validate(emulator)
-            self._conditions[text] = condition
-        elif annotation_name not in self.mark_names:
-            self.mark_names.append(annotation_name)
+    def add(self, condition: BreakCondition | str) -> None:
+        """Add a condition, or the words for an annotation or a message."""
+        if isinstance(condition, BreakCondition):
+            self._conditions[condition.text] = condition
+        elif condition not in self.mark_names:
+            self.mark_names.append(condition)
 
     def remove(self, text: str) -> None:
         """Remove the breakpoint with this text, if there is one."""

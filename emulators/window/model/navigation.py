@@ -16,13 +16,14 @@ from emulators.events.model import Event
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.breakpoints import (
     BreakCondition,
-    parse_annotation_name,
     parse_condition,
 )
+from emulators.runs.stepping.shown_names import ShownNames
 from emulators.visualization.annotation_search import (
-    find_changed_annotations,
+    changes_annotation,
     seek_annotation,
     seek_key_moment,
+    shows_message,
 )
 from emulators.visualization.lookahead import NoChange
 from emulators.visualization.sentences import collect_device_names
@@ -192,12 +193,13 @@ class RunNavigator(WindowRunState):
 
     def run_until(self, text: str) -> None:
         """Run until a typed condition holds, or until the annotation named in the text changes."""
-        if annotation_name := parse_annotation_name(text):
-            self.rebuild_if_closed()
-            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, annotation_name))
+        self.rebuild_if_closed()
+        condition = ShownNames(self.config, self.stepper).parse_condition(text)
+        if isinstance(condition, str):
+            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, condition))
         else:
             note_if_never_met = f"the run is over; `{text.strip()}` never became true"
-            self._run_to_condition(parse_condition(text), note_if_never_met)
+            self._run_to_condition(condition, note_if_never_met)
 
     def run_to_next_round(self) -> None:
         """Run to the first step of the next round. Without rounds, go to the next step."""
@@ -223,7 +225,7 @@ class RunNavigator(WindowRunState):
 
     def add_breakpoint(self, text: str) -> None:
         """Add a typed condition at which Play stops. Raises `UsageError` if it is invalid."""
-        self._breakpoints.add(text, self.stepper.emulator)
+        self._breakpoints.add(ShownNames(self.config, self.stepper).parse_condition(text))
         self.report("breakpoints_changed", self._breakpoints.texts)
 
     def remove_breakpoint(self, text: str) -> None:
@@ -434,9 +436,10 @@ class RunNavigator(WindowRunState):
             step = self.describe_step(number)
             if step.number != number:  # The run ends before this step.
                 continue
-            annotation_names = find_changed_annotations(step).keys() & self._breakpoints.mark_names
-            if annotation_names:
-                return _AnnotationHit(number, min(annotation_names))
+            for words in sorted(self._breakpoints.mark_names):
+                is_message = words[0].isupper() and shows_message(step, self.lookahead.rows, words)
+                if is_message or changes_annotation(step, words):
+                    return _AnnotationHit(number, words)
         return None
 
     def _is_goal_reached(self, goal: RunGoal, event: Event) -> bool:

@@ -22,16 +22,23 @@ from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import locate_recorded_program
 from emulators.runs.run import RunConfig, in_steps, open_recording
-from emulators.runs.stepping.command_syntax import QueuePosition
+from emulators.runs.stepping.command_syntax import (
+    ACTION_KEYWORDS,
+    QueuePosition,
+    dispatch_command,
+    parse_message_selection,
+    split_command,
+)
 from emulators.runs.stepping.message_choice import resolve_message_choice
+from emulators.runs.stepping.refusals import check_device_index
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
+from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.typed_actions import PerformedAction, perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.scenarios.actions import LINK_BASE, Action
 from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.sentences import collect_device_names
-from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.goals import RunGoal
 from emulators.window.model.navigation import RunNavigator
@@ -74,8 +81,21 @@ class RunController(RunNavigator):
         self.act_as_typed(f"pick {serial}")
 
     def act_as_typed(self, line: str) -> None:
-        """Carry out an action as it is typed in the terminal, such as ``crash 2``."""
+        """Carry out an action such as ``crash 2``, in which devices are given by their indices."""
         self._act(line, should_confirm=True)
+
+    def execute_typed(self, line: str) -> None:
+        """Carry out an action, ``pick`` or ``only``, typed with the names on the screen."""
+        self.rebuild_if_closed()
+        names = ShownNames(self.config, self.stepper)
+        line = names.translate_command(line)
+        keyword, argument = split_command(line)
+        if keyword in ACTION_KEYWORDS:
+            self.act_as_typed(line)
+        else:
+            dispatch_command(keyword, argument, {"pick": self.pick, "only": self._filter_messages})
+        if names.warning is not None:
+            self.show_note(f"Done. {names.warning}")
 
     def act_for_form(self, line: str) -> None:
         """Carry out the action of a form. An error is reported as `refused`, for the form."""
@@ -128,6 +148,8 @@ class RunController(RunNavigator):
         old_position = self.stepper.position
         try:
             return perform_action(self.config, self.stepper, line)
+        except UsageError as error:
+            raise UsageError(with_names(str(error), self._read_device_names())) from None
         finally:
             if self.stepper.position < old_position:
                 self._has_printed_results = False
@@ -200,10 +222,12 @@ class RunController(RunNavigator):
         """Choose the device whose attributes are updated at each step."""
         self.lookahead.select(self.config, index)
 
-    def check_filter(self, step_filter: StepFilter) -> None:
-        """Confirm a typed filter. Raises `UsageError` if the program has no such message class."""
-        check_message_class(step_filter.type, self.stepper.emulator)
-        self.report("filter_checked", step_filter)
+    def _filter_messages(self, words: list[str]) -> None:
+        selection = parse_message_selection(words)
+        if selection.device is not None:
+            check_device_index(selection.device, len(self.stepper.emulator.ids))
+        check_message_class(selection.class_name, self.stepper.emulator)
+        self.report("filter_checked", self.step_filter.with_selection(selection))
 
     def show_code(self, on: bool) -> None:
         """Choose whether reports of failures and exported pages quote the program."""

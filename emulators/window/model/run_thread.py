@@ -22,10 +22,11 @@ from emulators.base.device_names import with_names
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.runs.run import RunConfig
+from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.undo_history import Edit, UndoHistory
 from emulators.simulation.call_stacks import frame_of_thread
 from emulators.visualization.sentences import collect_device_names
-from emulators.window.model.answers import answer_question
+from emulators.window.model.answers import Question, answer_question
 from emulators.window.model.bookmarking import BookmarkController
 from emulators.window.model.comparison import avoid_violation, compare_branches
 from emulators.window.model.conditions import offer_conditions
@@ -36,7 +37,7 @@ from emulators.window.model.run_controller import RunController
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.qt_helpers import signal
 
-ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver", "pick", "set_live")
+ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver", "execute_typed", "set_live")
 """The requests with which the user acts on the run."""
 _STEP_REQUESTS = ("step", "back", "go_to_change", "go_to_key_moment", "run_to_next_round")
 """The requests that pile up while the user holds a key."""
@@ -244,7 +245,7 @@ class RunThread(QObject):
         other_handlers: dict[str, Callable[..., None]] = {
             "compare": partial(compare_branches, controller),
             "avoid_violation": partial(avoid_violation, controller),
-            "why": partial(answer_question, controller),
+            "why": self._answer,
             "offer_conditions": partial(offer_conditions, controller),
             "explore": partial(explore_from_here, controller, self._should_cancel_search),
             "put_bookmark": self._bookmarks.put_bookmark,
@@ -256,6 +257,15 @@ class RunThread(QObject):
             return other_handlers[name]
         method: Callable[..., None] = getattr(controller, name)
         return method
+
+    def _answer(self, question_number: int, position: int, question: Question) -> None:
+        controller = self._controller
+        if isinstance(question, str) and question:
+            controller.rebuild_if_closed()
+            question = ShownNames(controller.config, controller.stepper).translate_question(
+                question
+            )
+        answer_question(controller, question_number, position, question)
 
     def _should_cancel_search(self) -> bool:
         """Return whether the window is closing, or the user has asked for something else."""

@@ -20,6 +20,7 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.runs.config import RunConfig
 from emulators.runs.hidden_code import runs_reference_solution
+from emulators.runs.stepping.shown_names import ShownDevices
 from emulators.visualization.description import NOBODY, DeviceView, EventRow
 from emulators.visualization.history import EventIndex
 from emulators.visualization.sentences import collect_device_names
@@ -193,6 +194,11 @@ class Session(QObject):
             return None
         row = self.snapshot.step.event
         return self.events[row] if 0 <= row < len(self.events) else None
+
+    @property
+    def shown_devices(self) -> ShownDevices:
+        """Translates between the devices' indices and what the user sees and types."""
+        return ShownDevices(self.names, 0 if self.snapshot is None else len(self.snapshot.devices))
 
     def get_device(self, index: int) -> DeviceView | None:
         """Return the current state of a device, or None if there is no such device."""

@@ -16,7 +16,6 @@ from emulators.runs.stepping.command_syntax import (
     ACTION_KEYWORDS,
     CommandHandlers,
     dispatch_command,
-    parse_message_selection,
     split_command,
 )
 from emulators.runs.stepping.refusals import NO_BOOKMARKS, check_device_index
@@ -25,6 +24,8 @@ from emulators.window.model.refusals import NOT_LOADED, STORY_IS_READ_ONLY
 from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 
+_COMMANDS_OF_RUN = (*ACTION_KEYWORDS, "pick", "only")
+"""The commands that may name messages, which only the thread of the run knows."""
 _COMMANDS_WITH_NUMBERS = ("goto", "only", "queue", "pick", "menu", "state")
 
 
@@ -44,11 +45,9 @@ class TypedCommands:
             "next": partial(session.go_to_change, forwards=True),
             "moment": partial(session.request, "go_to_key_moment"),
             "together": self._toggle_broadcasts,
-            "only": self._filter_messages,
             "exit": partial(session.request, "finish"),
             "quit": partial(session.view_wanted.emit, "quit"),
             "queue": self._show_queue,
-            "pick": partial(session.request, "pick"),
             "undo": session.undo,
             "redo": session.redo,
             "menu": partial(self._show_device, "menu"),
@@ -67,17 +66,19 @@ class TypedCommands:
     @property
     def keywords(self) -> list[str]:
         """The first words of all commands and actions."""
-        return [*self._handlers, *ACTION_KEYWORDS]
+        return [*self._handlers, *_COMMANDS_OF_RUN]
 
     def execute(self, line: str) -> None:
         """Carry out a typed line. If that is not possible, the session's `failed` says why."""
         keyword, argument = split_command(line)
-        if keyword in ACTION_KEYWORDS:
-            self._session.request("act_as_typed", line)
-            return
         try:
             if keyword in _COMMANDS_WITH_NUMBERS:
                 check_digits(argument, where="the command")  # A huge number is slow to parse.
+            if keyword in _COMMANDS_OF_RUN:
+                self._session.request("execute_typed", line)
+                return
+            if keyword in ("queue", "menu", "state"):
+                argument = self._session.shown_devices.translate(argument)
             dispatch_command(keyword, argument, self._handlers)
         except UsageError as error:
             self._session.failed.emit(str(error))
@@ -99,14 +100,6 @@ class TypedCommands:
 
     def _toggle_code(self) -> None:
         self._session.show_code(not self._session.shows_code)
-
-    def _filter_messages(self, words: list[str]) -> None:
-        """Stop only at the messages that the words after ``only`` select."""
-        selection = parse_message_selection(words)
-        if selection.device is not None:
-            self._check_device(selection.device)
-        # Only the thread of the run knows the message classes, so it has to confirm the filter.
-        self._session.request("check_filter", self._session.step_filter.with_selection(selection))
 
     def _show_device(self, view: str, index: int | None) -> None:
         """Select a device, and ask the window for a view of it.

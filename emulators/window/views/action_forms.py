@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from functools import partial
 
@@ -16,6 +17,7 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
+from emulators.base.usage_error import UsageError
 from emulators.visualization.description import RequestView
 from emulators.visualization.device_menu import build_request_offer
 from emulators.visualization.sentences import name_device
@@ -99,9 +101,14 @@ class ActionForm(QDialog):
                 self._show_problem(f"{field.accessibleName()} is empty")
                 field.setFocus()
                 return
+        try:
+            command = self.format_command()
+        except UsageError as error:
+            self._show_problem(str(error))
+            return
         if not self._is_request_pending:
             self._is_request_pending = True
-            self.session.request("act_for_form", self.format_command())
+            self.session.request("act_for_form", command)
 
     def _on_acted(self, kind: str) -> None:
         """Close the form once the run has carried out its command."""
@@ -140,9 +147,11 @@ class PartitionForm(ActionForm):
     """A form in which the user clicks the devices to cut off, or types all groups."""
 
     def __init__(self, session: Session, parent: QWidget) -> None:
+        devices = session.shown_devices
         selected_device = session.selected_device
-        initial_text = "" if selected_device == NO_SELECTION else str(selected_device)
+        initial_text = "" if selected_device == NO_SELECTION else devices.spell(selected_device)
         super().__init__(session, "Partition", {"Cut off": initial_text}, "Partition", parent)
+        self._devices = devices
         self._groups_field = self.fields[0]
         self._groups_field.setPlaceholderText("devices: 0 1, or groups: 0 | 1 | 2")
 
@@ -156,9 +165,7 @@ class PartitionForm(ActionForm):
         self._highlight_listed_devices(initial_text)
 
     def _create_device_button(self, index: int) -> FlatButton:
-        """Return the button for a device. Its label always has the index, as the field does."""
-        name = name_device(index, self.session.names).text
-        label = name if str(index) in name.split() else f"{index}: {name}"
+        label = name_device(index, self.session.names).text
         button = FlatButton(label, "Cut this device off, or leave it with the others", self)
         button.setAutoDefault(False)
         button.clicked.connect(partial(self._toggle_device, index))
@@ -177,25 +184,30 @@ class PartitionForm(ActionForm):
 
     def _toggle_device(self, index: int, is_checked: bool) -> None:
         """Add a device to the field, or remove it. Qt passes `is_checked`, which is not needed."""
-        tokens = _split_groups(self._groups_field.text())
-        if str(index) in tokens:
-            tokens = [token for token in tokens if token != str(index)]
-        else:
-            tokens.append(str(index))
-        self._groups_field.setText(" ".join(tokens))
+        tokens = self._split_groups(self._groups_field.text())
+        other_tokens = [token for token in tokens if not self._names_device(token, index)]
+        if other_tokens == tokens:
+            other_tokens.append(self._devices.spell(index))
+        self._groups_field.setText(" ".join(other_tokens))
 
     def _highlight_listed_devices(self, groups_text: str) -> None:
-        tokens = _split_groups(groups_text)
+        tokens = self._split_groups(groups_text)
         for index, button in enumerate(self.buttons):
-            button.is_highlighted = str(index) in tokens
+            button.is_highlighted = any(self._names_device(token, index) for token in tokens)
             button.update()
+
+    def _names_device(self, token: str, index: int) -> bool:
+        try:
+            return self._devices.translate(token) == str(index)
+        except UsageError:
+            return False
 
     def format_command(self) -> str:
         """Return the command for the partition. A single group is cut off from all others."""
-        tokens = _split_groups(self._groups_field.text())
-        return " ".join(["partition", *tokens])
+        text = " ".join(self._split_groups(self._groups_field.text()))
+        groups, separator, duration = text.partition(" for ")
+        return f"partition {self._devices.translate(groups)}{separator}{duration}"
 
-
-def _split_groups(text: str) -> list[str]:
-    """Split a text such as ``0,1|2`` into device numbers and the bars between their groups."""
-    return text.replace(",", " ").replace("|", " | ").split()
+    def _split_groups(self, text: str) -> list[str]:
+        """Split a text such as ``0,node 8|2`` into devices and the bars between their groups."""
+        return re.findall(rf"{self._devices.pattern}|\||[^\s,|]+", text)

@@ -55,7 +55,7 @@ def build_network_menu(session: Session, parent: QWidget) -> QMenu:
         submenu = build_device_menu(session, device, parent)
         # The submenu has to be deleted with the menu. Without its flags, it would be no popup.
         submenu.setParent(menu, submenu.windowFlags())
-        number = str(device.index)
+        number = device.label
         if len(number) == 1:  # The ampersand makes this digit the key that opens the submenu.
             submenu.setTitle(submenu.title().replace(number, f"&{number}", 1))
         menu.addMenu(submenu)

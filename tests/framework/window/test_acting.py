@@ -182,6 +182,11 @@ def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
     press(shown, Key.Key_Return)
     assert shown.session.snapshot.ended
     press(shown, Key.Key_V)
+    assert shown.session.snapshot.ended
+    assert shown.actions_table["clients"].isChecked()
+    buttons = {button.text(): button for button in QApplication.activeModalWidget().buttons()}
+    buttons["Start over"].click()
+    settled(shown.session)
     assert (shown.session.snapshot.position, shown.session.snapshot.has_been_live) == (0, False)
 
 

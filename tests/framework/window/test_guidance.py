@@ -97,12 +97,12 @@ def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened,
     assert "seed" not in shown.header.title.text()
 
 
-def test_a_run_that_becomes_live_says_so_and_names_its_new_speed(opened):
+def test_a_run_that_becomes_live_says_so(opened):
     shown = opened()
     assert not shown.actions_table["clients"].isChecked()
     press(shown, Qt.Key.Key_V)
     assert shown.actions_table["clients"].isChecked()
-    assert shown.banner.text.endswith("simulated time")
+    assert shown.banner.text.endswith("right-click a device whenever you like")
     assert shown.headline.text == "Nothing has happened yet"
 
 

@@ -1,0 +1,106 @@
+"""A name on the screen can be typed."""
+
+from contextlib import ExitStack, closing
+
+import pytest
+
+from emulators.base.usage_error import UsageError
+from emulators.cli.stepping.step_commands import execute_line
+from emulators.cli.stepping.step_navigation import TerminalStepper
+from emulators.events.value_text import format_message
+from emulators.runs.run import RunConfig, in_steps, open_recording
+from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
+from emulators.scenarios.actions import LIVE_FROM_START
+from tests.framework.visualization.test_key_moments import SOLUTIONS
+
+DEVICES = ShownDevices({0: "master", 1: "client 1", 2: "node 3", 3: "node 41", 4: "node 1"}, 5)
+CHORD = (11, "ChordNetwork", 10)
+PAXOS = (6, "PAXOS", 3)
+BULLY = (7, "Bully", 4)
+
+
+@pytest.fixture
+def typed():
+    """Type lines into the terminal's stepper of a live run, and return it."""
+
+    def type_lines(run, *lines):
+        lecture, algorithm, devices = run
+        config = RunConfig(
+            lecture, algorithm, "stepping", devices, 1, SOLUTIONS, actions=(LIVE_FROM_START,)
+        )
+        terminal = stack.enter_context(closing(TerminalStepper(*in_steps(config))))
+        terminal.skip_set_up()
+        for line in lines:
+            execute_line(terminal, line)
+        return terminal
+
+    with ExitStack() as stack:
+        yield type_lines
+
+
+@pytest.mark.parametrize(
+    ("text", "indices"),
+    [("3", "2"), ("Node 41", "3"), ("device 3", "3"), ("master|41", "0|3"), ("M", "0"), ("0", "0")],
+)
+def test_what_a_device_shows_wins_over_an_index(text, indices):
+    assert DEVICES.translate(text) == indices
+
+
+def test_a_number_in_two_circles_is_not_guessed():
+    with pytest.raises(UsageError, match="type client 1 or node 1"):
+        DEVICES.translate("1")
+
+
+def test_a_menu_prints_what_can_be_typed():
+    assert DEVICES.spell_action("move 3 to 4") == "move 41 to node 1"
+
+
+@pytest.mark.parametrize(
+    ("run", "line", "translation"),
+    [
+        (CHORD, "crash 8 for 8", "crash 2 for 8"),
+        (CHORD, "why node 8 keys", "why 2 keys"),
+        (CHORD, "why not 8", "why not 8"),
+        (CHORD, "lose 8", "lose 8"),
+        (CHORD, "hold Put from client 0 to 8", "hold PutMessage from 0 to 2"),
+        (CHORD, "request client 0 Look up key 8", "request 0 get 8"),
+        (PAXOS, "lose Accept to 2", "lose RequestAcceptMessage to 2"),
+        (PAXOS, "lose AcceptMessage", "lose AcceptMessage"),
+        (PAXOS, "only 1 accepted", "only 1 AcceptMessage"),
+        (PAXOS, "why not 1 Accept", "why not 1 RequestAcceptMessage"),
+    ],
+)
+def test_only_the_names_in_a_command_are_translated(typed, run, line, translation):
+    terminal = typed(run)
+    assert ShownNames(terminal.config, terminal.stepper).translate_command(line) == translation
+
+
+def test_a_script_names_a_device_by_its_index(typed):
+    assert typed(CHORD).stepper.do("crash 8").subject == 8
+
+
+def test_a_rule_for_one_of_the_labels_of_a_class_is_replayed(typed, tmp_path):
+    path = tmp_path / "run.jsonl"
+    typed(BULLY, "lose Answer to 0", "request 0 Start an election", "goto 30", f"save {path}")
+    _, stepper = open_recording(path, SOLUTIONS)
+    with closing(stepper):
+        assert {format_message(loss.envelope) for loss in stepper.trace.of("lose")} == {"Answer"}
+
+
+@pytest.mark.parametrize("word", ["Election", "Answer", "answer", "Coordinator 3"])
+def test_until_finds_a_label_before_and_after_it_is_first_drawn(typed, word):
+    terminal = typed(BULLY, "request 0 elect")
+    for _ in range(2):
+        execute_line(terminal, f"until {word}")
+        assert format_message(terminal.stepper.last.envelope) == word.capitalize()
+
+
+def test_until_takes_an_annotation_with_its_value(typed):
+    terminal = typed(PAXOS, "request 0 propose 7", "request 2 propose 9", "until promised #2")
+    devices = terminal.printer.describe_step().devices
+    assert "#2" in [mark.text for view in devices for mark in view.marks if mark.changed]
+
+
+def test_a_message_in_transit_is_named_by_its_label_and_route(typed):
+    terminal = typed(PAXOS, "request 0 propose 7", *[""] * 3, "drop Prepare to 2")
+    assert [loss.envelope.destination for loss in terminal.stepper.trace.of("lose")] == [2]
