@@ -20,6 +20,7 @@ from emulators.commands.configuration import prepare_data
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import in_steps
+from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.stepping.typed_actions import perform_action
 from emulators.scenarios.actions import LINK_BASE, Action
@@ -86,10 +87,10 @@ def open_live_run(handle: RunHandle, tell: UpdateCallback) -> Outcome:
 def _execute(handle: RunHandle, step: int, line: str, tell: UpdateCallback) -> Outcome:
     """Carry out a line at a step, and return the run that results. Raises `UsageError`."""
     handle.steps = None  # A live run may now go on beyond its previous page.
-    if line == "undo":
+    if line in ("undo", "typed undo"):
         edit = handle.undo()
         return _show_step(handle, edit.step_before, f"You undid “{edit.description}”", tell)
-    if line == "redo":
+    if line in ("redo", "typed redo"):
         edit = handle.redo()
         return _show_step(handle, edit.step_after, f"You redid “{edit.description}”", tell)
     if line == "show":
@@ -126,6 +127,9 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: UpdateCallback)
     handle.actions = [entry for entry in old_actions if entry.first_shown_step <= step]
     config = handle.build_config()
     with _open_stepper(config, step) as stepper:
+        names = ShownNames(config, stepper)
+        if line.startswith("typed "):  # The page's buttons give indices, but a student types names.
+            line = names.translate_command(line.removeprefix("typed "))
         performed_action = perform_action(config, stepper, line)
         stepper.follow()
         opening_step = stepper.position
@@ -133,7 +137,7 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: UpdateCallback)
 
     run = RunWithActions(handle, opening_step, stepper.trace)
     # The action's warning is left out, because the verdict has one if the run then fails.
-    notes = [performed_action.side_effect]
+    notes = [performed_action.side_effect, names.warning or ""]
     if effects := run.effects:
         entry = handle.actions[-1]
         entry.first_shown_step = _find_first_shown_step(entry.action, effects, opening_step)

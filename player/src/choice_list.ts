@@ -5,7 +5,6 @@ import { findStepWithDeliverableMessage } from "./choices";
 import { NOBODY } from "./description";
 import { createButton, createElement, getElement, getSiblingIndex, hasFocusWithin } from "./elements";
 import type { ActionTarget } from "./network";
-import { parseCommand } from "./offers";
 import type { Player } from "./player";
 import { BACKWARD, FORWARD } from "./run";
 import { formatDeviceName } from "./sentences";
@@ -69,7 +68,8 @@ export class ChoiceList {
     const input = createElement("input");
     input.placeholder = "partition 0 1 | 2";
     input.onkeydown = ({ key }) => {
-      if (key === "Enter" && input.value.trim()) this.player.performAction(parseCommand(input.value));
+      const text = input.value.trim();
+      if (key === "Enter" && text) this.player.performAction({ kind: "typed", subjects: [], text });
     };
     const label = createElement("label", "", "Or type an action and press Enter", input);
     const examples = createElement("p", "soft", `For example: ${EXAMPLE_COMMANDS.join(" · ")}`);
