@@ -369,7 +369,8 @@ class Stepper:
             is_request_at_limit = is_at_limit and action.kind == "request"
             request_needs_time = is_request_at_limit and not self._needs_restart_to_go_live()
             should_be_live = self.has_been_live or request_needs_time
-            if should_be_live and not self.is_live and action.kind != "live":
+            can_go_live = not self.is_live and not self.emulator.timing.is_scheduled
+            if should_be_live and can_go_live and action.kind != "live":
                 self.act("live")
             return self.act(action.kind, action.subject, **action.details)
 
@@ -425,6 +426,8 @@ class Stepper:
                 self.undo()
                 with suppress_output():
                     self.go_to(position)
+                    if self.ended:  # Only the replaced action has made the run last this long.
+                        self.back()
                 return self.act(kind, subject, **details)
         try:
             return self._apply_action(kind, subject, **details)
