@@ -210,15 +210,25 @@ test("a key moment stays in sight after its step", { skip }, async () => {
   assert.equal(await page.innerText("#key-moment"), `Step ${key_moment!.step}: ${formatSentence(key_moment!.sentence)}`);
 });
 
+test("Z goes from one key moment to the next, and stays at the last", { skip }, async () => {
+  await open(`${deadlockPage}#step=0`);
+  const { steps } = await readStory();
+  const numbers = steps.filter((step) => step.key_moment?.step === step.number).map((step) => step.number);
+  for (const number of [...numbers, numbers.at(-1)]) {
+    await press("z");
+    assert.equal(await readStepNumber(), number);
+  }
+});
+
 test("no key moment distracts from a failure", { skip }, async () => {
   await open(deadlockPage);
   assert.ok((await readStory()).steps.at(-1)!.key_moment);
   assert.ok(await page.isHidden("#key-moment"));
 });
 
-test("the footer has four buttons, and keys alone choose from the More menu", { skip }, async () => {
+test("the footer has five buttons, and keys alone choose from the More menu", { skip }, async () => {
   await open(captionedPage);
-  assert.equal(await page.locator("footer button:visible").count(), 4);
+  assert.equal(await page.locator("footer button:visible").count(), 5);
   await page.press("#more", "Enter");
   await press("ArrowDown", "Space");
   assert.match(await readText("#count"), /^step (\d+) of \1$/);

@@ -78,7 +78,7 @@ def position(*keys, **options):
         (": g tab 5 enter", 5, ":goto 5"),
         ("space w 1 9 9 space tab enter", 1, "there is no device 199"),
         ("space w 0 space r e c _ p i tab enter", 0, "rec_ping"),
-        ("z other escape", 0, "z does nothing; ? shows the keys"),
+        ("j other escape", 0, "j does nothing; ? shows the keys"),
     ],
 )
 def test_what_a_key_does(keys, steps, said, capsys):

@@ -55,9 +55,9 @@ def token_run(app):
     assert shown.session.close()
 
 
-def test_a_live_run_opens_with_five_buttons_and_f4_switches_to_the_full_view(opened):
+def test_a_live_run_opens_with_six_buttons_and_f4_switches_to_the_full_view(opened):
     shown = opened(actions=LIVE)
-    assert buttons(shown) == {"◀ Back", "Next ▶", "Play", "Undo", "More ▾"}
+    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "Undo", "More ▾"}
     press(shown, Key.Key_F4)
     assert not shown.area.is_lecture_view
     assert "Why?" in buttons(shown)
@@ -70,7 +70,7 @@ def test_any_other_run_of_a_program_opens_in_the_full_view(opened):
 def test_a_captioned_run_opens_in_the_lecture_view_without_undo(app):
     shown = window(load_captioned_run(current_course()[0]))
     assert shown.area.is_lecture_view
-    assert buttons(shown) == {"◀ Back", "Next ▶", "Play", "More ▾"}
+    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "More ▾"}
 
 
 def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
@@ -86,9 +86,11 @@ def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
     assert shown.headline.height() == height
 
 
-def test_every_action_is_in_one_short_menu_and_more_has_the_same_menus(opened):
+def test_every_listed_action_is_in_one_short_menu_and_more_has_the_same_menus(opened):
     shown = opened()
-    offered = [entry.id for entry, action in shown.actions_table if action.isVisible()]
+    offered = [
+        entry.id for entry, action in shown.actions_table if action.isVisible() and entry.is_listed
+    ]
     assert sorted(items(shown.menuBar())) == sorted(offered)
     assert items(shown.footer.more_menu) == items(shown.menuBar())
     for menu in shown.menus.values():

@@ -6,7 +6,7 @@ from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.window.model import run_controller
 from emulators.window.views.device_menu import build_device_menu
-from tests.framework.window.walking import SOLUTIONS, Heard, go_to, settled, window
+from tests.framework.window.walking import SOLUTIONS, Heard, go_to, settled, started, window
 
 
 def do(session, *lines):
@@ -61,3 +61,32 @@ def test_an_action_has_a_reason_exactly_if_it_is_refused(begin, before, line):
     problems = Heard(session.failed)
     do(session, line)
     assert bool(reason) == bool(problems.values)
+
+
+def test_why_is_disabled_until_there_is_something_to_ask_about(opened):
+    shown = opened()
+    assert not shown.actions_table["why"].isEnabled()
+    go_to(shown, 1)
+    assert shown.actions_table["why"].isEnabled()
+
+
+def test_the_menu_bar_follows_the_selected_message(opened):
+    shown = opened()
+    go_to(shown, 2)
+    do(shown.session, "hold 1")
+    shown.session.select_message(1)
+    assert shown.actions_table.get_refusal("duplicate") == "It is held back"
+
+
+@pytest.mark.slow
+def test_a_device_can_be_isolated_at_the_end_of_a_search_from_a_live_run(app):
+    config = RunConfig(4, "Maekawa", "stepping", 4, 3, SOLUTIONS, actions=(Action(0, "live"),))
+    session = started(config)
+    problems = Heard(session.failed)
+    do(session, "request 0 enter", "request 3 enter")
+    session.explore()
+    settled(session)
+    assert session.snapshot.ended
+    do(session, "isolate 0")
+    assert session.close()
+    assert not problems.values

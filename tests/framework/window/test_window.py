@@ -39,10 +39,12 @@ def session(shown):
 def test_every_action_has_keys_of_its_own_and_shows_them(shown):
     shown.show_keys()
     listed = shown.findChild(KeysDialog).table.toPlainText()
-    keys = [key for entry, _ in shown.actions_table for key in entry.keys]
-    assert len(keys) == len(set(keys))
+    for is_story in (False, True):
+        entries = [entry for entry, _ in shown.actions_table if entry.is_offered(is_story)]
+        keys = [key for entry in entries for key in entry.keys]
+        assert len(keys) == len(set(keys))
     for entry, action in shown.actions_table:
-        if action.isVisible():
+        if action.isVisible() and entry.is_listed:
             names = " or ".join(QKeySequence(key).toString(NATIVE) for key in entry.keys)
             assert names in action.toolTip() or not action.isEnabled(), entry.id
             assert all(text in listed for text in (names, entry.text, entry.tip)), entry.id

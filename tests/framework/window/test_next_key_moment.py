@@ -1,0 +1,60 @@
+"""Z goes to the next key moment, and a search that takes long can be followed and stopped."""
+
+import pytest
+from PyQt6.QtCore import Qt
+
+from emulators.course.catalog import current_course
+from emulators.export.captioned_run import load_captioned_run
+from emulators.runs.run import RunConfig
+from emulators.scenarios.actions import LIVE_FROM_START
+from tests.framework.window.walking import SOLUTIONS, go_to, press, wait, window
+
+Key = Qt.Key
+
+
+@pytest.fixture
+def raft(app):
+    """A window with a live run of Raft, at the election of its leader."""
+    config = RunConfig(18, "Replication", "stepping", 6, 1, SOLUTIONS, actions=(LIVE_FROM_START,))
+    shown = window(config)
+    press(shown, Key.Key_Period)
+    assert "wins term 1" in shown.headline.text
+    yield shown
+    assert shown.session.close()
+
+
+@pytest.mark.slow
+def test_one_press_too_many_stays_at_the_last_key_moment(raft):
+    press(raft, Key.Key_Z)
+    assert raft.banner.text.startswith("No key moment")
+    assert "wins term 1" in raft.headline.text
+
+
+@pytest.mark.slow
+def test_a_long_search_counts_its_steps_and_escape_stops_it(raft):
+    raft.session.request("run_until", "candidate")
+    wait(lambda: "steps … Escape cancels" in raft.footer.hint.text())
+    press(raft, Key.Key_Escape)
+    assert not raft.banner.text
+    assert "wins term 1" in raft.headline.text
+
+
+def test_a_run_without_key_moments_goes_to_the_next_change(opened):
+    shown = opened()
+    press(shown, Key.Key_C)
+    change = shown.session.snapshot.position
+    go_to(shown, 0)
+    press(shown, Key.Key_Z)
+    assert shown.session.snapshot.position == change
+
+
+def test_a_captioned_run_stops_at_its_key_moments_and_questions(app):
+    story = load_captioned_run(current_course()[6])
+    stops = {step.key_moment.step for step in story.steps if step.key_moment}
+    stops |= {caption.step for caption in story.captions if caption.answer}
+    shown = window(story)
+    visited = set()
+    for _ in range(2 * len(stops)):
+        press(shown, Key.Key_Z)
+        visited.add(shown.session.snapshot.position)
+    assert visited == stops
