@@ -317,6 +317,8 @@ class Picture(NamedTuple):
     sentence is used, in which `{left}` and `{right}` are the values of the two sides. An empty
     sentence leaves the fact out. Note that `"* in seen"` also matches `x not in seen`, so declare
     `"* not in seen"` before it. The sentence must be true of any code that matches its key.
+    The picture shows the device after it has acted, so use the past tense for a fact that the
+    action changes, as in "it had not voted".
 
     In place of a sentence, a function gets the index of the device and the two values, and returns
     a sentence or None. Numbers, strings and tuples are passed as they are, other values as text.
@@ -324,6 +326,11 @@ class Picture(NamedTuple):
     key_moments: Callable[[], KeyMoments] | None = None
     """A subclass of `KeyMoments`, or a function that imports one and returns an instance of it. It
     finds the steps that a class has to see, and gives each a sentence that stays visible.
+    """
+    unique_roles: Mapping[str, str] = _EMPTY
+    """For a property that is checked only at the end, the role that it allows only one device to
+    have, as in `{"one_leader": "leader"}`. While several devices that are up show that role, the
+    indicator says so and is not green.
     """
 
 

@@ -201,6 +201,8 @@ class RequestView(Struct, frozen=True):
     of_client: bool = False
     """A client's request can be made even after the device has ended. No view reads this field,
     but it is a released key of the JSON of a story."""
+    also_offered_at: int | None = None
+    """Another device whose menu lists the request."""
 
 
 class Light(Struct, frozen=True):
@@ -292,7 +294,7 @@ class Step(Struct, frozen=True):
     network: Network = Network()
     lights: tuple[Light, ...] = ()
     is_rule: bool = False
-    """Whether `above` says what the algorithm does, rather than being an aside."""
+    """Nothing sets or reads this field, but it is a released key of the JSON of a story."""
     changes_mark: bool = False
     """Whether an annotation changes in this step. A key moment counts as such a change."""
     is_inner: bool = False
