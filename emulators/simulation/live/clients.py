@@ -88,6 +88,7 @@ class ClientController(Observer):
         self._open_operations = open_operations
         self._jobs: dict[int, _Job] = {}  # by device index
         self._clients_to_stop: set[int] = set()  # switched off, but still in their own `run`
+        self._restarting_devices: set[int] = set()  # not switched off again yet
         self._may_end = False  # whether the user has asked the run to end
         run.observe(self)
 
@@ -131,7 +132,12 @@ class ClientController(Observer):
         if obstacle:
             raise UsageError(obstacle)
         times_requested = self._run.requested_names.count(name)
-        return request, complete_values(name, request, device, action.arguments, times_requested)
+        checked_request = request
+        if port.index in self._restarting_devices:
+            # It still looks like an automatic device, so it is asked only when the job starts.
+            checked_request = request._replace(refuses=None, unavailable=None)
+        values = complete_values(name, checked_request, device, action.arguments, times_requested)
+        return request, values
 
     def busy_reason(self, index: int, request: ClientRequest, step: int) -> str:
         """Return why a device is too busy for a request that the user would make at `step`, or "".
@@ -222,6 +228,7 @@ class ClientController(Observer):
         If it is a client, its main task is replaced by one that serves the user's requests.
         """
         run = self._run
+        self._restarting_devices.discard(port.index)
         if self._workload.stop is not None:
             with run.scheduler.on_behalf_of(port):
                 try:
@@ -355,4 +362,5 @@ class ClientController(Observer):
         """Switch off the automatic work of a restarted device before it runs."""
         _kind, _time, index, _subject = event
         if self.is_manual:
+            self._restarting_devices.add(index)
             self._run.scheduler.call_soon(partial(self._switch_off, self._run.ports[index]))

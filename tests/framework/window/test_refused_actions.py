@@ -90,3 +90,12 @@ def test_a_device_can_be_isolated_at_the_end_of_a_search_from_a_live_run(app):
     do(session, "isolate 0")
     assert session.close()
     assert not problems.values
+
+
+@pytest.mark.slow
+def test_a_device_that_has_just_restarted_takes_a_request(paxos):
+    problems = Heard(paxos.session.failed)
+    go_to(paxos, 8)
+    do(paxos.session, "restart 0", "request 0 propose 9")
+    assert not problems.values
+    assert "9" in paxos.headline.text
