@@ -130,6 +130,7 @@ class Notices(QObject):
                 f"Working: {progress} … Escape cancels",
                 f"{progress} … Escape cancels",
                 f"{progress} · Esc",
+                "Esc cancels",
             )
         if session.is_running:
             return ()

@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from functools import cached_property
+from inspect import isfunction
 from string import Formatter
 
 from emulators.base.device_names import Names, device_name, hides_index, list_devices
@@ -293,7 +294,14 @@ class ShownNames:
 
     @cached_property
     def _class_names(self) -> set[str]:
-        return set(find_message_classes())
+        """The message classes of this program. The process may have loaded other programs too."""
+        names = set(self._picture.labels)
+        names.update(class_name for class_name, _ in self._sent_labels)
+        devices = self._stepper.emulator.devices
+        for device_class in {base for device in devices for base in type(device).__mro__}:
+            for method in filter(isfunction, vars(device_class).values()):
+                names.update(method.__globals__)
+        return names & find_message_classes().keys()
 
     @cached_property
     def _fixed_labels(self) -> dict[str, str]:

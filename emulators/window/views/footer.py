@@ -184,6 +184,8 @@ class Footer(QWidget):
     def ask_until(self) -> None:
         """Show the field for a condition in place of the hint, and give it the keyboard focus."""
         self.hint.hide()
+        # In a narrow window, the widest button gives its space to the field.
+        self.buttons["moment"].setVisible(self.hint.width() > self.buttons["moment"].width())
         self.until_field.show()
         self.until_field.setFocus()
 
@@ -204,6 +206,7 @@ class Footer(QWidget):
     def _close_until_field(self) -> None:
         self.until_field.hide()
         self.hint.show()
+        self.buttons["moment"].show()
 
     # -- the hint
 

@@ -8,6 +8,7 @@ from emulators.base.usage_error import UsageError
 from emulators.cli.stepping.step_commands import execute_line
 from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.events.value_text import format_message
+from emulators.MessageStub import MessageStub
 from emulators.runs.run import RunConfig, in_steps, open_recording
 from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
 from emulators.scenarios.actions import LIVE_FROM_START
@@ -17,6 +18,10 @@ DEVICES = ShownDevices({0: "master", 1: "client 1", 2: "node 3", 3: "node 41", 4
 CHORD = (11, "ChordNetwork", 10)
 PAXOS = (6, "PAXOS", 3)
 BULLY = (7, "Bully", 4)
+
+
+class Answer(MessageStub):
+    """Has the name of a label in Bully, but belongs to another program."""
 
 
 @pytest.fixture
