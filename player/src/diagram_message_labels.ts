@@ -19,6 +19,7 @@ export const FAILURE_STYLE: LabelStyle = { color: "on_color", fill: "bad", outli
 
 // These limits apply to a scrolling diagram. A fitted one has few arrows, and labels all that it can.
 const MAX_EMPHASIZED_LABELS = 3;
+const MAX_EMPHASIZED_LABELS_AT_FAILURE = 6;
 const MAX_ATTEMPTS = 10;
 const MAX_ATTEMPTS_IF_CROWDED = 4;
 /** Once there are this many labels, only broadcasts get further ones. */
@@ -78,9 +79,10 @@ export class MessageLabeler {
 
   /** Label the messages that stand out, the most important first. */
   labelEmphasizedMessages(): void {
+    const limit = this.visible.causes.length > 0 ? MAX_EMPHASIZED_LABELS_AT_FAILURE : MAX_EMPHASIZED_LABELS;
     const labeledKeys = new Set<string>();
     for (const { placedArrow, fan } of this.listEmphasizedArrows()) {
-      if (!this.grid.isFitted && labeledKeys.size >= MAX_EMPHASIZED_LABELS) return;
+      if (!this.grid.isFitted && labeledKeys.size >= limit) return;
       // Equal messages of one broadcast share a label, and so do equal messages of the current step.
       const group = placedArrow.emphasis === Emphasis.Current ? 0 : placedArrow.arrow.group;
       const key = `${group} ${this.formatMessage(placedArrow)}`;
