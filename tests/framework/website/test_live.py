@@ -83,3 +83,10 @@ def test_operations_are_numbered_as_in_the_window_before_and_after_an_action():
     assert "invoke" in kinds
     for told in map(story, (run, act(run, 8, "pause", 0))):
         assert [told.rows[step.event].kind for step in told.steps[1:9]] == kinds
+
+
+def test_a_typed_number_is_the_one_in_the_circle_and_a_button_gives_the_index():
+    run = do(f"{SOLVED} --lecture 11 --algorithm ChordNetwork --devices 10 --live")
+    action = {"kind": "typed", "text": "crash 8"}
+    assert "node 8" in said(ask(kind="act", handle=run["run"]["handle"], step=0, action=action))[1]
+    assert "node 50" in said(act(run, 0, "crash", 8))[1]
