@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import signal
 import sys
+import threading
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -25,15 +26,18 @@ from emulators.export.saved_run import describe_unplayed_bookmarks, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.signal_handlers import handle_signals
-from emulators.runs.stepping.breakpoints import parse_annotation_name, parse_condition
+from emulators.runs.stepping.breakpoints import (
+    BreakCondition,
+)
 from emulators.runs.stepping.command_syntax import QueuePosition, parse_message_selection
 from emulators.runs.stepping.message_choice import find_first_message, resolve_message_choice
 from emulators.runs.stepping.refusals import check_device_index
+from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.typed_actions import perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.stand_ins.output_capture import suppress_output
-from emulators.visualization.annotation_search import seek_annotation
+from emulators.visualization.annotation_search import seek_annotation, seek_key_moment
 from emulators.visualization.device_menu import list_offers
 
 RUN_IS_OVER = "The run is over"
@@ -143,28 +147,37 @@ class TerminalStepper:
         if is_backward or self.stepper.position != step:
             print(f"Now at {self._describe_position()}")
 
+    def go_to_key_moment(self) -> None:
+        """Go to the next key moment, or to the next change in a run that has no key moments."""
+        if self.stepper.ended or self.stepper.is_waiting:
+            self.step()  # This says why the run cannot go on.
+            return
+        later_steps = range(self.stepper.position + 1, sys.maxsize)
+        changes = self.printer.iter_stops(later_steps, changes=True)
+        target = _complete_search(seek_key_moment(self.config, self.stepper, changes))
+        with suppress_output():
+            self.stepper.go_to(target)
+        self.printer.print_step(target)
+
     def run_until(self, condition: str) -> None:
         """Run until a typed condition holds, or until the mark that it names changes."""
-        if mark_name := parse_annotation_name(condition):
-            self._run_to_mark(mark_name)
+        target = ShownNames(self.config, self.stepper).parse_condition(condition)
+        if isinstance(target, str):
+            self._run_to_mark(target)
         else:
-            self._run_to_condition(condition)
+            self._run_to_condition(target)
 
     def _run_to_mark(self, mark_name: str) -> None:
         """Run to the next step that changes a mark of a device, such as ``leader``."""
-        with self._showing_progress():
-            search = seek_annotation(self.config, self.stepper, mark_name)
-            target = next(step for step in search if step is not None)
+        target = _complete_search(seek_annotation(self.config, self.stepper, mark_name))
         with self._printing_steps():
             self.stepper.go_to(target)
         print(f"Stopped at {self._describe_position()} ({mark_name})")
 
-    def _run_to_condition(self, text: str) -> None:
+    def _run_to_condition(self, condition: BreakCondition) -> None:
         """Run until a typed condition holds, and say where the run has stopped and why."""
         stepper = self.stepper
         emulator = stepper.emulator
-        condition = parse_condition(text)
-        condition.validate(emulator)
         with self._printing_steps():
             is_met = stepper.run_until(lambda event: condition(emulator, event))
 
@@ -246,6 +259,11 @@ class TerminalStepper:
         for invocation in self.stepper.trace.of("invoke"):
             describer.note(invocation)
         return describer.clause(event)
+
+    @property
+    def shown_devices(self) -> ShownDevices:
+        """Translates between the devices' indices and what the user sees and types."""
+        return ShownNames(self.config, self.stepper).devices
 
     def _read_device_names(self) -> Names:
         return read_device_names(self.stepper.emulator, self.config.declared_lecture.picture)
@@ -339,10 +357,12 @@ class TerminalStepper:
         index = self._resolve_device(device)
         with self._showing_progress():
             offers = list_offers(self.printer.describe_step(), index)
-        width = max(len(offer.line) for offer in offers)
-        for offer in offers:
+        devices = self.shown_devices
+        lines = [devices.spell_action(offer.line) for offer in offers]
+        width = max(map(len, lines))
+        for line, offer in zip(lines, offers, strict=True):
             refusal = f" (not now: {offer.refusal})" if offer.refusal else ""
-            print(f"  {offer.line:{width}}  {offer.title}{refusal}")
+            print(f"  {line:{width}}  {offer.title}{refusal}")
 
     def print_state(self, device: int | None) -> None:
         """Print the line, marks and variables of a device, or of the acting device for None."""
@@ -413,3 +433,16 @@ class TerminalStepper:
             print(f"watch {path} plays it from bookmark to bookmark")
         if unplayed_note := describe_unplayed_bookmarks(self.stepper):
             print(unplayed_note)
+
+
+def _complete_search(search: Iterator[int | None]) -> int:
+    """Return the step that a search finds. Ctrl-C ends only the search, with a `UsageError`."""
+    canceled = threading.Event()
+    progress = Progress("Searching", unit="steps", details=lambda: "Ctrl-C cancels")
+    with handle_signals({"SIGINT": lambda *_: canceled.set()}), progress:
+        while not canceled.is_set():
+            step = next(search)
+            if step is not None:
+                return step
+            progress.update()
+    raise UsageError("the search was stopped")

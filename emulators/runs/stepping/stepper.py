@@ -16,6 +16,9 @@ from typing import Any
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.events.header_schema import StoredViolation
+from emulators.events.message_selectors import (
+    is_label_selector,
+)
 from emulators.events.model import Event, Trace, is_step_event
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
@@ -106,7 +109,7 @@ def _is_same_run(branch: Branch, seed: int, actions: list[Action], program: Prog
 
 def check_message_class(name: str | None, emulator: SteppingEmulator) -> None:
     """Raise `UsageError` if `name` is given, and the program has no message class of that name."""
-    if name:
+    if name and not is_label_selector(name):
         parse_condition(f"message.type == {name!r}").validate(emulator)
 
 
@@ -366,7 +369,8 @@ class Stepper:
             is_request_at_limit = is_at_limit and action.kind == "request"
             request_needs_time = is_request_at_limit and not self._needs_restart_to_go_live()
             should_be_live = self.has_been_live or request_needs_time
-            if should_be_live and not self.is_live and action.kind != "live":
+            can_go_live = not self.is_live and not self.emulator.timing.is_scheduled
+            if should_be_live and can_go_live and action.kind != "live":
                 self.act("live")
             return self.act(action.kind, action.subject, **action.details)
 
@@ -422,6 +426,8 @@ class Stepper:
                 self.undo()
                 with suppress_output():
                     self.go_to(position)
+                    if self.ended:  # Only the replaced action has made the run last this long.
+                        self.back()
                 return self.act(kind, subject, **details)
         try:
             return self._apply_action(kind, subject, **details)

@@ -16,10 +16,15 @@ from emulators.events.model import Event
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.breakpoints import (
     BreakCondition,
-    parse_annotation_name,
     parse_condition,
 )
-from emulators.visualization.annotation_search import find_changed_annotations, seek_annotation
+from emulators.runs.stepping.shown_names import ShownNames
+from emulators.visualization.annotation_search import (
+    changes_annotation,
+    seek_annotation,
+    seek_key_moment,
+    shows_message,
+)
 from emulators.visualization.lookahead import NoChange
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
@@ -39,7 +44,7 @@ _ACCELERATION = 1.05
 """Each step on the way to a timeout is faster by this factor, so that many do not take long."""
 _MAX_STEPS_CHECKED_FOR_ANNOTATIONS = 20
 """The limit for one slice if a breakpoint names an annotation. Each step is then described."""
-_WAITING_NOTE = "Nothing happens until you act: right-click a device, or press Enter to end the run"
+WAITING_NOTE = "Nothing happens until you act: right-click a device, or press Enter to end the run"
 
 
 class _AnnotationHit(NamedTuple):
@@ -118,12 +123,19 @@ class RunNavigator(WindowRunState):
         """Go to the next or the previous step that changes a device's annotations."""
         self._go_to_nearest_stop(self.step_filter._replace(changes=True), forwards)
 
+    def go_to_key_moment(self) -> None:
+        """Go to the next key moment, or to the next change in a run that has no key moments."""
+        self.rebuild_if_closed()
+        is_change = partial(self._check_stop, StepFilter(changes=True))
+        changes = search_forward(self.stepper.position, is_change)
+        self._set_goal(RunGoal(search=seek_key_moment(self.config, self.stepper, changes)))
+
     def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
         """Set off for the next or the previous step that passes a filter."""
         self.rebuild_if_closed()
         position = self.stepper.position
         if forwards and self.stepper.is_waiting:
-            self.show_note(_WAITING_NOTE)
+            self.show_note(WAITING_NOTE)
         elif step_filter.skips_steps:
             start_search = search_forward if forwards else search_backward
             search = start_search(position, partial(self._check_stop, step_filter))
@@ -181,12 +193,13 @@ class RunNavigator(WindowRunState):
 
     def run_until(self, text: str) -> None:
         """Run until a typed condition holds, or until the annotation named in the text changes."""
-        if annotation_name := parse_annotation_name(text):
-            self.rebuild_if_closed()
-            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, annotation_name))
+        self.rebuild_if_closed()
+        condition = ShownNames(self.config, self.stepper).parse_condition(text)
+        if isinstance(condition, str):
+            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, condition))
         else:
             note_if_never_met = f"the run is over; `{text.strip()}` never became true"
-            self._run_to_condition(parse_condition(text), note_if_never_met)
+            self._run_to_condition(condition, note_if_never_met)
 
     def run_to_next_round(self) -> None:
         """Run to the first step of the next round. Without rounds, go to the next step."""
@@ -212,7 +225,7 @@ class RunNavigator(WindowRunState):
 
     def add_breakpoint(self, text: str) -> None:
         """Add a typed condition at which Play stops. Raises `UsageError` if it is invalid."""
-        self._breakpoints.add(text, self.stepper.emulator)
+        self._breakpoints.add(ShownNames(self.config, self.stepper).parse_condition(text))
         self.report("breakpoints_changed", self._breakpoints.texts)
 
     def remove_breakpoint(self, text: str) -> None:
@@ -230,7 +243,7 @@ class RunNavigator(WindowRunState):
             self.goal = None
             return
         if self.stepper.is_waiting:
-            self.show_note(_WAITING_NOTE)
+            self.show_note(WAITING_NOTE)
             if not goal.is_play:
                 return
         self.goal = goal
@@ -264,6 +277,8 @@ class RunNavigator(WindowRunState):
             is_stop_found = self._continue_search(goal, stop_count=1)
             if is_stop_found:
                 self._go_to_found_stop(goal)
+            else:
+                self.report("looked_ahead", goal.searched_steps)
 
     def _play_to_next_stop(self, goal: RunGoal, stop_count: int) -> None:
         """Advance Play past `stop_count` stops, which are the steps that pass the filter.
@@ -310,6 +325,7 @@ class RunNavigator(WindowRunState):
         found_count = 0
         try:
             for stop in search:
+                goal.searched_steps += 1
                 if stop is not None:
                     goal.search = None  # One stop is enough, if time runs out before the others.
                     goal.next_stop = stop
@@ -420,9 +436,10 @@ class RunNavigator(WindowRunState):
             step = self.describe_step(number)
             if step.number != number:  # The run ends before this step.
                 continue
-            annotation_names = find_changed_annotations(step).keys() & self._breakpoints.mark_names
-            if annotation_names:
-                return _AnnotationHit(number, min(annotation_names))
+            for words in sorted(self._breakpoints.mark_names):
+                is_message = words[0].isupper() and shows_message(step, self.lookahead.rows, words)
+                if is_message or changes_annotation(step, words):
+                    return _AnnotationHit(number, words)
         return None
 
     def _is_goal_reached(self, goal: RunGoal, event: Event) -> bool:
