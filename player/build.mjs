@@ -45,7 +45,7 @@ async function bundleScript() {
     write: false,
   });
   // Every report embeds the player, and terser saves a few percent that esbuild leaves.
-  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 2 } });
+  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 3, hoist_funs: true, keep_fargs: false } });
   return code.replaceAll("</script", "<\\/script");
 }
 
@@ -70,7 +70,10 @@ function computeSourceDigest() {
 
 async function buildPage() {
   const [script, style] = await Promise.all([bundleScript(), bundleStyle()]);
-  const template = readSource("page.html").replace(/^ +/gm, "").trimEnd();
+  const template = readSource("page.html")
+    .replace(/^ +/gm, "")
+    .replace(/\b(aria-\w+|class|role|scope|tabindex)="([\w+-]+)"/g, "$1=$2")
+    .trimEnd();
   // The replacements are functions, because `$` would have a special meaning in a string.
   const page = template.replace("STYLE", () => style).replace("SCRIPT", () => script);
   const contents = `${page}\n<!-- built from player/src: ${computeSourceDigest()} -->\n`;

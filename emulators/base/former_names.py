@@ -540,6 +540,7 @@ FORMER = {
     "runs.run_in_steps": "runs.stepping.run_in_steps",
     "runs.shared_memory.provided": "runs.shared_memory.template_sharing",
     "runs.stepper": "runs.stepping.stepper",
+    "runs.stepping.typed_actions": "visualization.typed_actions",
     "runs.stepping.value_text": "runs.stepping.device_state events.value_text",
     "runs.unasked": "runs.default_checks",
     "runs.unpromised": "runs.untolerated_faults",

@@ -22,10 +22,10 @@ from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import in_steps
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper
-from emulators.runs.stepping.typed_actions import perform_action
 from emulators.scenarios.actions import LINK_BASE, Action
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import EventRow
+from emulators.visualization.typed_actions import perform_action
 from emulators.website.handles import HandleEdit, RunHandle, ShownAction
 from emulators.website.messages import Act, Judged, Outcome, UpdateCallback, ignore_update
 from emulators.website.run_with_actions import RunWithActions

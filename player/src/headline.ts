@@ -78,11 +78,11 @@ export function showKeyMoment(step: Step): void {
 /**
  * Return the reminder of the latest key moment. It is empty at the step of a failure, so as not to distract from it.
  */
-function formatKeyMoment({ key_moment: keyMoment, number, failure }: Step): string {
+function formatKeyMoment({ key_moment: keyMoment, number, failure, sentence }: Step): string {
   if (!keyMoment || failure?.step === number) return "";
-  // At its own step, the key moment is already the headline.
-  if (keyMoment.step === number) return "This is a key moment.";
-  return `Step ${keyMoment.step}: ${formatSentence(keyMoment.sentence)}`;
+  const text = formatSentence(keyMoment.sentence);
+  const isHeadline = keyMoment.step === number && text === formatSentence(sentence);
+  return isHeadline ? "This is a key moment." : `Step ${keyMoment.step}: ${text}`;
 }
 
 /** Show the caption of a step, or else its aside. A question is shown with its answer only if `showsAnswer` is set. */

@@ -34,11 +34,11 @@ from emulators.runs.stepping.message_choice import find_first_message, resolve_m
 from emulators.runs.stepping.refusals import check_device_index
 from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
 from emulators.runs.stepping.stepper import Stepper, check_message_class
-from emulators.runs.stepping.typed_actions import perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.annotation_search import seek_annotation, seek_key_moment
 from emulators.visualization.device_menu import list_offers
+from emulators.visualization.typed_actions import perform_action
 
 RUN_IS_OVER = "The run is over"
 _RUN_IS_WAITING = (

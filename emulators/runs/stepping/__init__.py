@@ -4,7 +4,7 @@ Start with `stepper`, which moves through a run and keeps its branches. `run_in_
 stepper from a configuration or a recording.
 
 - `command_syntax` parses the commands that the user types, such as `goto 12`. Some of them are
-  actions, such as `crash 2`, which `action_syntax` parses and `typed_actions` carries out.
+  actions, such as `crash 2`, which `action_syntax` parses.
 - `message_choice` finds the message that the command `pick` means.
 - `refusals` has the error messages that the user interfaces have in common.
 - `breakpoints` decides where to stop. It builds on `condition_expressions`, which compiles a

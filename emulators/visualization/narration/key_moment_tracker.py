@@ -68,6 +68,8 @@ class KeyMomentTracker:
         self._key_steps: list[int] = []
         """The steps that have a key moment, in ascending order."""
         self._text_by_step: dict[int, str] = {}
+        self._steps_led_by_crash: set[int] = set()
+        """The steps whose key moment is not their headline, because a crash has followed it."""
 
     def watch(self, run: Simulation) -> None:
         """Begin to follow a run whose devices are constructed."""
@@ -107,6 +109,10 @@ class KeyMomentTracker:
             return
         if step - self.first_open_step > MAX_BATCH_STEPS:  # A device may never wait.
             self.end_all_turns()
+        if kind == "crash" and self._run.is_user_acting:
+            if device in self._open_turns:  # A restart would replace the device that has worked.
+                self._end_turn(device)
+            self._steps_led_by_crash.add(step)
         turn = self._open_turns.get(device)
         if turn is None:
             turn = _OpenTurn()
@@ -158,6 +164,7 @@ class KeyMomentTracker:
             if step not in self._text_by_step:
                 insort(self._key_steps, step)
             self._text_by_step[step] = sentence
+            self._steps_led_by_crash.discard(step)
 
     def _call_lecture(self, call: Callable[[], _Result]) -> _Result | None:
         """Call code of the lecture, which may call a student's. Return None if it fails."""
@@ -176,7 +183,7 @@ class KeyMomentTracker:
             self._text_by_step[key_step], collect_device_names(step.devices)
         )
         step = replace(step, key_moment=KeyMoment(sentence, key_step))
-        if key_step != step.number:
+        if key_step != step.number or key_step in self._steps_led_by_crash:
             return step
 
         if step.broadcast is not None:

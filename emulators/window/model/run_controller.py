@@ -34,11 +34,11 @@ from emulators.runs.stepping.refusals import check_device_index
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper, check_message_class
-from emulators.runs.stepping.typed_actions import PerformedAction, perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.scenarios.actions import LINK_BASE, Action
 from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.sentences import collect_device_names
+from emulators.visualization.typed_actions import PerformedAction, perform_action
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.goals import RunGoal
 from emulators.window.model.navigation import RunNavigator

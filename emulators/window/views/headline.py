@@ -186,9 +186,8 @@ class Headline(QWidget):
 
     @property
     def _is_key_step(self) -> bool:
-        """Whether the current step is itself the last key moment."""
-        key_moment = self._step.key_moment
-        return key_moment is not None and key_moment.step == self._step.number
+        """Whether the headline is itself the last key moment."""
+        return self._step.key_moment == KeyMoment(self._step.sentence, self._step.number)
 
     @property
     def _sentence(self) -> Sentence:

@@ -6,10 +6,12 @@ from typing import NamedTuple
 
 from emulators.base.device_names import Names, with_names
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.action_syntax import describe_action
+from emulators.runs.device_names import read_device_names
+from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.scenarios.actions import Action
+from emulators.visualization.crash_step import find_crash_step
 
 
 class PerformedAction(NamedTuple):
@@ -36,6 +38,15 @@ def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedA
 
     The stepper does not move on to the effect of the action. Call `Stepper.follow` for that.
     """
+    side_effect = None
+    action = parse_action(line)
+    if action.kind in ("crash", "restart"):
+        step = find_crash_step(config, stepper, action.subject)
+        if step > stepper.position:
+            stepper.go_to(step)
+            names = read_device_names(stepper.emulator, config.declared_lecture.picture)
+            note = f"Device {action.subject} first finishes what was shown, up to step {step}"
+            side_effect = with_names(note, names)
     action = stepper.do(line, as_shown=True)
     warning = describe_untolerated_action(config, action)
-    return PerformedAction(action, stepper.action_note, warning)
+    return PerformedAction(action, side_effect or stepper.action_note, warning)
