@@ -45,7 +45,7 @@ async function bundleScript() {
     write: false,
   });
   // Every report embeds the player, and terser saves a few percent that esbuild leaves.
-  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 3, hoist_funs: true, keep_fargs: false } });
+  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 3, pure_getters: true } });
   return code.replaceAll("</script", "<\\/script");
 }
 

@@ -125,7 +125,8 @@ class LaneTable(DevicePicture):
     """One of a board's tables, laid out in a given `height`. It takes the `width` that it needs.
 
     The row of the `selected` device has a border, and `timers` are drawn as they are at `time`.
-    With `can_heal`, a partition has a button that ends it.
+    With `can_heal`, a partition has a button that ends it. With `min_width`, the table gives the
+    width that it has only reserved for later values to the diagram, down to that minimum.
     """
 
     def __init__(
@@ -138,8 +139,15 @@ class LaneTable(DevicePicture):
         timers: Sequence[RunningTimer] = (),
         time: float = 0,
         can_heal: bool = False,
+        min_width: float = math.inf,
     ) -> None:
-        self.width = _measure_width(board, table)
+        used_width = max(
+            min_width,
+            _measure_disc_column(board) + table.legend.width + _GAP_BEFORE_LANE,
+            board.least_width + _SCORE_PADDING,
+            board.legend.width + _LEGEND_PADDING if board.legend else 0,
+        )
+        self.width = min(used_width, _measure_width(board, table))
         self.size = (self.width, height)
         super().__init__(Sheet(Box(0, 0, self.width, height)), board.radius, timers)
         self.folded = table.folded

@@ -6,6 +6,7 @@ mouse and keys.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 
 from msgspec.structs import replace
@@ -69,6 +70,7 @@ class NetworkCanvas(QWidget):
         self._board_builder = BoardBuilder()
         self._lane_board_builder = LaneBoardBuilder(session.story.steps if session.story else ())
         self._font_size_chooser = FontSizeChooser(MIN_LEGIBLE_SIZE)
+        self._widest_table = 0.0
         self._table_card_width: int | None = None
         self._dragged_positions: dict[int, Point] = {}
         """Where the user has dragged devices to, as fractions of the width and the height."""
@@ -138,6 +140,7 @@ class NetworkCanvas(QWidget):
         """Discard what the builders have learned about the previous run."""
         self._board_builder = BoardBuilder()
         self._lane_board_builder = LaneBoardBuilder()
+        self._widest_table = 0.0
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Show the new step, and animate its message if the run has gone one step forward."""
@@ -203,7 +206,10 @@ class NetworkCanvas(QWidget):
             timers=step.timers,
             time=step.time,
             can_heal=self._session.story is None,
+            # A table only grows, so that the diagram does not move back and forth.
+            min_width=self._widest_table if self._session.story is None else math.inf,
         )
+        self._widest_table = self.picture.width
         return True
 
     def _lay_out_network(self, snapshot: Snapshot) -> None:

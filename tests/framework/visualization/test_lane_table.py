@@ -6,6 +6,7 @@ from msgspec.structs import replace
 from emulators.visualization.annotations import flag_changes, parse_annotations
 from emulators.visualization.description import Failure, Network
 from emulators.visualization.network.lane_board import LaneBoardBuilder, needs_network
+from emulators.visualization.network.lane_table import LaneTable
 from tests.framework.visualization.networks import (
     CARDS,
     busy,
@@ -54,6 +55,14 @@ def test_the_columns_of_a_live_run_stay_while_values_come_grow_and_go():
     assert len({shapes(table, kind="text", text="term")[0].at for table in tables}) == 1
     assert len({tuple(table.centers) for table in tables}) == 1
     assert max(table.width for table in tables) - tables[0].width <= 1
+
+
+def test_the_diagram_gets_the_width_that_a_log_does_not_use_yet():
+    board = LaneBoardBuilder().build(step_of([{"cells": {"log": ([("A", "term 1")], 1)}}] * 3))
+    table = max(board.tables, key=lambda table: table.size)
+    whole, trimmed = LaneTable(board, table, 20), LaneTable(board, table, 20, min_width=0)
+    assert trimmed.width < whole.width - 8
+    assert texts(trimmed) == texts(whole)
 
 
 def test_a_recorded_run_has_room_for_a_later_column_but_does_not_name_it():
