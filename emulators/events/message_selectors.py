@@ -11,7 +11,7 @@ import re
 
 def is_label_selector(selector: str) -> bool:
     """Return whether a selector is the beginning of a label, and not the name of a class."""
-    return selector.startswith('"')
+    return re.fullmatch('".+"', selector) is not None
 
 
 def normalize_label(label: str) -> str:

@@ -465,7 +465,7 @@ class Simulation(EmulatorStub):
 
     @cached_property
     def _declared_main(self) -> Callable[[Any], object] | None:
-        return self.workload().run  # Loading a workload validates it, and menus ask at each step.
+        return self.workload().run  # Loading a workload validates it, and each device asks.
 
     def workload(self) -> Workload:
         """Return the requests and automatic clients that the lecture declares, if any."""

@@ -7,7 +7,8 @@ from typing import NamedTuple
 from emulators.base.device_names import Names, with_names
 from emulators.runs.config import RunConfig
 from emulators.runs.device_names import read_device_names
-from emulators.runs.stepping.action_syntax import describe_action, parse_action
+from emulators.runs.stepping.action_syntax import parse_action
+from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.scenarios.actions import Action
@@ -18,6 +19,8 @@ class PerformedAction(NamedTuple):
     """An action that a stepper has carried out, with what the user should know about it."""
 
     action: Action
+    description: str
+    """The action in the words on the screen, but with devices as in "device 2"."""
     side_effect: str
     """What else the action made necessary, such as restarting the run, or an empty string."""
     warning: str
@@ -30,7 +33,7 @@ class PerformedAction(NamedTuple):
 
     def format_confirmation(self, device_names: Names) -> str:
         """Return the line that confirms an action for which the run itself shows no event."""
-        return f"Done: {with_names(describe_action(self.action), device_names)}"
+        return f"Done: {with_names(self.description, device_names)}"
 
 
 def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedAction:
@@ -43,10 +46,12 @@ def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedA
     if action.kind in ("crash", "restart"):
         step = find_crash_step(config, stepper, action.subject)
         if step > stepper.position:
+            stepper.leave_later_actions()
             stepper.go_to(step)
             names = read_device_names(stepper.emulator, config.declared_lecture.picture)
             note = f"Device {action.subject} first finishes what was shown, up to step {step}"
             side_effect = with_names(note, names)
     action = stepper.do(line, as_shown=True)
     warning = describe_untolerated_action(config, action)
-    return PerformedAction(action, side_effect or stepper.action_note, warning)
+    description = ShownNames(config, stepper).describe_action(action)
+    return PerformedAction(action, description, side_effect or stepper.action_note, warning)

@@ -18,7 +18,6 @@ from emulators.checklists.results import Run
 from emulators.checklists.verdicts import build_error_verdict, build_verdict
 from emulators.commands.configuration import prepare_data
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import in_steps
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper
@@ -142,9 +141,9 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: UpdateCallback)
         entry = handle.actions[-1]
         entry.first_shown_step = _find_first_shown_step(entry.action, effects, opening_step)
         opening_step = _choose_opening_step(entry, effects)
-        notes.insert(0, _describe_effect(entry.action, effects))
+        notes.insert(0, _describe_effect(entry.action, performed_action.description, effects))
     edit = HandleEdit(
-        description=describe_action(performed_action.action),
+        description=performed_action.description,
         before=old_actions,
         after=handle.actions,
         step_before=step,
@@ -220,7 +219,7 @@ def _choose_opening_step(entry: ShownAction, effects: Sequence[EventRow]) -> int
     return effects[0].step if receipt is None else receipt.step
 
 
-def _describe_effect(action: Action, effects: Sequence[EventRow]) -> str:
+def _describe_effect(action: Action, description: str, effects: Sequence[EventRow]) -> str:
     """Tell the student in a sentence what they have done, given the events from the action on."""
     if _is_on_one_message(action):
         return _describe_message_action(action, effects)
@@ -234,7 +233,7 @@ def _describe_effect(action: Action, effects: Sequence[EventRow]) -> str:
                 return f"You asked device {action.subject} to {event.text}"
     if action.kind in _SENTENCE_BY_ACTION and action.seconds is None:
         return _SENTENCE_BY_ACTION[action.kind].format(action.subject)
-    return f"You chose “{describe_action(action)}”"
+    return f"You chose “{description}”"
 
 
 def _describe_message_action(action: Action, effects: Sequence[EventRow]) -> str:

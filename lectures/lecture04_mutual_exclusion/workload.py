@@ -26,17 +26,14 @@ def _has_reelections(device: object) -> bool:
     return bool(live.defined(device, "STARTER") == _REELECTION)
 
 
-def _can_repeat(device: object) -> bool:
-    """Return whether a device can take part in a further election."""
-    has_methods = _can_start_alone(device) and hasattr(device, "handle_vote")
-    return has_methods and live.is_run_replaced(device)
-
-
 def _knows_leader(device: object) -> bool:
-    return attribute(device, "leader") is not None
+    return attribute(device, "leader") not in (None, -1)
 
 
 def _forget_election(device: Any) -> None:
+    for name, value in list(vars(device).items()):
+        if hasattr(type(device), name) and not callable(value):  # The class has its default.
+            del vars(device)[name]
     type(device).__init__(device, index_of(device), peek.number_of_devices(device), device.medium)
 
 
@@ -46,7 +43,8 @@ def _explain_refusal(device: object) -> str:
     if live.defines(device, "FAILED") and live.defined(device, "FAILED") == index:
         return f"device {index} does nothing, because FAILED is set to its index"
     if _knows_leader(device):
-        return "" if _can_repeat(device) else f"device {index} already knows its leader"
+        # A program whose `run` never returns would not be reset on the other devices.
+        return "" if live.was_made_server(device) else f"device {index} already knows its leader"
     if attribute(device, "election") is True or attribute(device, "participated") is True:
         return f"device {index} is already taking part in an election"
     return ""
@@ -74,7 +72,7 @@ def _start_all_devices(device: object) -> None:
 
 def _run_elections(device: Any) -> None:
     """Run a device's program once for each election. A restarted device starts one."""
-    can_repeat = _can_repeat(device)
+    can_repeat = _can_start_alone(device) and hasattr(device, "handle_vote")
     if can_repeat and live.has_crashed_before(device) and not _explain_refusal(device):
         live.set_constant(device, "STARTER", _REELECTION)
         _start_election(device)

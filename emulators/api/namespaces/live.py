@@ -13,12 +13,12 @@ if TYPE_CHECKING:
         defines,
         end_threads,
         has_crashed_before,
-        is_run_replaced,
         make_server,
         mute,
         not_another,
         others,
         set_constant,
+        was_made_server,
     )
 else:
     __getattr__, __dir__ = lazy_exports()
@@ -28,7 +28,7 @@ __all__ = [
     "defines",
     "set_constant",
     "has_crashed_before",
-    "is_run_replaced",
+    "was_made_server",
     "make_server",
     "mute",
     "end_threads",

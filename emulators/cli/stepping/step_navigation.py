@@ -57,7 +57,7 @@ class TerminalStepper:
         self.config = config
         self.stepper = stepper
         self.printer = StepPrinter(config, stepper)
-        self.edits = UndoHistory(stepper)
+        self.edits = UndoHistory(stepper, ShownNames(config, stepper).describe_action)
         self.has_user_left = False
         self._why_command = WhyCommand(stepper, self.printer)
         self._show_all = show_all
@@ -287,7 +287,8 @@ class TerminalStepper:
         if selection.device is None and not selection.class_name:
             print("All messages")
             return
-        messages = f"{selection.class_name} messages" if selection.class_name else "messages"
+        label = ShownNames(self.config, self.stepper).describe_selector(selection.class_name)
+        messages = f"{label} messages" if label else "messages"
         if selection.device is not None:
             messages += f" from and to {device_name(selection.device, self._read_device_names())}"
         print(f"Only {messages}; type only by itself to show all again")

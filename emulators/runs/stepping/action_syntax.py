@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+from emulators.base.device_names import NO_NAMES, list_devices
 from emulators.base.input_limits import check_digits, parse_literal
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.events.event_text import format_groups
 from emulators.events.message_selectors import (
     is_label_selector,
 )
@@ -422,7 +422,7 @@ def describe_action(action: Action) -> str:
     if action.kind == "cut":
         # Both ends of the link are packed into the subject.
         first, second = divmod(action.subject, LINK_BASE)
-        return f"link {first} – {second}"
+        return f"link between devices {first} and {second}"
     if action.kind == "request":
         request = " ".join([action.method, *map(str, action.arguments)])
         return f"ask device {action.subject}: {request}"
@@ -444,8 +444,8 @@ def _describe_verb_and_target(action: Action) -> str:
     kind = action.kind
     if kind == "partition":
         verb = "partition" if len(action.groups) > 1 else "isolate"
-        groups = [list(group) for group in action.groups]
-        return f"{verb} {format_groups(groups)}"
+        sides = " | ".join(list_devices(group, NO_NAMES) for group in action.groups)
+        return f"{verb} {sides}"
     if kind in ("crash", "restart", "pause", "resume", "cue"):
         return f"{kind} device {action.subject}"
     if action.subject:  # Messages are numbered from 1, so 0 means that there is no subject.

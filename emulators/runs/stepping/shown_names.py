@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
+from dataclasses import replace
 from functools import cached_property
 from inspect import isfunction
 from string import Formatter
@@ -27,7 +28,7 @@ from emulators.events.message_texts import MessageTexts
 from emulators.events.value_text import format_message
 from emulators.runs.config import RunConfig
 from emulators.runs.device_names import read_device_names
-from emulators.runs.stepping.action_syntax import parse_action
+from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.breakpoints import (
     BreakCondition,
     find_message_classes,
@@ -36,7 +37,8 @@ from emulators.runs.stepping.breakpoints import (
 )
 from emulators.runs.stepping.command_syntax import split_command
 from emulators.runs.stepping.stepper import Stepper
-from emulators.simulation.live.requests import accepted_requests, request_template
+from emulators.scenarios.actions import Action
+from emulators.simulation.live.requests import accepted_requests, describe_request, request_template
 from emulators.simulation.read_only import beside_run
 
 _COMMANDS_ON_DEVICES = (
@@ -125,6 +127,24 @@ class ShownNames:
         """The devices, as they are called now."""
         emulator = self._stepper.emulator
         return ShownDevices(read_device_names(emulator, self._picture), len(emulator.ids))
+
+    # -- from what is stored to what is shown
+
+    def describe_action(self, action: Action) -> str:
+        """Describe an action with the labels of messages and menus. `with_names` does the rest."""
+        if action.kind == "request":
+            request = self._stepper.emulator.workload().requests.get(action.method)
+            if request is not None and len(request.values) == len(action.arguments):
+                words = describe_request(action.method, request, action.arguments)
+                action = replace(action, method=words, arguments=())
+        return describe_action(replace(action, message=self.describe_selector(action.message)))
+
+    def describe_selector(self, selector: str) -> str:
+        """Return the words with which the selected messages are drawn, or else their class."""
+        template = self._picture.labels.get(selector)
+        if isinstance(template, str) and template[:1].isalpha():
+            return re.split(r"[{(#,]", template)[0].strip()
+        return selector
 
     # -- commands
 
@@ -236,8 +256,8 @@ class ShownNames:
         else:
             expression = re.sub(r"\b([a-z]+)\[(\d+)\]", self._translate_subscript, text)
             expression = re.sub(
-                r"""message\.type *== *['"](\w+)['"]""",
-                lambda match: _format_message_test(self._translate_message(match[1])),
+                r"""(?:event\.)?message\.type *== *['"](\w+)['"]""",
+                lambda match: _format_message_test(self._find_selector(match[1]) or match[1]),
                 expression,
             )
         condition = parse_condition(expression)
@@ -258,13 +278,15 @@ class ShownNames:
     def _translate_message(self, name: str) -> str:
         if name == "all" or not name[:1].isalpha():
             return name
+        has_unparsed_route = not {"from", "to", "for"}.isdisjoint(name.split())
+        if has_unparsed_route and not self._find_classes_drawn_as(name):
+            return name
         if selector := self._find_selector(name):
             return selector
         # What a lecture's function makes of a message is known only once that has been sent.
         labeled_classes = self._picture.labels.keys() & self._class_names
         has_computed_labels = bool(labeled_classes - self._fixed_labels.keys())
-        has_unparsed_route = not {"from", "to", "for"}.isdisjoint(name.split())
-        if not has_computed_labels or has_unparsed_route or self._is_misspelled_class(name):
+        if not has_computed_labels or self._is_misspelled_class(name):
             return name
         self.warning = f"No message has been called “{name}” so far"
         return _quote(name)

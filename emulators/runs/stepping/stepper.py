@@ -499,6 +499,12 @@ class Stepper:
         self._fork(last_action.step, actions)
         return last_action
 
+    def leave_later_actions(self) -> None:
+        """Stay at this step, but in a branch that has no actions after it."""
+        actions = self._actions_so_far()
+        if actions != self.branch.actions:
+            self._fork(self.position, actions)
+
     def _fork(self, position: int, actions: list[Action]) -> None:
         """Move to a position in a branch like the current one, but with these actions."""
         self.go_to_branch(self._find_or_open_branch(self.branch, position, actions), position)

@@ -7,16 +7,17 @@ actions, so an edit only has to remember those, and undoing it replays the run.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from functools import cache
 
 from emulators.base.usage_error import UsageError
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.runs.stepping.refusals import NOTHING_TO_REDO, NOTHING_TO_UNDO
 from emulators.runs.stepping.stepper import Checkpoint, Stepper
-from emulators.scenarios.actions import LIVE_FROM_START
+from emulators.scenarios.actions import LIVE_FROM_START, Action
 
 
 @dataclass(frozen=True)
@@ -47,8 +48,11 @@ class UndoHistory:
     Undoing or redoing a `RunEdit` replays the run, which prints its output again.
     """
 
-    def __init__(self, stepper: Stepper) -> None:
+    def __init__(
+        self, stepper: Stepper, describe: Callable[[Action], str] = describe_action
+    ) -> None:
         self._stepper = stepper
+        self._describe = cache(describe)  # The window asks for `next_undo` at each step.
         self._done: list[Edit] = []
         self._undone: list[Edit] = []
 
@@ -76,7 +80,7 @@ class UndoHistory:
             after = self._stepper.checkpoint()
             if not after.is_same_run(before):
                 if not description:
-                    description = describe_action(after.actions[-1]) if after.actions else "restart"
+                    description = self._describe(after.actions[-1]) if after.actions else "restart"
                 self._add(RunEdit(description, before, after))
 
     def put_bookmark(self, bookmark: Bookmark) -> None:
@@ -158,4 +162,4 @@ class UndoHistory:
         if last_action == LIVE_FROM_START or last_action.ends_story:
             return None
         before = Checkpoint(here.branch, actions[:-1], last_action.step)
-        return RunEdit(describe_action(last_action), before, here)
+        return RunEdit(self._describe(last_action), before, here)

@@ -90,15 +90,14 @@ def await_answer(device: Any, fits: Callable[[Any], bool], rounds: int) -> Any:
     return None
 
 
-def is_run_replaced(device: Any) -> bool:
-    """Return whether a device runs `Workload.run` in place of its own `run`."""
-    # In a search, the device has an emulator of its own, which is never live.
-    return getattr(device._medium._emulator, "live_main", None) is not None
-
-
 def make_server(device: Any) -> None:
     """Exempt a device from having to terminate, as if its class had set `serves`."""
     device._medium._serves = True
+
+
+def was_made_server(device: Any) -> bool:
+    """Return whether `make_server` has been called for a device."""
+    return bool(device._medium._serves)
 
 
 def has_crashed_before(device: Any) -> bool:

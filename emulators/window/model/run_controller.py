@@ -306,7 +306,7 @@ class RunController(RunNavigator):
         self.output.extend(output)
         self.config = config
         self.stepper = stepper
-        self.edits = UndoHistory(stepper)
+        self.edits = UndoHistory(stepper, ShownNames(config, stepper).describe_action)
         self.is_loaded = True  # From here on, the window's thread may interrupt the stepper.
         self.snapshot_maker.start_run(stepper)
         self.snapshot_maker.remember_program(config, stepper.branch)

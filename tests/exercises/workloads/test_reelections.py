@@ -5,6 +5,7 @@ from contextlib import closing
 import pytest
 
 from emulators.base.outcomes import BAD, GOOD, OPEN
+from emulators.base.usage_error import UsageError
 from emulators.runs.prepared_run import replay_silently
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import EXERCISES, RunConfig, prepared
@@ -85,3 +86,41 @@ def test_a_recording_in_which_the_devices_ended_after_one_election_still_replays
     with closing(read_recording(path, SOLUTIONS)) as recorded:
         assert recorded.header.options["fifth_release"]
         assert replay_silently(recorded, SOLUTIONS) == (recorded.event_count, "")
+
+
+STAYS = """
+class Bully(Bully):
+    serves = True
+
+    def run(self):
+        super().run()
+        while True:
+            self.medium.wait_for_message()
+"""
+DEFAULT_IN_CLASS = """
+class Bully(Bully):
+    has_announced = False
+
+    def announce(self):
+        if not self.has_announced:
+            self.has_announced = True
+            super().announce()
+"""
+
+
+def variant(folder, subclass):
+    solution = (SOLUTIONS / "exercise7.py").read_text(encoding="utf-8")
+    (folder / "exercise7.py").write_text(solution + subclass, encoding="utf-8")
+    return Case(7, "Bully", 4, "", bool, "sync", exercises=folder).config()
+
+
+def test_a_program_that_never_returns_is_not_made_to_forget_its_leader(tmp_path):
+    with played(variant(tmp_path, STAYS), ELECTED) as run:
+        with pytest.raises(UsageError, match="already knows its leader"):
+            run.play("request 1 elect")
+        assert leaders(run) == [3, 3, 3, 3]
+
+
+def test_a_second_election_resets_a_default_of_the_class(tmp_path):
+    with played(variant(tmp_path, DEFAULT_IN_CLASS), f"{ELECTED}; request 0 elect; wait 2") as run:
+        assert leaders(run) == [3, 3, 3, 3]

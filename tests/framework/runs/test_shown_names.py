@@ -1,5 +1,6 @@
 """A name on the screen can be typed."""
 
+import signal
 from contextlib import ExitStack, closing
 
 import pytest
@@ -12,6 +13,7 @@ from emulators.MessageStub import MessageStub
 from emulators.runs.run import RunConfig, in_steps, open_recording
 from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
 from emulators.scenarios.actions import LIVE_FROM_START
+from emulators.visualization import annotation_search
 from tests.framework.visualization.test_key_moments import SOLUTIONS
 
 DEVICES = ShownDevices({0: "master", 1: "client 1", 2: "node 3", 3: "node 41", 4: "node 1"}, 5)
@@ -109,3 +111,44 @@ def test_until_takes_an_annotation_with_its_value(typed):
 def test_a_message_in_transit_is_named_by_its_label_and_route(typed):
     terminal = typed(PAXOS, "request 0 propose 7", *[""] * 3, "drop Prepare to 2")
     assert [loss.envelope.destination for loss in terminal.stepper.trace.of("lose")] == [2]
+
+
+@pytest.mark.parametrize(
+    ("run", "lines", "answer"),
+    [
+        (PAXOS, ["lose Accept to 2"], "Done: lose every Accept to device 2"),
+        (PAXOS, ["hold Accepted", "undo"], "Undone: hold every Accepted."),
+        (PAXOS, ["only Accept"], "Only Accept messages"),
+        (CHORD, ["isolate 8", "undo"], "Undone: isolate node 8."),
+        (CHORD, ["cut 0 8", "undo"], "Undone: link between client 0 and node 8."),
+        (CHORD, ["request 0 get 8", "undo"], "Undone: ask client 0: look up key 8."),
+    ],
+)
+def test_an_answer_has_the_names_on_the_screen(typed, capsys, run, lines, answer):
+    typed(run, *lines)
+    assert answer in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    "line", ["lose Prepare to nobody", 'lose "', 'hold ""', "until message.type == 'Banana'"]
+)
+def test_a_slip_is_not_taken_for_a_label(typed, line):
+    with pytest.raises(UsageError):
+        typed(PAXOS, line)
+
+
+def test_a_label_is_found_through_the_event_too(typed):
+    terminal = typed(BULLY, "request 0 elect", "", "until event.message.type == 'Election'")
+    assert format_message(terminal.stepper.last.envelope) == "Election"
+
+
+def test_ctrl_c_stops_a_search_and_leaves_the_run_where_it_was(typed, monkeypatch):
+    terminal = typed(BULLY, "request 0 elect")
+    position = terminal.stepper.position
+    monkeypatch.setattr(
+        annotation_search, "changes_annotation", lambda *_: signal.raise_signal(signal.SIGINT)
+    )
+    with pytest.raises(UsageError, match="the search was stopped"):
+        execute_line(terminal, "until leader")
+    execute_line(terminal, "")
+    assert terminal.stepper.position == position + 1

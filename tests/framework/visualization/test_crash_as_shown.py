@@ -10,6 +10,7 @@ from emulators.runs.stepping.run_in_steps import open_recording, save_recording
 from emulators.visualization.annotation_search import iter_coming_steps
 from emulators.visualization.crash_step import find_crash_step
 from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.typed_actions import perform_action
 
 COUNTER = """
 from emulators.Device import Device
@@ -122,3 +123,11 @@ def test_a_live_run_that_waits_has_no_coming_steps():
         stepper.go_to(100)
         assert stepper.is_waiting
         assert list(iter_coming_steps(config, stepper)) == []
+
+
+def test_a_crash_that_waits_for_answers_replaces_the_later_actions(counter):
+    config, stepper = counter(answers=True)
+    perform_action(config, stepper, "crash 0")
+    stepper.go_to(SECOND_RECEIPT)
+    crash = perform_action(config, stepper, "crash 0 for 1").action
+    assert stepper.branch.actions == [crash]

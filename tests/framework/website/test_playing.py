@@ -132,7 +132,7 @@ def test_a_partition_heals_and_a_held_message_is_released():
     run = do(f"{PING_PONG} --seed 1")
     cut = act(run, 0, "partition 0 1 | 2")
     held = act(run, 1, "hold", 1)
-    assert said(cut)[1].startswith("You chose “partition 0 1 | 2”. At the end: ")
+    assert said(cut)[1].startswith("You chose “partition devices 0 and 1 | device 2”. At the end: ")
     assert said(held)[1].startswith("You held back “ping” from device 0 to device 1. At the end: ")
     outcomes = [cut, act(cut, 1, "heal"), held, act(held, 3, "release", 1)]
     assert [said(outcome)[0] for outcome in outcomes] == ["bad", "good", "bad", "good"]

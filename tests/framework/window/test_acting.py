@@ -92,7 +92,7 @@ def test_a_form_keeps_its_error_until_the_value_is_right(counter):
     form.fields[0].selectAll()
     type_in(counter, form, "7")
     assert QApplication.activeModalWidget() is None
-    assert counter.session.snapshot.undo_description == "ask device 1: increment 7"
+    assert counter.session.snapshot.undo_description == "ask device 1: increment by 7"
 
 
 @pytest.mark.slow
@@ -102,7 +102,7 @@ def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
     counter.session.request("go_to", 5)
     counter.session.request("act", "crash", 9)
     settled(counter.session)
-    assert counter.session.snapshot.undo_description == "ask device 1: increment 1"
+    assert counter.session.snapshot.undo_description == "ask device 1: increment by 1"
     choose(counter, 2, "Decrement by 1")
     go_to(counter, 20)
     assert [event.device for event in counter.session.events if event.kind == "request"] == [2]

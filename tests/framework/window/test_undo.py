@@ -109,4 +109,4 @@ def test_a_run_that_is_saved_after_undo_and_redo_opens_as_it_was(begin, tmp_path
     do(session, "open", path)
     do(session, "go_to", 4)
     assert state_of(session) == saved
-    assert (session.undo_text, session.redo_text) == ("Undo isolate 1", "")
+    assert (session.undo_text, session.redo_text) == ("Undo isolate device 1", "")
