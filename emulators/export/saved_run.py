@@ -103,7 +103,11 @@ def _copy_with_bookmarks(
     ):
         plain_header = source.readline()
         header = add_bookmarks_to_header(
-            plain_header, stepper.branch, stepper.bookmarks, compressed_story
+            plain_header,
+            stepper.branch,
+            stepper.bookmarks,
+            compressed_story,
+            stepper.emulator.fifth_release,
         )
         target.file.write(header)
         shutil.copyfileobj(source, target.file)

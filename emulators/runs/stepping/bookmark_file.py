@@ -35,6 +35,8 @@ class _StoredBookmark(msgspec.Struct, omit_defaults=True):
     answer: str = ""
     seed: _NonNegativeInt | None = None
     actions: list[Any] = []
+    fifth_release: bool = True
+    """Whether its own branch follows that release's rules. No recorded event could tell."""
 
 
 class _BookmarkKeys(msgspec.Struct):
@@ -51,24 +53,33 @@ class BookmarkedRecording(NamedTuple):
     actions: tuple[Action, ...]
     bookmarks: tuple[Bookmark, ...] = ()
     story: bytes = b""
+    fifth_release: bool = False
+    """Whether the other branches need the option of this name."""
 
 
 def add_bookmarks_to_header(
-    header: bytes, branch: BranchLike, bookmarks: Iterable[Bookmark], story: bytes
+    header: bytes,
+    branch: BranchLike,
+    bookmarks: Iterable[Bookmark],
+    story: bytes,
+    fifth_release: bool = False,
 ) -> bytes:
     """Return the header line of a recording of `branch`, with bookmarks and a story added."""
-    stored = [_encode_bookmark(bookmark, branch) for bookmark in bookmarks]
+    stored = [_encode_bookmark(bookmark, branch, fifth_release) for bookmark in bookmarks]
     added_keys = msgspec.json.encode(_BookmarkKeys(stored, story))
     # Splice the two JSON objects, which leaves the existing keys exactly as they were written.
     return header.rstrip().removesuffix(b"}") + b"," + added_keys.removeprefix(b"{") + b"\n"
 
 
-def _encode_bookmark(bookmark: Bookmark, recorded_branch: BranchLike) -> _StoredBookmark:
+def _encode_bookmark(
+    bookmark: Bookmark, recorded_branch: BranchLike, fifth_release: bool
+) -> _StoredBookmark:
     """Convert a bookmark for storage, with its seed and actions if it is on another branch."""
     stored = _StoredBookmark(bookmark.step, bookmark.text, bookmark.answer)
     if not bookmark.is_on(recorded_branch):
         stored.seed = bookmark.seed
         stored.actions = [action.to_json() for action in bookmark.actions]
+        stored.fifth_release = fifth_release
     return stored
 
 
@@ -112,7 +123,8 @@ def read_bookmarks(path: Path) -> BookmarkedRecording:
     distinct_locations = {bookmark.without_caption for bookmark in bookmarks}
     if len(distinct_locations) < len(bookmarks):
         raise UsageError(f"{path}, line 1: a step has two bookmarks; merge them into one")
-    return recording._replace(bookmarks=bookmarks, story=keys.story)
+    is_old = any(stored.seed is not None and stored.fifth_release for stored in keys.bookmarks)
+    return recording._replace(bookmarks=bookmarks, story=keys.story, fifth_release=is_old)
 
 
 def _format_as_clause(error: Exception) -> str:

@@ -196,6 +196,8 @@ def open_recording(
         config = with_recorded_checks(replace(header_config, checks=checks), recorded.header)
         config = with_recorded_decisions(config, recorded)
         config = with_recorded_violation(config, recorded.header)
+        if bookmarked.fifth_release:
+            config = replace(config, fifth_release=True)
         if operations:
             # Counting the operations of clients as steps must not renumber the recorded steps.
             might_renumber_steps = recorded.has_operations or _has_actions_after_stop(config)

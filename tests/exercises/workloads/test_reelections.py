@@ -1,14 +1,17 @@
 """A live run holds one election after another, with programs that end after the first."""
 
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 
 from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.base.usage_error import UsageError
+from emulators.export.saved_run import save_run
 from emulators.runs.prepared_run import replay_silently
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import EXERCISES, RunConfig, prepared
+from emulators.runs.stepping.run_in_steps import in_steps, open_recording
 from emulators.scenarios.actions import Action
 from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.lookahead import Lookahead
@@ -124,3 +127,18 @@ def test_a_program_that_never_returns_is_not_made_to_forget_its_leader(tmp_path)
 def test_a_second_election_resets_a_default_of_the_class(tmp_path):
     with played(variant(tmp_path, DEFAULT_IN_CLASS), f"{ELECTED}; request 0 elect; wait 2") as run:
         assert leaders(run) == [3, 3, 3, 3]
+
+
+@pytest.mark.parametrize("is_old", [True, False])
+def test_a_bookmark_on_another_branch_keeps_the_rules_under_which_it_was_made(is_old, tmp_path):
+    config, stepper = in_steps(replace(election(), fifth_release=is_old))
+    with closing(stepper):
+        stepper.do("live")
+        stepper.do("request 0 elect")
+        stepper.go_to(100)
+        stepper.bookmark("Elected")
+        stepper.undo()
+        save_run(config, stepper, tmp_path / "run.jsonl")
+    config, stepper = open_recording(tmp_path / "run.jsonl", SOLUTIONS)
+    stepper.close()
+    assert config.fifth_release == is_old

@@ -30,8 +30,8 @@ def typed(tmp_path, monkeypatch):
     ("source", "lines", "fact", "code"),
     [
         (OFFERS, ["goto 1", "state 0"], "Device 0 is at exercise1.py, line", "Offer(0, 1, 5)"),
-        (OFFERS, ["goto 3", "why 1 best"], "= 5, was 0", STORES),
-        (OFFERS, ["goto 5", "why not"], "offer.price = 3", TESTS),
+        (OFFERS, ["goto 3", "why 1 best"], "from {'apples': 0} to {'apples': 5}", STORES),
+        (OFFERS, ["goto 5", "why not"], "sends Offer(price=3) to device 1 (step 2)", TESTS),
         (FAILS, [], "ZeroDivisionError", "30 // (6 - offer.price)"),
         (HANGS, [], "Deadlock", WAITS),
     ],
