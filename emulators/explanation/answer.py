@@ -19,8 +19,9 @@ _STEP_INDENT = " " * 3
 _CODE_INDENT = " " * 9
 _CODE_REFERENCE = re.compile(
     r" in line \d+| in given code|, and line \d+ ignored it| Changed meanwhile: .*"
+    r"| \(line \d+\)| there(?= too\.)"
 )
-"""The phrases with which `status_text` and `hidden_changes` point from a step to the code."""
+"""The phrases with which the text of a step points to the code."""
 
 
 class WhyStep(msgspec.Struct, frozen=True):

@@ -34,6 +34,7 @@ def pack_story(story: Story, steps: Sequence[Step]) -> dict[str, Any]:
 def unpack_story(content: dict[str, Any]) -> Story:
     """Return a story from the result of `pack_story`. Raises one of `DAMAGE_ERRORS`."""
     title, about, steps, rows = unpack_description(content, _list_description_classes())
+    steps = tuple(replace(step, above=()) if step.is_rule else step for step in steps)
     return assemble_story(title, about, steps, rows)
 
 

@@ -294,7 +294,7 @@ class Step(Struct, frozen=True):
     network: Network = Network()
     lights: tuple[Light, ...] = ()
     is_rule: bool = False
-    """Nothing sets or reads this field, but it is a released key of the JSON of a story."""
+    """In a story of an earlier release, whether `above` quotes a docstring. Loading drops that."""
     changes_mark: bool = False
     """Whether an annotation changes in this step. A key moment counts as such a change."""
     is_inner: bool = False

@@ -101,7 +101,9 @@ export class MessageLabeler {
     const currentMessage = this.eventIndex.story.rows[this.visible.currentRow]?.message;
     const isCurrent = ({ arrow }: PlacedArrow) => arrow.message === currentMessage;
     const compareArrows = (a: PlacedArrow, b: PlacedArrow) =>
-      b.emphasis - a.emphasis || compareTrueFirst(isCurrent(a), isCurrent(b));
+      b.emphasis - a.emphasis
+      || compareTrueFirst(isCurrent(a), isCurrent(b))
+      || compareTrueFirst(a.fate !== "flying", b.fate !== "flying");
     return entries.sort((a, b) => compareArrows(a.placedArrow, b.placedArrow));
   }
 

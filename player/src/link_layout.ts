@@ -20,7 +20,7 @@ const MAX_PILLS = 4;
 /** Up to this many arrows or messages get careful treatment: they make detours, and labels keep off them. */
 const FEW_ARROWS = 12;
 /** More messages in transit than this are only counted, except for those that carry a token. */
-const MAX_MESSAGES_IN_TRANSIT = 20;
+export const MAX_MESSAGES_IN_TRANSIT = 20;
 /** Messages that are lost closer to each other than this share a cross. */
 const MIN_CROSS_DISTANCE = 1.2;
 const SOLID_HEAD_SIZE = 1.1;

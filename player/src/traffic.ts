@@ -7,13 +7,11 @@ import { computeTravelingTriangle, type Curve, flattenCurve, getPointOnCurve } f
 import type { Arrow, Story } from "./description";
 import { getDeviceColor, type Shape } from "./drawing";
 import { type Box, getCenter, moveInto, overlaps, type Point } from "./geometry";
+import { MAX_MESSAGES_IN_TRANSIT } from "./link_layout";
 import type { NetworkPicture } from "./network_layout";
 import { type Piece, TEXT_LINE_HEIGHT } from "./sheet";
 import { measureText, wrapText } from "./text_layout";
 
-const MAX_MESSAGES = 300;
-/** With more messages than this, their routes are not drawn. */
-const MAX_VISIBLE_ROUTES = 24;
 const MAX_LABELS = 4;
 const MAX_LABEL_WIDTH = 14;
 const LABEL_GAP = 0.7;
@@ -50,8 +48,11 @@ export class Traffic {
     story: Story,
     arrows: Arrow[],
   ) {
-    const deliverableArrows = arrows.filter(({ destination }) => picture.router.hasDevice(destination));
-    this.journeys = deliverableArrows.slice(0, MAX_MESSAGES).map((arrow) => this.planJourney(story, arrow));
+    this.journeys = arrows
+      .filter(({ destination }) => picture.router.hasDevice(destination))
+      .filter(({ start }) => arrows.length <= MAX_MESSAGES_IN_TRANSIT || story.pills[start]?.holds)
+      .slice(0, MAX_MESSAGES_IN_TRANSIT)
+      .map((arrow) => this.planJourney(story, arrow));
   }
 
   /**
@@ -80,9 +81,7 @@ export class Traffic {
     for (const journey of this.journeys) {
       const { text, color, curve } = journey;
       const share = computeShare(journey, time);
-      if (this.journeys.length <= MAX_VISIBLE_ROUTES) {
-        pieces.push({ shapes: [{ kind: "curve", at: flattenCurve(curve), ink: color, width: 0.09, opacity: 0.3 }] });
-      }
+      pieces.push({ shapes: [{ kind: "curve", at: flattenCurve(curve), ink: color, width: 0.09, opacity: 0.3 }] });
       pieces.push(this.drawMessage(journey, share));
       if (share < MAX_SHARE) anchorsByText.set(text, { position: getPointOnCurve(curve, share), color });
     }

@@ -36,7 +36,7 @@ from emulators.visualization.diagram.labels import (
 )
 from emulators.visualization.diagram.visible import VisibleEvents
 from emulators.visualization.drawing import get_device_color
-from emulators.visualization.history import RECEIVED
+from emulators.visualization.history import IN_TRANSIT, RECEIVED
 from emulators.visualization.shapes import Box
 
 FAILURE_STYLE = LabelStyle("on_color", fill="bad", outline="bad", bold=True)
@@ -150,9 +150,10 @@ class MessageLabeler:
         current_row = self._visible.current_row
         current_message = self._events[current_row].message if current_row >= 0 else 0
 
-        def rank(arrow: _ProminentArrow) -> tuple[int, bool]:
-            """Sort heavier arrows first, and among equal ones the message of the current event."""
-            return -arrow.line.weight, arrow.line.arrow.message != current_message
+        def rank(arrow: _ProminentArrow) -> tuple[int, bool, bool]:
+            """Sort heavier arrows first, then the current message, and those in transit last."""
+            line = arrow.line
+            return -line.weight, line.arrow.message != current_message, line.fate == IN_TRANSIT
 
         limit = _MAX_PROMINENT_LABELS_AT_FAILURE if self._visible.causes else _MAX_PROMINENT_LABELS
         seen_keys: set[tuple[str, int]] = set()

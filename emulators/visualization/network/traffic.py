@@ -24,12 +24,10 @@ from emulators.visualization.network.curves import Curve
 from emulators.visualization.network.discs import draw_loss_cross, draw_token
 from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.layout_canvas import Piece
-from emulators.visualization.network.links import get_endpoints
+from emulators.visualization.network.links import MAX_FLIGHTS, get_endpoints
 from emulators.visualization.shapes import ORIGIN, Box, Point, compute_arrow_head, flatten_points
 from emulators.visualization.tiles import LINE_HEIGHT
 
-_MAX_MESSAGES = 300
-_MAX_GUIDE_LINES = 24
 _MAX_LABELS = 4
 _MIN_SHARE = 0.03
 _MAX_SHARE = 0.97
@@ -76,7 +74,9 @@ class Traffic:
     """Draws moving messages over a picture that shows no messages of its own."""
 
     def __init__(self, journeys: Sequence[Journey], picture: NetworkPicture) -> None:
-        self._journeys = journeys[:_MAX_MESSAGES]
+        if sum(not journey.is_lost for journey in journeys) > MAX_FLIGHTS:
+            journeys = [journey for journey in journeys if has_held_item(journey.row.marks)]
+        self._journeys = journeys[:MAX_FLIGHTS]
         self._picture = picture
         channels = {get_endpoints(journey.row) for journey in self._journeys}
         self._paths = {channel: picture.links.find_message_path(*channel) for channel in channels}
@@ -103,8 +103,7 @@ class Traffic:
             if share < _MAX_SHARE:
                 text = _abbreviate(journey.row.text, is_legend=self._picture.is_table)
                 anchors_by_text.setdefault(text, _LabelAnchor(curve.at(share), ink))
-        back = list(guide_lines.values()) if len(guide_lines) <= _MAX_GUIDE_LINES else []
-        return back, self._draw_labels(anchors_by_text) + messages
+        return list(guide_lines.values()), self._draw_labels(anchors_by_text) + messages
 
     def _draw_labels(self, anchors_by_text: Mapping[str, _LabelAnchor]) -> list[Piece]:
         """Label the first few distinct messages, as far as there is space.

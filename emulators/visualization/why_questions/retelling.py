@@ -17,6 +17,7 @@ from emulators.explanation.answer import Why, WhyStep
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.visualization.description import EventRow, Sentence, Step, is_step_row
+from emulators.visualization.narration.headline import OUTCOME_KINDS
 from emulators.visualization.sentences import (
     as_clause,
     build_event_sentence,
@@ -27,7 +28,11 @@ from emulators.visualization.sentences import (
 
 _MAX_ENTRIES = 4
 """This many fit below the sentence on a projector."""
-_MESSAGE_KINDS = ("send", "receive", "lose", "undeliverable")
+_ORIGIN_KINDS = ("send", "duplicate", "undeliverable")
+"""The events with which a message begins. A copy has a number of its own."""
+_MESSAGE_KINDS = (*_ORIGIN_KINDS, "receive", "lose")
+_RESULT_KINDS = ("enter", "respond", "cut", "todo", "fail")
+"""The outcomes that a device brings about itself."""
 _FAULT_KINDS = ("lose", "undeliverable", "crash", "restart", "fail")
 _IN_TRANSIT = "{message} from {from} is still on its way to {to}"
 
@@ -42,7 +47,7 @@ class Reteller:
         self._rows = rows[: step.rows]
         self._describe_step = describe_step
         self._names = collect_device_names(step.devices)
-        self._sends = {row.message: row for row in self._rows if row.kind == "send"}
+        self._sends = {row.message: row for row in self._rows if row.kind in _ORIGIN_KINDS}
         self._fates = {row.message: row for row in self._rows if row.kind in _MESSAGE_KINDS}
         """The latest event of each message."""
 
@@ -86,6 +91,8 @@ class Reteller:
         if subject.kind == subjects.IGNORED:
             fate = self._fates[serial]
             return to_plain_text(self._describe_fate(fate)), self._make_entries([fate, send])
+        if send.kind == "duplicate":
+            return format_event_row(send, self._names), self._make_entries([send])
 
         causes = self._find_inputs(why)
         if not causes:  # It may follow from a request or a timeout.
@@ -180,9 +187,17 @@ class Reteller:
 
     def _describe_fate(self, fate: EventRow) -> Sentence:
         if fate.kind == "receive":
-            return self._describe_step(fate.step).sentence
-        template = _IN_TRANSIT if fate.kind == "send" else ""
+            return self._describe_event(fate, self._describe_step(fate.step))
+        template = _IN_TRANSIT if fate.kind in ("send", "duplicate") else ""
         return build_event_sentence(fate, self._names, template)
+
+    def _describe_event(self, event: EventRow, step: Step) -> Sentence:
+        """Return the headline of an event's step, unless a fault or another device has taken it."""
+        for row in self._rows[event.row + 1 : step.rows]:
+            is_result = row.device == event.device and row.kind in _RESULT_KINDS
+            if row.kind in OUTCOME_KINDS and not is_result:
+                return build_event_sentence(event, self._names)
+        return step.sentence
 
     def _find_headline(self, event: EventRow, cause: EventRow | None = None) -> str:
         """Return the key moment of the reaction that an event is part of, or else its headline.
@@ -211,4 +226,4 @@ class Reteller:
             key_moment = steps[row.step].key_moment
             if key_moment is not None and key_moment.step == row.step:
                 return to_plain_text(key_moment.sentence)
-        return to_plain_text(steps[event.step].sentence)
+        return to_plain_text(self._describe_event(event, steps[event.step]))

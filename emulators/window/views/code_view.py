@@ -133,11 +133,6 @@ class CodeView(ParagraphView):
         return document
 
 
-def get_hidden_code_note(session: Session) -> str:
-    """Return the sentence that is shown in place of hidden code."""
-    return "The solution's code is hidden." if session.is_reference else "The code is hidden."
-
-
 def create_show_code_button(session: Session) -> FlatButton:
     """Return a button that reveals the hidden code."""
     button = FlatButton("Show the code", "Show the program's code to everyone who sees the window")

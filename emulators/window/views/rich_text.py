@@ -32,12 +32,6 @@ def format_breakable_characters(text: str) -> list[str]:
     return characters
 
 
-def measure_longest_unbreakable(text: str) -> int:
-    """Return the length of the longest part of a text that has to stay on one line."""
-    words = _BREAK_POINT.sub(" ", text).split()
-    return max((len(word) for word in words), default=0)
-
-
 def format_colored(text: str, color: str) -> str:
     """Return plain text as HTML in a color."""
     return f"<span style='color:{color}'>{escape(text)}</span>"

@@ -162,6 +162,7 @@ def test_a_hang_says_where_each_device_waits_and_what_turned_its_last_message_aw
         f"At the end, device 0 waits in line {line}. The last message sent to it, Note from "
         f"device 1, was received, and line {line} ignored it. Device 1 waits there too."
     )
+    assert why.without_code().steps[-1].text.endswith("was received. Device 1 waits too.")
 
 
 def test_a_hang_says_that_the_last_message_was_lost(tmp_path):

@@ -70,6 +70,12 @@ def test_a_failure_in_view_moves_nothing_and_highlights_its_cause():
     assert not diagram.grid.strip
 
 
+def test_a_failure_labels_what_has_arrived_before_what_is_still_in_transit():
+    sends = [("send", device, device, 0, f"Hi {device}") for device in range(1, 8)]
+    told = story(8, *sends, ("receive", 7), ("end", 0))
+    assert "Hi 7" in texts(drawn(failing(told, Focus(tuple(range(8)), ()))))
+
+
 def test_columns_get_narrower_before_a_failure_is_folded():
     diagram = drawn(CONFLICT, viewport=HALL._replace(width=50))
     assert {0, 10, 52, 58} <= diagram.points.keys()

@@ -13,11 +13,14 @@ pytestmark = pytest.mark.slow
 SOLUTIONS = Path(__file__).parents[2] / "solutions"
 
 
-def retell(lecture, algorithm, step, question):
+def retell(lecture, algorithm, step, question, action=None):
     config = RunConfig(lecture, algorithm, "stepping", 4, seed=1, exercises=SOLUTIONS)
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.go_to(step)
+        if action is not None:
+            stepper.do(action, as_shown=True)
+            stepper.step()
         inquiry = Inquiry(config, stepper, lookahead)
         subject = inquiry.parse_question(question)
         return inquiry.retell(subject, inquiry.answer(subject))
@@ -38,3 +41,21 @@ def test_an_answer_does_not_tell_what_happens_later():
     why = retell(19, "TwoPhaseCommit", 3, "not 1")
     assert "still on its way" in why.sentence
     assert [step.step for step in why.steps] == [1]
+
+
+@pytest.mark.parametrize("action", ["crash 3", "lose 1"])
+def test_a_fault_in_the_same_step_is_not_why_a_message_was_sent(action):
+    why = retell(19, "TwoPhaseCommit", 1, "message 1", action)
+    assert why.sentence == "Coordinator 0 sends Prepare to bank 1"
+
+
+def test_a_crash_elsewhere_is_not_what_became_of_a_message():
+    why = retell(19, "TwoPhaseCommit", 4, "not 1", "crash 3")
+    assert why.sentence == "Bank 1 receives Prepare from coordinator 0"
+
+
+@pytest.mark.parametrize(
+    ("question", "answer"), [("message 2", "is duplicated"), ("not 2", "on its way to bank 1")]
+)
+def test_a_copy_has_an_answer_of_its_own(question, answer):
+    assert retell(19, "TwoPhaseCommit", 1, question, "duplicate 1").sentence.endswith(answer)

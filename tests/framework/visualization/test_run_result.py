@@ -10,6 +10,7 @@ from emulators.runs.run import RunConfig, in_steps
 from emulators.visualization.description import EventRow
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.network.traffic import Journey, Traffic
 from emulators.visualization.run_result import describe_result
 from tests.framework.export.told_runs import page_of, story_in, words
 from tests.framework.visualization.networks import defects_of, picture_of, shapes, step_of, texts
@@ -95,3 +96,10 @@ def test_many_messages_in_transit_are_only_counted(count, has_triangles):
     picture = picture_of(deciding(7, 7, 7), [SEND], [Flight(0, 1, 0)] * count)
     assert bool(shapes(picture, kind="polygon")) == has_triangles
     assert f"{count} in transit" in texts(picture)
+
+
+@pytest.mark.parametrize(("count", "has_triangles"), [(20, True), (21, False)])
+def test_play_along_the_clock_has_the_same_limit(count, has_triangles):
+    traffic = Traffic([Journey(SEND, 0, 10)] * count, picture_of(deciding(7, 7, 7)))
+    _, messages = traffic.draw_at_time(5)
+    assert bool(messages) == has_triangles
