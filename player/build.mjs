@@ -45,7 +45,7 @@ async function bundleScript() {
     write: false,
   });
   // Every report embeds the player, and terser saves a few percent that esbuild leaves.
-  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 3, hoist_funs: true, keep_fargs: false } });
+  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 3, pure_getters: true } });
   return code.replaceAll("</script", "<\\/script");
 }
 
@@ -72,6 +72,7 @@ async function buildPage() {
   const [script, style] = await Promise.all([bundleScript(), bundleStyle()]);
   const template = readSource("page.html")
     .replace(/^ +/gm, "")
+    .replace(/\n(?=<\/?(div|footer|h\d|header|main|meta|nav|p|section|table|ul)\b)/g, "") // Blocks need no space.
     .replace(/\b(aria-\w+|class|role|scope|tabindex)="([\w+-]+)"/g, "$1=$2")
     .trimEnd();
   // The replacements are functions, because `$` would have a special meaning in a string.
