@@ -72,6 +72,7 @@ async function buildPage() {
   const [script, style] = await Promise.all([bundleScript(), bundleStyle()]);
   const template = readSource("page.html")
     .replace(/^ +/gm, "")
+    .replace(/\n(?=<\/?(div|footer|h\d|header|main|meta|nav|p|section|table|ul)\b)/g, "") // Blocks need no space.
     .replace(/\b(aria-\w+|class|role|scope|tabindex)="([\w+-]+)"/g, "$1=$2")
     .trimEnd();
   // The replacements are functions, because `$` would have a special meaning in a string.
