@@ -45,7 +45,8 @@ async function bundleScript() {
     write: false,
   });
   // Every report embeds the player, and terser saves a few percent that esbuild leaves.
-  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 3, pure_getters: true } });
+  // The two options are safe because no getter has an effect, and only classes are called with `new`.
+  const { code } = await minify(script.text, { ecma: 2020, compress: { passes: 3, pure_getters: true, unsafe_arrows: true } });
   return code.replaceAll("</script", "<\\/script");
 }
 
