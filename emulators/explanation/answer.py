@@ -42,7 +42,9 @@ class WhyStep(msgspec.Struct, frozen=True):
     printed: tuple[str, ...] = ()
     """What the program printed in this step."""
     messages: tuple[int, ...] = ()
-    """The serial numbers of all messages that the step sends or receives."""
+    """The serial numbers of all messages that the step sends, receives or loses."""
+    is_omission: bool = False
+    """Whether the device leaves something undone here, for example by returning too early."""
 
 
 class WhyLine(msgspec.Struct, frozen=True):

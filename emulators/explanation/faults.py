@@ -29,6 +29,8 @@ from emulators.properties import subjects
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
 _MAX_FAULT_STEPS = 3
+_MAX_LISTED_LOSSES = 12
+"""A diagram highlights this many of the losses that share a step."""
 _DEVICE_FAULTS = ("restart", "crash", "timeout", "switch", "pause")
 """The faults that hit a device, the most disruptive first."""
 _MESSAGE_FAULTS = ("duplicate", "delay", "corrupt")
@@ -272,7 +274,12 @@ def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> St
     if len(reasons) == 1:
         text += with_names(reasons.pop(), history.names)
     return StepDraft(
-        locate_event(first_loss), f"{text}.", first_loss.device, first_loss.step, is_fault=True
+        locate_event(first_loss),
+        f"{text}.",
+        first_loss.device,
+        first_loss.step,
+        is_fault=True,
+        lost_messages=tuple(envelope[SERIAL] for envelope in envelopes[:_MAX_LISTED_LOSSES]),
     )
 
 

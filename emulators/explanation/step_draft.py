@@ -26,3 +26,4 @@ class StepDraft:
     effect: str = ""
     """How the step changes the values in question."""
     is_fault: bool = False
+    lost_messages: tuple[int, ...] = ()

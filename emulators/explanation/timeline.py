@@ -137,9 +137,10 @@ class Timeline:
                 and (draft.is_fault or selection.is_worth_a_line(other))
             }
             printed: list[str] = []
-            transfers = []
+            messages = draft.lost_messages
             if step := traced_steps.get(draft):
                 transfers = [event for event in step.events if event.kind in ("send", "receive")]
+                messages = tuple(event.envelope[SERIAL] for event in transfers)
                 excerpt = selection.excerpts.get(step, {})
                 printed = self._list_printed(step)
                 if step in hidden_changes:
@@ -156,7 +157,8 @@ class Timeline:
                 is_fault=draft.is_fault,
                 lines=tuple(range(first_index, len(lines))),
                 printed=tuple(printed),
-                messages=tuple(event.envelope[SERIAL] for event in transfers),
+                messages=messages,
+                is_omission=step is not None and bool(self._steps[step]),
             )
             steps.append(finished_step)
         return Why(steps=tuple(steps), lines=tuple(lines))

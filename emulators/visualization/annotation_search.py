@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import closing
-from itertools import repeat
+from itertools import pairwise, repeat
 
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.events.message_selectors import (
@@ -64,6 +64,11 @@ def shows_message(step: Step, rows: Sequence[EventRow], words: str) -> bool:
     return bool(event.type) and label_starts_with(event.text, words)
 
 
+def _list_values(step: Step, words: str) -> list[str]:
+    annotations = step.devices[step.actor].marks
+    return [describe_annotation_value(mark) for mark in annotations if _is_called(mark, words)]
+
+
 def _is_called(annotation: Mark, words: str) -> bool:
     if annotation.kind == "role":
         return label_starts_with(annotation.text, words)
@@ -86,12 +91,12 @@ def _explain_change(annotation: Mark) -> str:
 
 
 def iter_coming_steps(
-    config: RunConfig, stepper: Stepper
+    config: RunConfig, stepper: Stepper, with_current: bool = False
 ) -> Iterator[tuple[Step, Sequence[EventRow]]]:
     """Yield each step after the current one, with the events so far, without advancing the run."""
-    first_number = stepper.position + 1
+    first_number = stepper.position if with_current else stepper.position + 1
     with closing(Lookahead()) as lookahead:
-        for number in range(first_number, first_number + _MAX_STEPS):
+        for number in range(first_number, stepper.position + _MAX_STEPS + 1):
             step = lookahead.describe_step(config, stepper, number, hurried=True)
             has_ended = step.number < number
             if has_ended:
@@ -159,11 +164,13 @@ def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[
     step_count = 0
     is_annotation = False
     message_step = None
-    for step, rows in iter_coming_steps(config, stepper):
+    steps = iter_coming_steps(config, stepper, with_current=True)
+    for (previous, _), (step, rows) in pairwise(steps):
         changing_words |= find_changed_annotations(step)
-        if changes_annotation(step, word) or (
-            word[0].isupper() and shows_message(step, rows, word)
-        ):
+        # A change stays highlighted for the rest of its broadcast.
+        is_repeated = step.broadcast and _list_values(previous, word) == _list_values(step, word)
+        is_change = changes_annotation(step, word) and not is_repeated
+        if is_change or (word[0].isupper() and shows_message(step, rows, word)):
             yield step.number
             return
         annotations = [annotation for device in step.devices for annotation in device.marks]

@@ -23,8 +23,14 @@ export function focusOnChain(step: Step, rows: EventRow[], why: Why | null): Ste
 
   const usedRows = events.filter((event) => event.step <= failure.step).map((event) => event.row);
   const devices = why.steps.map((part) => part.device).filter((device) => device !== null);
+  // The device that suffers, for example by waiting forever, is often not the one at fault.
+  const suspects = usedRows.filter((row) =>
+    why.steps.some((part) => part.is_omission && part.step === rows[row]!.step && part.device === rows[row]!.device)
+  );
   const focus = {
     ...failure.focus,
+    guilty: sortNumbers(new Set([...suspects, ...failure.focus.guilty])),
+    notes: [...new Map([...suspects.map((row): [number, string] => [row, "look here"]), ...failure.focus.notes])],
     rows: sortNumbers(new Set([...usedRows, ...failure.focus.rows])),
     lanes: sortNumbers(new Set([...devices, ...failure.focus.lanes])),
   };

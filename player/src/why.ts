@@ -16,6 +16,7 @@ export interface WhyStep {
   printed?: string[];
   /** The serial numbers of all messages that it sends or receives. Earlier releases did not store these. */
   messages?: number[];
+  is_omission?: boolean;
 }
 
 /** A line of the program that matters for the answer. */

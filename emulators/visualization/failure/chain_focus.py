@@ -29,8 +29,16 @@ def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
 
     used_rows = {event.row for event in events if event.step <= failure.step}
     devices = {part.device for part in why.steps if part.device is not None}
+    # The device that suffers, for example by waiting forever, is often not the one at fault.
+    omissions = {(part.step, part.device) for part in why.steps if part.is_omission}
+    suspects = [
+        row.row for row in events if (row.step, row.device) in omissions and row.row in used_rows
+    ]
+    notes = dict.fromkeys(suspects, "look here") | dict(failure.focus.notes)
     focus = replace(
         failure.focus,
+        guilty=tuple(sorted({*suspects, *failure.focus.guilty})),
+        notes=tuple(notes.items()),
         rows=tuple(sorted(used_rows.union(failure.focus.rows))),
         lanes=tuple(sorted(devices.union(failure.focus.lanes))),
     )

@@ -90,18 +90,19 @@ class WhyHtml:
     def _format_timeline(self, why: Why) -> Iterator[WhyRow]:
         """Yield each step as a numbered heading, followed by its code and what it has printed."""
         shows_file_names = len({line.file for line in why.lines}) > 1
+        has_marked_line = any(line.is_marked for line in why.lines)
         item_number = 0
         for step, lines in why.timeline():
             if step is not None:  # Some lines belong to no step.
                 item_number += 1
-                yield self._format_step(item_number, step)
+                yield self._format_step(item_number, step, step.is_omission and not has_marked_line)
             for _, function_lines in groupby(lines, key=lambda line: (line.file, line.function)):
                 yield from self._format_function_lines(list(function_lines), shows_file_names)
             if step is not None:
                 for text in step.printed:
                     yield self._format_printed_text(text)
 
-    def _format_step(self, item_number: int, step: WhyStep) -> WhyRow:
+    def _format_step(self, item_number: int, step: WhyStep, is_marked: bool) -> WhyRow:
         """Return the heading of a step, which links to that step and says what happened in it."""
         theme = self.theme
         color = theme.bad if step.is_fault else theme.get_device_color(step.device)
@@ -113,7 +114,7 @@ class WhyHtml:
 
         html = f"{item_number}. " + "  ".join(parts)
         style = f"background:{theme.lit}" if step.step == self.position else ""
-        return WhyRow(format_paragraph(html, hanging_indent=self._em, style=style))
+        return WhyRow(format_paragraph(html, hanging_indent=self._em, style=style), is_marked)
 
     def _format_function_lines(
         self, lines: Sequence[WhyLine], shows_file_names: bool

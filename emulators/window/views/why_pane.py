@@ -225,7 +225,10 @@ class WhyPane(QWidget):
         marked_indices = [index for index, row in enumerate(rows) if row.is_marked]
         # The sentence at the top is the answer or a slip, so it matters more than any line.
         if marked_indices and not why.sentence and not self._has_user_scrolled:
-            self.steps.show_html(html, marked=[marked_indices[0]])
+            first = marked_indices[0]
+            # A marked line goes to the middle, and a marked step to the top.
+            is_line = any(line.is_marked for line in why.lines)
+            self.steps.show_html(html, marked=[first] if is_line else range(first, len(rows)))
         else:
             self.steps.show_html(html)
 

@@ -83,3 +83,15 @@ def test_the_next_change_and_until_stop_at_a_key_moment_that_changes_no_mark():
         step = lookahead.describe_step(config, stepper, number)
         assert " rejects " in to_plain_text(step.sentence)
         assert StepFilter(changes=True).stops_at(step, lookahead.rows[step.event])
+
+
+def test_the_search_for_a_role_does_not_stop_again_within_its_announcement():
+    config, stepper = in_steps(RunConfig(7, "Bully", "sync", 5, 1, SOLUTIONS))
+    leaders = []
+    with closing(stepper):
+        stepper.do("isolate 0 1")
+        for _ in range(2):
+            *_, number = seek_annotation(config, stepper, "leader")
+            stepper.go_to(number)
+            leaders.append(stepper.last.device)
+    assert leaders == [4, 1]

@@ -337,3 +337,24 @@ def test_the_text_of_a_program_stays_text(at):
     shown.session.ask("1 best")
     settled(shown.session)
     assert blames(shown, 3, "len('<b>&lt;')")
+
+
+SILENT_PARTNER = """
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Talker(Device):
+    def run(self):
+        if self.index == 0:
+            self.medium.send(MessageStub(0, 1))
+        message = self.medium.wait_for_message()
+        if message.source > 0:
+            self.medium.send(MessageStub(self.index, message.source))
+"""
+
+
+def test_a_deadlock_points_to_the_device_that_has_returned_without_answering(opened):
+    shown = opened(SILENT_PARTNER, devices=2)
+    press(shown, Qt.Key.Key_Return)
+    notes = shown.session.snapshot.step.failure.focus.notes
+    assert [shown.session.events[row].device for row, note in notes if note == "look here"] == [1]
