@@ -89,9 +89,9 @@ def test_the_search_for_a_role_does_not_stop_again_within_its_announcement():
     config, stepper = in_steps(RunConfig(7, "Bully", "sync", 5, 1, SOLUTIONS))
     leaders = []
     with closing(stepper):
-        stepper.do("isolate 0 1")
+        stepper.do("isolate 3 4")
         for _ in range(2):
             *_, number = seek_annotation(config, stepper, "leader")
             stepper.go_to(number)
             leaders.append(stepper.last.device)
-    assert leaders == [4, 1]
+    assert leaders == [2, 4]
