@@ -152,7 +152,7 @@ class MainWindow(QMainWindow):
         self.setCentralWidget(center)
         self.headline.add_editor(self.editor)
 
-        self.banner = FloatingBanner(center, self.footer.hint, self.footer.slider)
+        self.banner = FloatingBanner(center, self.footer.hint, self.header.title)
         layout.insertWidget(layout.indexOf(self.footer), self.banner.spacer)
         self.notices = Notices(self.session, self.questions, self.banner)
         panes = (self.network, self.spacetime, self.inspector, self.why, self.panels)

@@ -9,13 +9,13 @@ from PyQt6.QtWidgets import QWidget
 from emulators.window.widgets.banner import Banner
 from emulators.window.widgets.theme import MARGIN, Theme
 
-_OVERHANG = 4
-"""The pixels by which the banner may reach into the padding above and below the slider's labels."""
+_GAP = 4
+"""The pixels that are free above the hint, the title, and a banner that has made room."""
 _GEOMETRY_EVENTS = (QEvent.Type.Resize, QEvent.Type.Move, QEvent.Type.Show, QEvent.Type.Hide)
 
 
 class FloatingBanner(Banner):
-    """Covers the footer's hint if its text fits there, and otherwise the labels of the slider.
+    """Covers the footer's hint if its text fits there, and otherwise the title of the run.
 
     So nothing moves for a text of one line. For a longer one, the banner makes room by enlarging
     its `spacer`, which the window puts above the footer.
@@ -25,13 +25,12 @@ class FloatingBanner(Banner):
     text_margins = QMargins(12, 0, 2, 0)
     first_line_size = "+0"
 
-    def __init__(self, parent: QWidget, hint: QWidget, slider: QWidget) -> None:
+    def __init__(self, parent: QWidget, hint: QWidget, title: QWidget) -> None:
         self.spacer = QWidget(parent)
         self.spacer.setFixedHeight(0)
         super().__init__(parent)  # This hides the banner, which needs the spacer.
-        self._hint = hint
-        self._slider = slider
-        for widget in (parent, hint, hint.parentWidget()):
+        self._coverable_widgets = (hint, title)
+        for widget in (parent, hint, hint.parentWidget(), title, self.spacer):
             if widget is not None:
                 widget.installEventFilter(self)
 
@@ -52,21 +51,18 @@ class FloatingBanner(Banner):
             self.spacer.setFixedHeight(0)
 
     def _update_geometry(self) -> None:
-        hint_rect = self._map_widget_rect(self._hint)
-        if self._hint.isVisible() and self.heightForWidth(hint_rect.width()) <= hint_rect.height():
-            self.setGeometry(hint_rect)
-            self.spacer.setFixedHeight(0)
-        else:
-            width = self.spacer.width() - 2 * MARGIN
-            height = self.heightForWidth(width)
-            free_height = self._slider.fontMetrics().height() + _OVERHANG
-            bottom = self._map_widget_rect(self._slider).top() + free_height
-            self.setGeometry(MARGIN, bottom - height, width, height)
-            if height <= free_height + _OVERHANG:
-                self.spacer.setFixedHeight(0)
-            else:
-                self.spacer.setFixedHeight(height - free_height + _OVERHANG)
         self.raise_()
+        for widget in self._coverable_widgets:
+            rect = self._map_widget_rect(widget)
+            overhang = max(0, self.heightForWidth(rect.width()) - rect.height())
+            if widget.isVisible() and overhang <= _GAP:
+                self.setGeometry(rect.adjusted(0, -overhang, 0, 0))
+                self.spacer.setFixedHeight(0)
+                return
+        width = self.spacer.width() - 2 * MARGIN
+        height = self.heightForWidth(width)
+        self.spacer.setFixedHeight(height + _GAP)
+        self.setGeometry(MARGIN, self.spacer.y() + _GAP, width, height)
 
     def _map_widget_rect(self, widget: QWidget) -> QRect:
         """Return the bounds of a widget in the coordinates of the banner's parent."""

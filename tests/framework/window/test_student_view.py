@@ -32,13 +32,14 @@ def test_the_window_takes_most_of_a_large_screen():
 
 
 @pytest.mark.parametrize("sentences", [1, 6, 30])
-def test_a_notice_covers_no_lane_and_gives_its_room_back(opened, sentences):
+def test_a_notice_covers_neither_lanes_nor_slider_and_gives_its_room_back(opened, sentences):
     shown = opened()
     height = shown.area.height()
     shown.session.noted.emit("A long remark. " * sentences)
     resize(shown, LAPTOP)
-    lanes_end = shown.spacetime.mapTo(shown.centralWidget(), QPoint(0, shown.spacetime.height()))
-    assert shown.banner.y() >= lanes_end.y()
+    for widget in (shown.area, shown.headline, shown.footer.timeline):
+        bounds = widget.rect().translated(widget.mapTo(shown.centralWidget(), QPoint()))
+        assert not shown.banner.geometry().intersects(bounds)
     press(shown, Key.Key_Escape)
     resize(shown, LAPTOP)
     assert shown.area.height() == height
