@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterator
 from functools import cache, partial
+from itertools import permutations, product
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.api.lectures import (
@@ -83,7 +84,7 @@ class ShortestRoutes(Property):
     If a table has a row for an unreachable device, the distance must represent infinity: it must be
     either at least 16 or at least the number of devices. The table of a crashed device is exempt.
     If a limit stops the run while new tables are still in transit, `--check` does not count
-    incorrect tables as a violation.
+    incorrect tables as a violation. No route may use a link that is still cut.
     """
 
     name = "shortest_routes"
@@ -105,6 +106,7 @@ class ShortestRoutes(Property):
         self._last_received_fields: dict[_Link, Any] = {}
         self._offers: dict[_Link, Any] = {}  # The last table on each link, once the run has ended.
         self._crashed_devices: set[int] = set()
+        self._partitions: list[list[list[int]]] = []
         self._route_count = 0
         self._was_stopped_early = False
 
@@ -132,6 +134,14 @@ class ShortestRoutes(Property):
     def on_restart(self, event: Event) -> None:
         """Check the table of a restarted device again."""
         self._crashed_devices.discard(event.device)
+
+    def on_partition(self, event: Event) -> None:
+        """Remember the groups between which the links are cut."""
+        self._partitions.append(event.subject)
+
+    def on_heal(self, event: Event) -> None:
+        """Forget a partition that has ended."""
+        self._partitions.remove(event.subject)
 
     def end(self, run: RunView) -> None:
         """Compare each routing table with the result of a breadth-first search."""
@@ -169,6 +179,11 @@ class ShortestRoutes(Property):
         """Return the crashed devices, each with the reason why its table is not checked."""
         return dict.fromkeys(self._crashed_devices, "it has crashed")
 
+    def _find_cut_links(self) -> Iterator[_Link]:
+        for groups in self._partitions:
+            for group, other_group in permutations(groups, 2):
+                yield from product(group, other_group)
+
     def _is_update(self, envelope: Envelope) -> bool:
         """Return whether a message differs from the last one that has arrived over its link."""
         previous_fields = self._last_received_fields.get((envelope.sender, envelope.destination))
@@ -181,6 +196,12 @@ class ShortestRoutes(Property):
 
         As a side effect, this adds the routes that it compares to `self._route_count`.
         """
+        for device, neighbor in self._find_cut_links():
+            row = tables.get(device, {}).get(neighbor)
+            if device not in self._crashed_devices and get_distance(row) == 1:
+                reason = f"device {device} still routes to device {neighbor} over the cut link"
+                yield reason, _Diagnosis("", [about.value(device, "routing_table", neighbor)])
+
         distances_from = cache(partial(compute_distances, network))
         for device, rows in tables.items():
             if device in self._crashed_devices:

@@ -12,6 +12,7 @@ import pytest
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.network import Network, scenario_files, scenario_names
 from tests.framework.command_line import command, refusal
+from tests.running import SOLUTIONS
 
 PING = ("--lecture", "0", "--algorithm", "PingPong", "--devices", "4", "--seed", "1")
 GOSSIP = ("--lecture", "1", "--algorithm", "Gossip", "--devices", "4", "--seed", "3")
@@ -153,3 +154,10 @@ def test_a_run_goes_on_after_a_swap_in_the_middle_of_a_scenario():
     stepper.finish()
     assert {"partition", "heal", "crash"} <= {event.kind for event in stepper.trace}
     stepper.close()
+
+
+@pytest.mark.parametrize(("cut", "is_reported"), [("0-1@4", True), ("0-1@4:5", False)])
+def test_a_route_over_a_link_that_is_still_cut_is_reported(cut, is_reported):
+    rip = ("--lecture", 2, "--algorithm", "RipCommunication", "--devices", 5, "--type", "sync")
+    out = command("--exercises", SOLUTIONS, *rip, "--cut", cut, "--max-rounds", 20).out
+    assert ("still routes to device 1 over the cut link" in out) == is_reported
