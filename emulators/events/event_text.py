@@ -134,7 +134,7 @@ class EventDescriber:
             if is_sent_to_self and kind not in OTHER_ENDS:
                 parts["to"] = "itself"
         elif kind in ("partition", "heal"):
-            parts["text"] = describe_groups(subject, self.names)
+            special_template = escape_braces(describe_network_change(kind, subject, self.names))
         else:
             parts["text"] = shorten(subject_text(kind, subject))
         return special_template or sentence_template(kind, device, parts["text"]), parts
@@ -191,6 +191,16 @@ def _format_operation(operation: Operation) -> str:
 
 def _format_plainly(value: object) -> str:
     return format_unquoted(value, MAX_TEXT_LENGTH)
+
+
+def describe_network_change(kind: str, groups: Sequence[Sequence[int]], names: Names) -> str:
+    """Describe a "partition" or a "heal" event. Two single devices stand for their link."""
+    match groups:
+        case [[first], [second]]:
+            ends = list_devices(sorted([first, second]), names)
+            return WORDINGS[f"{kind}:link"].sentence.format(text=ends)
+    text = describe_groups(groups, names)
+    return sentence_template(kind, None, text).format(text=text)
 
 
 def describe_groups(groups: Iterable[Sequence[int]], names: Names) -> str:

@@ -76,8 +76,10 @@ WORDINGS = {
     "timeout": Wording("time out", "{device} times out early"),
     "switch": Wording("switch", "{device} switches threads: {text}", "{device} switches threads"),
     "partition": Wording("partition", "a partition separates {text}"),
+    "partition:link": Wording("partition", "the link between {text} is cut"),
     "partition:links": Wording("partition", "{text} links are cut"),
     "heal": Wording("heal", "the partition heals: it separated {text}", "the partition heals"),
+    "heal:link": Wording("heal", "the link between {text} works again"),
     # The run as a whole, and what its user does.
     "round": Wording("round", "{text}"),
     "pick": Wording("pick", "{message} from {from} to {to} comes next"),

@@ -66,7 +66,8 @@ def describe_untolerated_action(config: RunConfig, action: Action) -> str:
         is_tolerated = fault_name in (declared.survives or ())
     if is_tolerated:
         return ""
-    return f"{config.algorithm} is not meant to survive {FAULT_KINDS[fault_name].label}"
+    label = "cut links" if action.kind == "cut" else FAULT_KINDS[fault_name].label
+    return f"{config.algorithm} is not meant to survive {label}"
 
 
 def is_run_of_story(config: RunConfig) -> bool:

@@ -64,7 +64,13 @@ def test_a_row_has_a_short_label_and_only_known_placeholders(wording):
         ("pause", 2, None, "Server 2 pauses"),
         ("pause", 2, "3 times slower", "Server 2 now runs 3 times slower"),
         ("partition", None, [[1, 2], [0]], "A partition separates server 0 from servers 1 and 2"),
-        ("heal", None, [[0], [3]], "The partition heals: it separated server 0 from client 3"),
+        ("heal", None, [[0], [3]], "The link between server 0 and client 3 works again"),
+        (
+            "heal",
+            None,
+            [[0], [1, 2]],
+            "The partition heals: it separated server 0 from servers 1 and 2",
+        ),
         ("fail", 4, Failure(4, "", "KeyError: {}"), "Device 4 fails: KeyError: {}"),
     ],
 )
