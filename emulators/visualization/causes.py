@@ -23,6 +23,10 @@ PAST = "past"
 FUTURE = "future"
 CONCURRENT = "concurrent"
 
+DEVICE_ACTION_KINDS = frozenset({"request", "timeout", "restart", "pause", "resume"})
+"""These events advance no logical clock, but have their place among those of their device."""
+_ORDERED_KINDS = causality.CLOCKED_KINDS | DEVICE_ACTION_KINDS
+
 
 class _Delivery(NamedTuple):
     sender: int
@@ -115,11 +119,11 @@ def _find_delivery(history: EventIndex, row: int) -> _Delivery | None:
 
 
 def find_acting_device(history: EventIndex, row: int) -> int | None:
-    """Return the device whose logical clock an event advances, or None if there is none."""
+    """Return the device of an event, or None if the event is not part of the causal order."""
     if not 0 <= row < len(history):
         return None
     event = history.rows[row]
-    return event.device if event.kind in causality.CLOCKED_KINDS else None
+    return event.device if event.kind in _ORDERED_KINDS else None
 
 
 def iter_causal_pasts(history: EventIndex) -> Iterator[tuple[int, ...]]:

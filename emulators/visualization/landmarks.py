@@ -10,6 +10,7 @@ from emulators.events.wording import wording_of
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.scenarios.actions import Action
 from emulators.visualization.description import EventRow
+from emulators.visualization.partitions import is_superseded_heal
 from emulators.visualization.sentences import format_event_row
 
 # The kinds of landmarks.
@@ -43,10 +44,12 @@ class Landmark(NamedTuple):
     sentence: str
 
 
-def find_landmarks(rows: Iterable[EventRow], names: Names) -> list[Landmark]:
+def find_landmarks(rows: Sequence[EventRow], names: Names) -> list[Landmark]:
     """Return a landmark for each fault, repair, critical section and action of the user."""
     landmarks = []
-    for event in rows:
+    for index, event in enumerate(rows):
+        if is_superseded_heal(rows, index):
+            continue
         is_remarkable_action = event.by_person and event.kind not in _UNREMARKABLE_ACTIONS
         if event.kind in _LANDMARK_KIND_BY_EVENT or is_remarkable_action:
             kind = _LANDMARK_KIND_BY_EVENT.get(event.kind, ACTION)

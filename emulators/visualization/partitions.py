@@ -13,6 +13,7 @@ from functools import lru_cache
 from msgspec import Struct
 
 from emulators.scenarios.actions import combine_partitions
+from emulators.visualization.description import EventRow
 from emulators.visualization.drawing import Shape, get_device_color
 from emulators.visualization.tiles import measure_rounded
 
@@ -42,6 +43,14 @@ class Partition(Struct, frozen=True):
             for device in group:
                 group_indices[device] = index
         return group_indices
+
+    def omit_devices(self, devices: Sequence[int]) -> Partition:
+        """Return the partition without some devices, except where they make up a whole group."""
+        groups = []
+        for group in self.groups:
+            remaining_devices = tuple(device for device in group if device not in devices)
+            groups.append(remaining_devices or group)
+        return Partition(tuple(groups), self.cuts)
 
     def format_name(self, labels: Sequence[str]) -> str:
         """Return a name such as ``partition 1 2 | 0 3 4``, or a summary if that is too wide.
@@ -125,6 +134,19 @@ def draw_group_band(group: int, left: float, right: float, y: float, pitch: floa
     height = min(pitch, _MAX_BAND_HEIGHT)
     bounds = (left, y - height / 2, right - left, height, 0)
     return Shape("box", bounds, fill=get_device_color(group), opacity=0.11)
+
+
+def is_superseded_heal(rows: Sequence[EventRow], index: int) -> bool:
+    """Return whether an event is a heal that another change of the network follows at once.
+
+    Moving a device to the other side, for example, heals one partition and begins another.
+    """
+    event = rows[index]
+    if event.kind != "heal" or index + 1 == len(rows):
+        return False
+    next_event = rows[index + 1]
+    is_simultaneous = (next_event.step, next_event.time) == (event.step, event.time)
+    return is_simultaneous and next_event.kind in ("partition", "heal")
 
 
 def parse_split(text: str) -> Groups:

@@ -19,7 +19,7 @@ from emulators.base.device_names import (
     make_unique,
     split_at_devices,
 )
-from emulators.events.event_text import OTHER_ENDS, describe_groups
+from emulators.events.event_text import OTHER_ENDS, describe_network_change
 from emulators.events.wording import WORDINGS, sentence_template, wording_of
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, Part, Sentence
 from emulators.visualization.partitions import Partition, parse_split
@@ -115,7 +115,7 @@ def build_event_sentence(event: EventRow, names: Names, template: str = "") -> S
     if event.kind == "idle":
         return highlight_devices(text, names)
     if event.kind in ("partition", "heal"):
-        text = describe_groups(parse_split(text), names)
+        return capitalize([Part(describe_network_change(event.kind, parse_split(text), names))])
     if not template:
         template = event.wording or sentence_template(event.kind, event.device, text)
     return _fill_event_template(
@@ -171,13 +171,11 @@ def describe_partition(partition: Partition, names: Names) -> str:
     if not partition:
         return WORDINGS["heal"].without_text
     if partition.groups:
-        groups_text = describe_groups(partition.groups, names)
-    elif len(partition.cuts) == 1:
+        return describe_network_change("partition", partition.groups, names)
+    if len(partition.cuts) == 1:
         first_device, second_device = partition.cuts[0]
-        groups_text = describe_groups([[first_device], [second_device]], names)
-    else:
-        return WORDINGS["partition:links"].sentence.format(text=len(partition.cuts))
-    return WORDINGS["partition"].sentence.format(text=groups_text)
+        return describe_network_change("partition", [[first_device], [second_device]], names)
+    return WORDINGS["partition:links"].sentence.format(text=len(partition.cuts))
 
 
 def format_user_action(event: EventRow) -> str:

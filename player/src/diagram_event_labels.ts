@@ -230,6 +230,7 @@ export class EventLabeler {
   /** Say what the user has done, the latest first. An action with several events in one step is labeled once. */
   private labelUserActions(): void {
     const maxCoveringCost = this.messageLabeler.isCrowded ? Infinity : MAX_ACTION_COVERING_COST;
+    const maxDy = this.grid.laneSpacing / 2; // Any farther, a label would seem to be on another lane.
     const labeledKeys = new Set<string>();
     for (const [row, point] of [...this.content.eventPoints].reverse()) {
       const event = this.visible.eventIndex.getEvent(row);
@@ -237,10 +238,15 @@ export class EventLabeler {
       const text = event.message ? `you: ${action} ${event.text}` : `you: ${action}`;
       const key = `${event.step} ${text}`;
       if (!event.by_person || action === undefined || labeledKeys.has(key)) continue;
+      if (event.kind === "heal" && row + 1 < this.visible.step.rows) {
+        // Moving a device to the other side heals one partition and begins another at once.
+        const { kind, step, time } = this.visible.eventIndex.getEvent(row + 1);
+        if (step === event.step && time === event.time && ["partition", "heal"].includes(kind)) continue;
+      }
 
       const isOptional = labeledKeys.size >= MAX_FORCED_ACTION_LABELS && !this.grid.isFitted;
       // A label with an anchor is moved away, with a leader line, rather than being left out.
-      const limits = isOptional ? { maxCost: HIGH_COST_LIMIT } : { anchor: point, maxCoveringCost };
+      const limits = isOptional ? { maxCost: HIGH_COST_LIMIT } : { anchor: point, maxCoveringCost, maxDy };
       const positions = proposeAroundPoint(point, 0.5);
       this.labelPlacer.placeLabel({ text, style: ACTION_STYLE, positions, ...limits });
       labeledKeys.add(key);

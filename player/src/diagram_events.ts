@@ -140,7 +140,8 @@ function drawMarker(visible: VisibleEvents, { point, rows }: EventCluster): Mark
     // The pause sign makes sense only together with the headline of its own step.
     return rows.includes(visible.currentRow) ? drawPauseMarker(point) : NO_MARKER;
   }
-  if (events.some((event) => event.by_person && USER_ACTION_KINDS.includes(event.kind))) {
+  // The ring of a user's action would read as "concurrent" while causality is shown.
+  if (!visible.options.getRelation && events.some((event) => event.by_person && USER_ACTION_KINDS.includes(event.kind))) {
     const disc: Shape = { kind: "disc", at: [...point, markerRadius + 0.1], ink: "text", fill: "lit", width: 0.15 };
     return { shapes: [disc], radius: markerRadius + 0.18 };
   }

@@ -76,7 +76,7 @@ export function proposeBetween(left: number, right: number, y: number, alignment
 }
 
 /** Propose a wide grid of positions around a point, between the top and bottom of an area. This is the last resort. */
-export function proposeGridAround([x, y]: Point, [, areaTop, , areaHeight]: Box): PositionSource {
+export function proposeGridAround([x, y]: Point, [, areaTop, , areaHeight]: Box, maxDy = Infinity): PositionSource {
   const maxColumn = 4;
   const maxRow = 12;
   const rowHeight = 0.7;
@@ -86,7 +86,7 @@ export function proposeGridAround([x, y]: Point, [, areaTop, , areaHeight]: Box)
       for (let row = -maxRow; row <= maxRow; row++) {
         const dx = column * columnWidth;
         const dy = row * rowHeight;
-        if (y + dy < areaTop || y + dy > areaTop + areaHeight) continue;
+        if (Math.abs(dy) > maxDy || y + dy < areaTop || y + dy > areaTop + areaHeight) continue;
         yield { center: [x + dx, y + dy], cost: COST_PER_EM_OF_DISTANCE * Math.hypot(dx, dy) };
       }
     }

@@ -24,8 +24,8 @@ const PADDING = 0.2;
 const CLEARANCE = 0.06;
 /** A label that is farther than this from its anchor gets a leader line. */
 const MAX_DISTANCE_WITHOUT_LEADER = 1.3;
-/** A space after a comma or before a bracket, where a line break reads best. */
-const PHRASE_BREAK = /(?<=[,;]) | (?=[([{])/g;
+/** A space after a comma or before a bracket, where a line break reads best, unless it is inside a vector. */
+const PHRASE_BREAK = /(?<=[,;]) (?![-\d, ]+\])| (?=[([{])/g;
 /** A break between phrases is worthwhile if neither line has more than this share of the text. */
 const MAX_PHRASE_SHARE = 0.8;
 
@@ -61,6 +61,8 @@ export interface Label {
   maxCoveringCost?: number;
   /** If given, the label goes anywhere rather than being left out, with a leader line to this point. */
   anchor?: Point;
+  /** How far above or below its anchor the center of a distant label may be. */
+  maxDy?: number;
   /** An occupied box that the label has to lie inside. */
   container?: Box;
 }
@@ -117,7 +119,7 @@ export class LabelPlacer {
     const nearbyCost = placement?.cost ?? Infinity;
     // If a label with an anchor has no position nearby, or fits there only when truncated, search a wider area.
     if (anchor && nearbyCost >= NEEDLESS_TRUNCATION_COST) {
-      const positions = proposeGridAround(anchor, this.area);
+      const positions = proposeGridAround(anchor, this.area, label.maxDy);
       const distantLabel = { ...label, positions, maxCost: nearbyCost, maxCoveringCost: Infinity };
       const distantPlacement = this.findCheapestPlacement(distantLabel);
       if (distantPlacement) {

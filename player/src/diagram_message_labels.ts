@@ -217,15 +217,15 @@ export class MessageLabeler {
     const firstArrow = fan[0]!;
     const style = { color: getDeviceColor(firstArrow.arrow.source), bold: true };
     const positions = this.proposeForBroadcast(fan);
-    if (isRepeat) {
-      this.placeOptionalLabel(firstArrow, { text, style, positions });
-      return;
-    }
-    const label = { text, style, positions, maxCost: HIGH_COST_LIMIT };
+    if (this.placeOptionalLabel(firstArrow, { text, style, positions }) || isRepeat) return;
+    // Anywhere else, a label that covers an arrow would seem to belong to that arrow.
+    const aroundTail = proposeAroundPoint(firstArrow.tail, TAIL_CLEARANCE);
+    const label = { text, style, positions: aroundTail, maxCost: HIGH_COST_LIMIT };
     const isPlaced = this.placeLabel(firstArrow, label);
     const words = splitWords(text);
     if (!isPlaced && words.length > 1) {
-      this.placeLabel(firstArrow, { ...label, text: `${stripTrailingPunctuation(words[0]!)} …` });
+      label.text = `${stripTrailingPunctuation(words[0]!)} …`;
+      if (!this.columnsByText.has(this.getRepeatKey(label.text, firstArrow))) this.placeLabel(firstArrow, label);
     }
   }
 
@@ -254,10 +254,10 @@ export class MessageLabeler {
     return receivedText === sentText ? sentText : `${receivedText} instead of ${sentText}`;
   }
 
-  /** Place the label of an arrow only if it has a good position. */
-  private placeOptionalLabel(arrow: PlacedArrow, label: Label): void {
+  /** Place the label of an arrow only if it has a good position, and return whether it has. */
+  private placeOptionalLabel(arrow: PlacedArrow, label: Label): boolean {
     const maxCoveringCost = this.grid.isFitted ? Infinity : MAX_OPTIONAL_COVERING_COST;
-    this.placeLabel(arrow, { ...label, maxCost: LOW_COST_LIMIT, maxCoveringCost });
+    return this.placeLabel(arrow, { ...label, maxCost: LOW_COST_LIMIT, maxCoveringCost });
   }
 
   /** Place the label of an arrow and count it towards the limits. Return whether it has found a position. */

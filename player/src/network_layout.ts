@@ -356,7 +356,7 @@ export class NetworkPicture implements DeviceDiscs {
   private drawLinks({ messagesInTransit, getPill, rowCount, mergesBroadcasts }: NetworkOptions): void {
     const { board } = this;
     const mainDevice = this.foregroundDevices[0] ?? NOBODY;
-    const routes = board.routes[mainDevice] ?? [];
+    const routes = this.foregroundDevices.map((device) => board.routes[device]).find((route) => route?.length) ?? [];
     const links = deduplicate([...board.stage.cuts, ...board.links, ...routes]);
     const boardMessages = mergesBroadcasts && board.together.length > 0 ? board.together : board.messages;
     const currentMessages = boardMessages.map((message) => ({ ...message, row: rowCount + message.row }));

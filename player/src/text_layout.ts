@@ -32,6 +32,8 @@ const DEFAULT_WIDTH = 0.75;
 const EAST_ASIAN_WIDTH = 1.1;
 const FIRST_EAST_ASIAN_CHARACTER = "\u2e80";
 const BOLD_FACTOR = 1.14;
+/** A word, or a short vector such as `[1, 5, 0]`. */
+const UNBREAKABLE = /(?:\[[-\d, ]{1,20}\]|\S)+/g;
 
 const characterWidths = new Map<string, number>();
 for (const [hundredths, characters] of Object.entries(CHARACTERS_BY_WIDTH)) {
@@ -63,7 +65,7 @@ export function splitWords(text: string): string[] {
 export function wrapText(text: string, maxWidth: number, maxLines: number, font: FontStyle = {}): string[] {
   const fits = (line: string) => measureText(line, font) <= maxWidth;
   const lines: string[] = [];
-  for (const word of splitWords(text)) {
+  for (const word of text.match(UNBREAKABLE) ?? []) {
     const lastLine = lines.at(-1) ?? "";
     if (lastLine && fits(`${lastLine} ${word}`)) {
       lines[lines.length - 1] = `${lastLine} ${word}`;

@@ -33,6 +33,7 @@ from emulators.visualization.diagram.message_labels import FAILURE_STYLE, Messag
 from emulators.visualization.diagram.visible import VisibleEvents
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import Span
+from emulators.visualization.partitions import is_superseded_heal
 from emulators.visualization.sentences import (
     collect_device_names,
     format_event_row,
@@ -256,7 +257,9 @@ class EventLabeler:
         )
         near_start = place_near(start, _PARTITION_CLEARANCE, _COST_OF_LEAVING_BORDER)
         places = combine_places(on_border, near_start)
-        name = span.partition.format_name([view.label for view in self._visible.step.devices])
+        step = self._visible.step
+        partition = span.partition.omit_devices(step.spare_clients)
+        name = partition.format_name([view.label for view in step.devices])
         if is_healed and not grid.is_fitted:
             label = LabelRequest(name, _PARTITION_STYLE, places, max_cost=MAX_COST_IF_OPTIONAL)
         else:
@@ -265,16 +268,17 @@ class EventLabeler:
 
     def _label_user_actions(self) -> None:
         """Say what the user has done, the latest first. Older actions may stay unlabeled."""
+        max_dy = self._grid.spacing / 2  # Any farther, a label would seem to be on another lane.
         seen_actions: set[tuple[int, str]] = set()
         for row, point in reversed(self._points.items()):
             event = self._events[row]
-            if not event.by_person:
+            if not event.by_person or is_superseded_heal(self._events, row):
                 continue
             text = format_user_action(event)
             if not text or (event.step, text) in seen_actions:
                 continue
             places = place_near(point, _USER_ACTION_CLEARANCE)
-            label = LabelRequest(text, _USER_ACTION_STYLE, places, anchor=point)
+            label = LabelRequest(text, _USER_ACTION_STYLE, places, anchor=point, max_dy=max_dy)
             if len(seen_actions) >= _MAX_ANCHORED_USER_ACTIONS and not self._grid.is_fitted:
                 label = label._replace(max_cost=MAX_COST_IF_DESIRABLE, anchor=None)
             elif not self._message_labeler.is_crowded:

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from emulators.visualization.causes import CONCURRENT, FUTURE, PAST, SELECTED
+from emulators.visualization.causes import CONCURRENT, DEVICE_ACTION_KINDS, FUTURE, PAST, SELECTED
 from emulators.visualization.description import EventRow
 from emulators.visualization.diagram.arrows import ArrowLine
 from emulators.visualization.diagram.axis import find_answer
@@ -29,7 +29,6 @@ Cuts = dict[str, list[Point]]
 _ON_ARROW_KINDS = frozenset({"pick", "delay", "duplicate", "corrupt"})
 _KINDS_WITHOUT_MARKER = frozenset({"lose", "pick", "partition", "heal", "invoke", "respond", "cut"})
 """Events that an arrow, a bar or the background already shows."""
-_DEVICE_ACTION_KINDS = frozenset({"request", "timeout", "restart", "pause", "resume"})
 _ERROR_KINDS = frozenset({"fail", "undeliverable", "corrupt"})
 _TICK_MARK_KINDS = frozenset({"ask", "enter", "leave", "end"})
 
@@ -211,8 +210,9 @@ def _draw_marker(visible: VisibleEvents, point: Point, rows: Sequence[int]) -> _
     if kinds == {"idle"}:
         # A pause sign only makes sense beside the headline that explains it.
         return _draw_pause_sign(point) if visible.current_row in rows else _NO_MARKER
-    # This is the hot path, and the test of the kinds spares most points a loop over their events.
-    if kinds & _DEVICE_ACTION_KINDS and any(_is_user_action(event) for event in events):
+    # The ring of a user's action would read as "concurrent" while causality is shown.
+    may_have_ring = visible.choices.relation is None and kinds & DEVICE_ACTION_KINDS
+    if may_have_ring and any(_is_user_action(event) for event in events):
         circle = (*point, radius + _USER_ACTION_EXTRA_RADIUS)
         disc = Shape("disc", circle, ink="text", fill="lit", width=0.15)
         return _Marker([disc], radius + _USER_ACTION_EXTRA_CLEARANCE)
@@ -220,7 +220,7 @@ def _draw_marker(visible: VisibleEvents, point: Point, rows: Sequence[int]) -> _
 
 
 def _is_user_action(event: EventRow) -> bool:
-    return event.by_person and event.kind in _DEVICE_ACTION_KINDS
+    return event.by_person and event.kind in DEVICE_ACTION_KINDS
 
 
 def _draw_pause_sign(point: Point) -> _Marker:

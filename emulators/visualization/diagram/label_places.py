@@ -124,7 +124,7 @@ def place_between(left: float, right: float, y: float, shares: Sequence[float]) 
     return find_places
 
 
-def place_anywhere(anchor: Point, area: Box) -> PlaceFinder:
+def place_anywhere(anchor: Point, area: Box, max_dy: float = math.inf) -> PlaceFinder:
     """Propose a lattice of places in an area, whose costs grow with the distance to `anchor`."""
 
     def find_places(width: float, height: float) -> Iterator[LabelPlace]:
@@ -132,7 +132,7 @@ def place_anywhere(anchor: Point, area: Box) -> PlaceFinder:
         for column, row in product(_LATTICE_COLUMNS, _LATTICE_ROWS):
             dx = column * column_distance
             dy = row * _LATTICE_ROW_DISTANCE
-            if area.y <= anchor.y + dy <= area.y + area.height:
+            if abs(dy) <= max_dy and area.y <= anchor.y + dy <= area.y + area.height:
                 cost = _COST_PER_EM_FROM_ANCHOR * math.hypot(dx, dy)
                 yield anchor.x + dx, anchor.y + dy, cost
 

@@ -75,6 +75,8 @@ class LabelRequest(NamedTuple):
     """An occupied box that the label has to lie inside."""
     max_covering_cost: float = math.inf
     """The highest acceptable cost for the lines that the label covers."""
+    max_dy: float = math.inf
+    """How far above or below its anchor the center of a distant label may be."""
 
 
 class Obstacle(NamedTuple):
@@ -116,7 +118,7 @@ class LabelPlacer:
         cost = math.inf if placement is None else placement.cost
         # A cost this high means that the label is truncated, badly covered, or has no place at all.
         if label.anchor is not None and cost >= COST_OF_NEEDLESS_TRUNCATION:
-            anywhere = place_anywhere(label.anchor, self.area)
+            anywhere = place_anywhere(label.anchor, self.area, label.max_dy)
             relaxed_label = label._replace(
                 places=anywhere, max_cost=cost, max_covering_cost=math.inf
             )

@@ -29,8 +29,10 @@ _NARROW_WIDTH = 8.0
 _TWO_LINE_SLACK = 2
 _THREE_LINE_SLACK = 2.5
 
-_PHRASE_GAP = re.compile(r"(?<=[,;]) | (?=[(\[{])")
-"""A space after a comma or a semicolon, or before an opening bracket."""
+_PHRASE_GAP = re.compile(r"(?<=[,;]) (?![-\d, ]+\])| (?=[(\[{])")
+"""A space after a comma or a semicolon outside a vector, or before an opening bracket."""
+_WORD = re.compile(r"(?:\[[-\d, ]{1,20}\]|\S)+")
+"""A short vector such as ``[1, 5, 0]`` counts as one word."""
 _MAX_PHRASE_SHARE = 0.8
 """A break between phrases is worthwhile if neither line has more than this share of the text."""
 
@@ -119,7 +121,7 @@ def wrap_lines(text: str, width: float, most: int, bold: bool = False) -> list[s
     `most` is the maximum number of lines. A word that is too wide for a line also ends the text.
     """
     lines: list[str] = []
-    for word in text.split():
+    for word in _WORD.findall(text):
         if lines and measure_text(f"{lines[-1]} {word}", bold) <= width:
             lines[-1] += f" {word}"
             continue

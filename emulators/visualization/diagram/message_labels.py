@@ -273,19 +273,23 @@ class MessageLabeler:
         """Label a broadcast at its point, or else beside the outermost arrows of its fan."""
         first_line = fan[0]
         style = LabelStyle(get_device_color(first_line.arrow.source), bold=True)
-        places = place_near(first_line.tail, _SEND_POINT_CLEARANCE)
+        at_send_point = place_near(first_line.tail, _SEND_POINT_CLEARANCE)
+        places = at_send_point
         if not self.is_crowded:
             places = combine_places(places, _propose_places_beside_fan(fan))
-        if is_repeat:
-            self._place_label(first_line, self._build_optional_label(text, style, places))
+        is_placed = self._place_label(first_line, self._build_optional_label(text, style, places))
+        if is_placed or is_repeat:
             return
 
-        label = LabelRequest(text, style, places, max_cost=MAX_COST_IF_DESIRABLE)
+        # Anywhere else, a label that covers an arrow would seem to belong to that arrow.
+        label = LabelRequest(text, style, at_send_point, max_cost=MAX_COST_IF_DESIRABLE)
         is_placed = self._place_label(first_line, label)
         words = text.split()
         if not is_placed and len(words) > 1:
-            first_word = words[0].rstrip(",:;")
-            self._place_label(first_line, label._replace(text=f"{first_word} …"))
+            short_text = f"{words[0].rstrip(',:;')} …"
+            column = self._visible.row_to_column(first_line.arrow.start)
+            if not self._get_labeled_columns(short_text, column):
+                self._place_label(first_line, label._replace(text=short_text))
 
     def _label_single(self, text: str, line: ArrowLine, prefer_send_point: bool) -> None:
         """Label one message, if that covers almost nothing."""

@@ -183,10 +183,10 @@ class Scene:
         """Return the surroundings as they are now, without updating the scene."""
         return self._surroundings_reader.read(self.surroundings, miners, sent_blocks)
 
-    def describe_network(self) -> str:
+    def describe_network(self, spare_clients: Sequence[int] = ()) -> str:
         """Say how all partitions together divide the network, or that it is whole."""
         partition = combine_splits(self.surroundings.network.splits, len(self.devices))
-        return describe_partition(partition, self.names)
+        return describe_partition(partition.omit_devices(spare_clients), self.names)
 
     # -- snapshots
 

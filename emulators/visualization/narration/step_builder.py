@@ -35,6 +35,7 @@ from emulators.visualization.narration.rows import EventRowBuilder
 from emulators.visualization.narration.scene import Scene
 from emulators.visualization.narration.stack_frames import get_program_frames
 from emulators.visualization.narration.state import replace_locals
+from emulators.visualization.partitions import parse_split
 
 _ALL_OMITTED = "Annotations, state and code are omitted this late in a run"
 if not IN_BROWSER:
@@ -136,8 +137,11 @@ class StepBuilder:
                 actor=scene.devices[open_step.actor],
                 mark_templates=templates if scene.changes_mark else None,
             )
-        if any(event.kind in NETWORK_CHANGE_KINDS for event in events):
-            draft = draft._replace(network_text=scene.describe_network())
+        splits = [parse_split(event.text) for event in events if event.kind in NETWORK_CHANGE_KINDS]
+        changes_one_link = len(splits) == 1 and [len(side) for side in splits[0]] == [1, 1]
+        if splits and not changes_one_link:
+            spare_clients = self._controls.list_spare_clients(self._row_builder.rows)
+            draft = draft._replace(network_text=scene.describe_network(spare_clients))
         return draft
 
     def _update_scene(self, open_step: OpenStep | None, is_broadcast: bool) -> None:

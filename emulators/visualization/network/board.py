@@ -121,7 +121,7 @@ class BoardBuilder:
         if 0 <= step.actor < len(step.devices):
             front = tuple(dict.fromkeys([step.actor, *offending_devices]))
             acting_disc = draw_disc(
-                step.devices[step.actor],
+                _relabel_if_beside_ring(step.devices[step.actor], step.devices, board.stage),
                 board.stage.radius,
                 is_acting=True,
                 is_guilty=step.actor in offending_devices,
@@ -222,6 +222,21 @@ def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
     return tuple(
         replace(view, condition="") if view.flags == ("ended",) else view for view in step.devices
     )
+
+
+def _relabel_if_beside_ring(
+    view: DeviceView, views: Sequence[DeviceView], stage: Stage
+) -> DeviceView:
+    """Label a device beside a crowded ring with its initial, if no other device is of its kind.
+
+    A crowd has no cards that name the kind, so a number would read as an address.
+    """
+    if not stage.is_crowd or not stage.ring or view.index in stage.ring:
+        return view
+    kind = get_device_kind(view)
+    if not kind or any(get_device_kind(other) == kind for other in views if other is not view):
+        return view
+    return replace(view, label=kind[0].upper())
 
 
 def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
@@ -340,9 +355,14 @@ class _CardCache:
             is_offending = index in offenders
             entry = self._entries.get(index)
             if entry is None or entry.view is not view or entry.is_offending != is_offending:
-                is_on_ring = index in stage.ring
-                face = _build_face(view, majority_kind, is_on_ring, has_table)
-                card = build_card(view, face, context, stage.radius, is_offending)
+                face = _build_face(view, majority_kind, stage, has_table)
+                card = build_card(
+                    _relabel_if_beside_ring(view, views, stage),
+                    face,
+                    context,
+                    stage.radius,
+                    is_offending,
+                )
                 self._entries[index] = _CachedCard(view, is_offending, face, card)
         faces = tuple(entry.face for entry in self._entries.values())
         cards = tuple(entry.card for entry in self._entries.values())
@@ -358,20 +378,18 @@ def _find_majority_kind(views: Sequence[DeviceView]) -> str:
     return ""
 
 
-def _build_face(
-    view: DeviceView, majority_kind: str, is_on_ring: bool, has_table: bool
-) -> CardFace:
+def _build_face(view: DeviceView, majority_kind: str, stage: Stage, has_table: bool) -> CardFace:
     """Choose what is written beside a device, leaving out what the picture shows anyway."""
     kind = get_device_kind(view)
     has_role = any(annotation.kind == "role" for annotation in view.marks)
     hides_kind = (
-        is_on_ring
+        view.index in stage.ring
         or is_kind_redundant(view)
         or (kind == majority_kind and bool(view.marks))
         or (has_table and has_role)
     )
     annotations = view.marks
-    if not has_table:
+    if not has_table and not stage.is_crowd:  # The panel of a crowd has room for pointers.
         annotations = tuple(
             annotation
             for annotation in annotations

@@ -405,8 +405,9 @@ class NetworkPicture(DevicePicture):
         board = self._board
         main_device = self._front[0] if self._front else NOBODY
         links = board.stage.cuts + board.links
-        if board.routes and main_device != NOBODY:
-            links += board.routes[main_device]
+        if board.routes:
+            routes = (board.routes[device] for device in self._front)
+            links += next((route for route in routes if route), ())
         distinct_links = list(dict.fromkeys(links))
         messages = board.together if together and board.together else board.messages
         # On a board, the rows of messages count back from the end of the step.

@@ -109,9 +109,10 @@ def _list_edges(network: Network) -> Sequence[tuple[int, int]]:
 
 
 def build_cut_links(partition: Partition) -> tuple[Link, ...]:
-    """Return a red, dashed line for each link that is cut."""
+    """Return a red, dashed line with a cross for each link that is cut."""
     pen = _make_pen("bad", width=0.13, dash="dashed")
-    return tuple(Link(first, second, pen) for first, second in partition.cuts[:_MAX_CUT_LINKS])
+    cuts = partition.cuts[:_MAX_CUT_LINKS]
+    return tuple(Link(first, second, pen, head="cross", reach=0.5) for first, second in cuts)
 
 
 @lru_cache(maxsize=256)

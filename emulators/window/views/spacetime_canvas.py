@@ -17,7 +17,7 @@ from PyQt6.QtGui import QFocusEvent, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QWidget
 
 from emulators.base.time_units import seconds
-from emulators.visualization.causes import build_relation_lookup, find_acting_device
+from emulators.visualization.causes import build_relation_lookup
 from emulators.visualization.description import Step
 from emulators.visualization.diagram.axis import MAX_ZOOM, ScrollingAxis
 from emulators.visualization.diagram.grid import Grid, Viewport, build_grid, find_failure_focus
@@ -164,8 +164,8 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         event = self._history.rows[row]
         sentence = format_event_row(event, collect_device_names(self._step.devices))
         text = f"{sentence}, {seconds(event.time):.3f} s"
-        if find_acting_device(self._history, row) is not None:
-            text += f"\nLamport clock {self._history.compute_clock('lamport', row)}"
+        if clock := self._history.compute_clock("lamport", row):
+            text += f"\nLamport clock {clock}"
         return text
 
     # -- the grid

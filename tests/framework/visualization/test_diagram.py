@@ -10,8 +10,9 @@ from emulators.visualization.diagram.grid import build_grid
 from emulators.visualization.diagram.label_places import place_around
 from emulators.visualization.diagram.labels import LabelPlacer, LabelRequest, LabelStyle
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
+from emulators.visualization.diagram.line_breaking import list_wrappings
 from emulators.visualization.drawing import measure_text
-from emulators.visualization.shapes import Box
+from emulators.visualization.shapes import Box, Point
 from tests.framework.visualization.diagrams import (
     CONFLICT,
     CROWD,
@@ -277,3 +278,23 @@ def test_an_export_without_events_has_only_lanes():
 
 def test_a_selection_moves_no_event():
     assert drawn(TALK, 30, causes=True).points == drawn(TALK, 30).points
+
+
+def test_a_request_has_a_causal_future_and_loses_its_ring_in_a_past():
+    told = story(2, ("request", 0, "greet"), ("send", 1, 0, 1, "Hi"), ("receive", 1))
+    told = replace(told, rows=(replace(told.rows[0], by_person=True), *told.rows[1:]))
+    assert build_relation_lookup(history_of(told), 0)(2) == "future"
+    fills = {shape.fill for shape in drawn(told, causes=True).shapes if shape.kind == "disc"}
+    assert "lit" not in fills
+
+
+def test_a_label_is_not_broken_inside_a_vector():
+    for wrapping in list_wrappings("State (ups [1, 5, 0]; downs [0, 0, 1])", 30, False):
+        assert all(line.count("[") == line.count("]") for line in wrapping.lines)
+
+
+def test_a_distant_label_can_be_kept_on_its_lane():
+    placer = LabelPlacer(Box(0, 0, 30, 20))
+    placer.occupied_boxes.append(Box(0, 8, 8, 4))
+    label = LabelRequest("you: crash", LabelStyle("text"), lambda *_: (), anchor=Point(5, 10))
+    assert abs(placer.add(label._replace(max_dy=1)).center.y - 10) <= 1

@@ -8,9 +8,11 @@ from msgspec.structs import replace
 
 from emulators.visualization.description import EventRow, RunningTimer
 from emulators.visualization.history import EventIndex
+from emulators.visualization.landmarks import FAULT, find_landmarks
 from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.lane_board import LaneBoardBuilder
 from emulators.visualization.partitions import combine_splits
+from emulators.visualization.sentences import format_event_row
 from emulators.visualization.shapes import Box, Point, distance_to_line
 from tests.framework.visualization.diagrams import HALL, PLAYED, drawn, story
 from tests.framework.visualization.networks import (
@@ -178,3 +180,42 @@ def test_links_that_are_cut_at_one_moment_are_one_partition_also_after_going_bac
     assert [(span.start, span.partition.groups) for span in history.partitions] == [(0, SPLIT)]
     history.truncate(1)
     assert [span.partition.cuts for span in history.partitions] == [((0, 1),)]
+
+
+def test_a_move_to_the_other_side_is_no_heal():
+    changes = (
+        ("partition", None, "0 | 1 2"),
+        ("heal", None, "0 | 1 2"),
+        ("partition", None, "0 1 | 2"),
+    )
+    told = story(3, *changes)
+    rows = tuple(replace(row, step=min(row.step, 1), by_person=True) for row in told.rows)
+    assert "you: heal" not in {shape.text for shape in drawn(replace(told, rows=rows)).shapes}
+    assert [landmark.kind for landmark in find_landmarks(rows, {})] == [FAULT, FAULT]
+
+
+@pytest.mark.parametrize(("split", "name"), [("0 | 1 2", "0 | 1"), ("0 1 | 2", "0 1 | 2")])
+def test_a_client_without_a_lane_is_named_only_if_it_is_alone(split, name):
+    told = story(3, ("partition", None, split))
+    told = replace(told, steps=(replace(told.steps[0], spare_clients=(2,)),))
+    assert f"partition {name}" in {shape.text for shape in drawn(told).shapes}
+
+
+@pytest.mark.parametrize(("kind", "verb"), [("partition", "is cut"), ("heal", "works again")])
+def test_a_cut_link_is_not_called_a_partition(kind, verb):
+    event = EventRow(0, kind, 0, None, text="1 | 0")
+    assert format_event_row(event) == f"The link between devices 0 and 1 {verb}"
+
+
+def test_a_cut_link_has_a_cross():
+    picture = picture_of(parted(step_of([{}] * 5), ((0,), (1,))))
+    assert len(shapes(picture, kind="line", ink="bad")) == 2
+
+
+def test_a_client_beside_a_crowded_ring_has_no_number():
+    step = step_of([{}] * 14)
+    client = replace(step.devices[0], name="client 0")
+    network = replace(step.network, ring=tuple(range(1, 14)))
+    labels = texts(picture_of(replace(step, devices=(client, *step.devices[1:]), network=network)))
+    assert "C" in labels
+    assert "0" not in labels
