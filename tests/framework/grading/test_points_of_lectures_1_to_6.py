@@ -54,6 +54,22 @@ def test_gossip_that_gives_up_waiting_loses_one_case(timeout, tmp_path):
     assert points_of("Gossip", 1, edited(1, tmp_path, edits)) == [2, 1, 0, 1]
 
 
+STARTS_LATE = """
+import time
+
+class Gossip(Gossip):
+    def run(self):
+        time.sleep(30)
+        super().run()
+"""
+
+
+def test_gossip_that_starts_late_earns_all_points(tmp_path):
+    file = edited(1, tmp_path, {}) / "exercise1.py"
+    file.write_text(file.read_text(encoding="utf-8") + STARTS_LATE, encoding="utf-8")
+    assert points_of("Gossip", 1, file.parent) == [2, 1, 1, 1]
+
+
 def test_a_collector_that_gives_up_waiting_loses_one_case(tmp_path):
     edits = {f"{LISTENS}        for": f"{GIVES_UP.format(2)}        for"}
     assert points_of("ImprovedGossip", 1, edited(1, tmp_path, edits)) == [0, 1, 2]

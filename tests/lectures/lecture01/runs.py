@@ -114,9 +114,9 @@ def choose_large_size(small_run):
 # -- runs
 
 
-def build_brief_run(submission, devices):
+def build_brief_run(submission, devices, limits=BRIEF):
     """Return `Runs` with a single short run."""
-    return submission.runs(types=ASYNC, devices=(devices,), seeds=1, limits=BRIEF)
+    return submission.runs(types=ASYNC, devices=(devices,), seeds=1, limits=limits)
 
 
 def build_overtaking_runs(submission, devices, seeds=10, **options):
@@ -166,7 +166,10 @@ def require_secrets_from_messages(submission):
     One run is enough to show that, and inspecting the devices at every event is slow.
     """
     check = NothingKnownInAdvanceInOriginal if submission.is_original else NothingKnownInAdvance
-    build_brief_run(submission, devices=5).satisfy(check)
+    pilot = build_brief_run(submission, devices=7).pilot()
+    may_start_late = pilot is not None and pilot.stopped_by == "time" and not pilot.statistics.sent
+    limits = BRIEF._replace(time=LONGEST_DELAY) if may_start_late else BRIEF
+    build_brief_run(submission, devices=5, limits=limits).satisfy(check)
 
 
 def list_termination_checks(submission, earlier_tasks):
