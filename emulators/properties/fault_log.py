@@ -73,6 +73,12 @@ class FaultLog(Observer):
         self._first_times.setdefault(event.kind, event.time)
         self._down.discard(event.device)
 
+    def update_exemptions(self, reasons: dict[int, str]) -> None:
+        """Reword the reason of each device that is exempt for its crash, but is up again."""
+        for device in self._last_crashes.keys() - self._down:
+            if reasons.get(device) == "it has crashed":
+                reasons[device] = "it was restarted"
+
     def kinds_first_seen_after(self, time: int) -> set[str]:
         """Return the kinds of faults that have happened in the run, but not until after `time`."""
         return {kind for kind, first_time in self._first_times.items() if first_time > time}

@@ -527,6 +527,8 @@ class PropertyGuard(Observer):
             try:
                 reasons = call_guarded(checker, checker.exempt, self._device_copies())
                 exempt = dict(sorted(reasons.items()))
+                if exempt and self._run is not None:
+                    FaultLog.for_run(self._run).update_exemptions(exempt)
                 if violation is None:
                     outcome, detail = self._outcome_without_violation()
             except Exception as error:
