@@ -326,7 +326,9 @@ class Port:
     def run_main(self) -> None:
         """Run the device from its beginning. This is the body of its main task."""
         self.has_started = True
-        run = self.simulation.live_main or run_device
+        run = self.simulation.live_main
+        if run is None or _is_coroutine_or_generator(self.device.run):
+            run = run_device
         try:
             run(self.device)
         except SystemExit as exit_request:
@@ -494,12 +496,16 @@ def run_device(device: Device) -> None:
     result: object = device.run()  # type: ignore[func-returns-value]
     if not isinstance(result, (Coroutine, Generator)):
         return
-    if iscoroutinefunction(device.run) or isgeneratorfunction(device.run):
+    if _is_coroutine_or_generator(device.run):
         result.close()  # or Python would warn that it was never awaited
         raise StudentError(
             "run() did not start, because it is a generator or a coroutine",
             "write it as an ordinary method: without async, await and yield",
         )
+
+
+def _is_coroutine_or_generator(method: object) -> bool:
+    return iscoroutinefunction(method) or isgeneratorfunction(method)
 
 
 def check_message(message: object) -> None:
