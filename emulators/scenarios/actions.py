@@ -52,7 +52,7 @@ _DETAILS_BY_KIND: dict[str, tuple[str, ...]] = {
     "pause": ("seconds",),
     "partition": ("groups", "seconds"),
     "cue": ("method", "arguments"),
-    "request": ("method", "arguments"),
+    "request": ("method", "arguments", "same_round"),
     "move": ("destination",),
 }
 """The optional fields of `Action` that each kind accepts."""
@@ -88,6 +88,8 @@ class Action:
     """The schedule of a search that continues the run from here. Only a search sets it."""
     after_step: bool = False
     """Whether the device completes the work of its current step before a crash or a restart."""
+    same_round: bool = False
+    """Whether a worker that has had its turn in this round gets another one for a request."""
 
     @classmethod
     def create(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:

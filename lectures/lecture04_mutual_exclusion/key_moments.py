@@ -266,8 +266,15 @@ def _explain_stamp_order(turn: Turn) -> str:
     The rival is the device with the oldest request that the entering device has deferred. The
     caption is empty if there is no rival, or if the timestamps do not explain the order.
     """
+    # A request that arrives after the last grant is deferred whatever its stamp is.
+    rivals = set(turn.after.waiting)
+    for receipt in reversed(turn.received()):
+        if _has_type(receipt, "GRANT"):
+            break
+        rivals.discard(receipt.envelope.sender)
+
     requests = []
-    for index in (turn.actor, *turn.after.waiting):
+    for index in (turn.actor, *rivals):
         stamp = peek.attribute(turn.devices[index], "request_time", int)
         if stamp is None:
             return ""

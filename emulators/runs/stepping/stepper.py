@@ -356,11 +356,15 @@ class Stepper:
         if a limit has stopped it.
 
         A crash or a restart strikes right at the step's message. With `as_shown`, the device first
-        does the work that the window and the terminal show for this step.
+        does the work that the window and the terminal show for this step, and a request to enter
+        that directly follows another request is made in the same round.
         """
         action = parse_action(line)
         if as_shown and action.kind in ("crash", "restart"):
             action = replace(action, after_step=True)
+        follows_request = self.last is not None and self.last.kind == "request"
+        if as_shown and follows_request and (action.kind, action.method) == ("request", "enter"):
+            action = replace(action, same_round=True)
         if not self.ended:
             return self.act(action.kind, action.subject, **action.details)
         is_at_limit = self.emulator.stopped_by in ("rounds", "time")

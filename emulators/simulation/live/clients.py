@@ -17,6 +17,7 @@ from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.actions import Action
 from emulators.scenarios.workload import ClientRequest, StartedRequest, matches_selector
+from emulators.simulation.faults.early_timeouts import timeout_refusal
 from emulators.simulation.live import obstacles
 from emulators.simulation.live.requests import (
     ENTER_REQUEST,
@@ -182,10 +183,20 @@ class ClientController(Observer):
         run_job = partial(self._run_job, port, job)
         if request is ENTER_REQUEST:  # a worker enters when it next looks for work
             self._run.critical_section.manual_work[port.index] = run_job
+            if action.same_round:
+                self._run.scheduler.call_soon(partial(self._give_extra_turn, port, job))
         elif not self._is_client(port):
             self._run.scheduler.spawn(run_job, job.name, port)
         elif port.index not in self._clients_to_stop:  # otherwise it is being replaced anyway
             self._replace_main_task_soon(port)
+
+    def _give_extra_turn(self, port: Port, job: _Job) -> None:
+        """Let a worker look for work once more, before the messages of this round arrive."""
+        is_queued = self._jobs.get(port.index) is job and job.step is None
+        if not is_queued or timeout_refusal(self._run, port, pending_devices=()):
+            return
+        if duration := self._run.timing.ticks_to_next_round(port):
+            self._run.timing.advance_device_time(port, duration)
 
     @calls_program
     def _run_job(self, port: Port, job: _Job) -> None:

@@ -162,8 +162,15 @@ class RunController(RunNavigator):
         Those steps are played one by one, because nobody could follow a jump over them.
         """
         if action.kind != "timeout" or self.is_playing:
+            old_event_count = len(self.stepper.trace)
             self.stepper.follow()
-            return []
+            trace = self.stepper.trace
+            passed_events = (trace[number] for number in range(old_event_count, len(trace)))
+            has_moved_on = any(event.kind == "receive" for event in passed_events)
+            if action.kind != "request" or self.is_playing or not has_moved_on:
+                return []
+            note = f"The run has gone on until it was device {action.subject}'s turn"
+            return [with_names(note, self._read_device_names())]
         device = action.subject
         self.stepper.step()
         if self.has_timed_out(device):
