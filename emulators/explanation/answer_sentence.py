@@ -58,6 +58,10 @@ def compose_fact(history: TraceHistory, criterion: SlicingCriterion) -> str:
     if not criterion.changes:
         return f"Nothing has set {name}."
     change = criterion.changes[-1]
+    # What the value passes through within one step is never shown.
+    first_in_step = next(other for other in criterion.changes if other.step == change.step)
+    if change.new is not ABSENT and not change.is_restart:
+        change = change._replace(old=first_in_step.old)
     old, new = format_pair(change.old, change.new)
     if change.step == 0 and not change.is_untraced:
         return f"{name} has been {new} from the start."

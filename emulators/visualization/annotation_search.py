@@ -100,16 +100,17 @@ def iter_coming_steps(
 
 
 def seek_key_moment(
-    config: RunConfig, stepper: Stepper, fallback: Iterable[int | None] = ()
+    config: RunConfig, stepper: Stepper, fallback: Iterable[int | None] | None = None
 ) -> Iterator[int | None]:
     """Yield None for each step that is passed, and then the number of the next key moment.
 
-    Raises `NoChange` if there is none. A run that has no earlier one either is searched with
-    `fallback` instead. No step is described, so this is much faster than other searches.
+    Raises `NoChange` if there is none. With a `fallback`, other steps will do: a run that has no
+    earlier key moment either is searched with that, and a live run goes on to where it comes to
+    rest or ends. No step is described, so this is much faster than other searches.
     """
     picture = config.declared_lecture.picture
     if picture.key_moments is None:
-        yield from fallback
+        yield from fallback or ()
         raise NoChange("This algorithm has no key moments")
 
     narrator = Narrator()
@@ -131,15 +132,19 @@ def seek_key_moment(
                     yield number
                     return
             yield from repeat(None, _STEPS_PER_YIELD)
+        last_step = copy.steps + 1 if copy.ended else copy.steps
     finally:
         with suppress_output():
             copy.close()
         narrator.stop_tracing()
 
     if not narrator.key_moments.steps:
-        yield from fallback
+        yield from fallback or ()
     if not is_over:
         raise NoChange(f"No key moment in the next {_MAX_STEPS:,} steps")
+    if fallback is not None and stepper.has_been_live:
+        yield last_step
+        return
     raise NoChange("No further key moment until you act" if copy.is_live else NO_FURTHER_KEY_MOMENT)
 
 

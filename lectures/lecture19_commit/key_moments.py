@@ -3,12 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 from lectures.lecture19_commit.given import ABORT, COMMIT, COORDINATOR, PREPARED
 
 _Captions = Iterator[tuple[Event, str]]
+
+
+class _CommitState(NamedTuple):
+    is_uncertain: bool
+    """Whether the device is a bank that has voted yes and awaits the outcome."""
+    decision: str | None
+    """What the coordinator has decided, even if it has told no bank yet."""
 
 
 class CommitMoments(KeyMoments):
@@ -22,12 +29,9 @@ class CommitMoments(KeyMoments):
         self._blocked_banks: set[int] = set()  # A caption has already called them blocked.
         self._decisions_in_transit: dict[int, int] = {}  # the receiver, by serial number
 
-    def read(self, device: Any) -> bool:
-        """Return whether a device is an uncertain bank, which has voted yes and awaits the outcome.
-
-        The values at the start and the end of a turn become `Turn.before` and `Turn.after`.
-        """
-        return _is_uncertain(device)
+    def read(self, device: Any) -> _CommitState:
+        """Return the state that a `Turn` offers as `before` and `after`."""
+        return _CommitState(_is_uncertain(device), peek.attribute(device, "decision", str))
 
     def describe(self, turn: Turn) -> _Captions:
         """Yield the key events in one turn of a device, each with its caption."""
@@ -60,25 +64,31 @@ class CommitMoments(KeyMoments):
             self._received_votes[vote.envelope.sender] = bool(vote.envelope.field("yes"))
 
     def _describe_decision(self, turn: Turn) -> _Captions:
-        """Yield a caption if the coordinator announces its decision in this turn.
+        """Yield a caption if the coordinator decides, or sends its decision after a restart.
 
-        The first announcement gets a caption. A repetition gets a caption only if it is the first
-        since the coordinator has restarted.
+        A decision that follows from a vote is placed at that vote. No bank has been told yet, so a
+        crash at this step blocks them all.
         """
         sends = turn.sent("Decision")
-        if not sends:
+        votes = turn.received("Vote")
+        if sends:
+            outcome = sends[-1].envelope.field("outcome")
+            earlier_events = turn.events[: turn.events.index(sends[0])]
+            votes = [vote for vote in votes if vote in earlier_events]
+        elif votes and turn.after.decision != turn.before.decision:
+            outcome = turn.after.decision
+        else:
             return
-        last_send = sends[-1]
-        outcome = last_send.envelope.field("outcome")
         if outcome not in (COMMIT, ABORT):
             return
 
         if not self._first_decision:
             self._first_decision = outcome
             if reason := self._explain_outcome(outcome, bank_count=len(turn.devices) - 1):
-                yield last_send, f"the coordinator decides to {outcome}: {reason}"
-        elif self._has_restarted and outcome == self._first_decision:
-            yield last_send, f"the coordinator is back, and repeats its decision to {outcome}"
+                event = votes[-1] if votes else sends[-1]
+                yield event, f"the coordinator decides to {outcome}: {reason}"
+        elif sends and self._has_restarted and outcome == self._first_decision:
+            yield sends[-1], f"the coordinator is back, and sends its earlier decision to {outcome}"
         self._has_restarted = False
 
     def _explain_outcome(self, outcome: str, bank_count: int) -> str:
@@ -121,8 +131,7 @@ class CommitMoments(KeyMoments):
         One caption covers all waiting banks, so they get no further ones.
         """
         questions = turn.sent("Ask")
-        is_uncertain = turn.after
-        if not questions or not is_uncertain or COORDINATOR not in turn.crashed:
+        if not questions or not turn.after.is_uncertain or COORDINATOR not in turn.crashed:
             return
         if turn.actor in self._blocked_banks:
             return
@@ -140,13 +149,11 @@ class CommitMoments(KeyMoments):
 
     def _describe_release(self, turn: Turn) -> _Captions:
         """Yield a caption if an uncertain bank learns the decision from another bank."""
-        was_uncertain = turn.before
-        is_uncertain = turn.after
-        if is_uncertain:
+        if turn.after.is_uncertain:
             return
         self._blocked_banks.discard(turn.actor)
         decisions = turn.received("Decision")
-        if not was_uncertain or not decisions:
+        if not turn.before.is_uncertain or not decisions:
             return
 
         decision = decisions[0]

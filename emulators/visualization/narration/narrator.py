@@ -363,6 +363,7 @@ class Narrator(Observer, ProgramRewriter):
         line = _find_line_in_file(frames, self._main_file)
         with beside_run(run.scheduler):
             self._row_builder.add(event, number, line, run.is_user_acting)
+            self._row_builder.clarify_last_row(run)
             row = self.rows[-1]
             if begins_step:
                 self._open_step = self._begin_step(row, frames)

@@ -36,6 +36,7 @@ from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
 from emulators.events.wording import WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
+from emulators.simulation.simulation import Simulation
 from emulators.visualization.block_tree import Block
 from emulators.visualization.description import NO_ROW, EventRow, Mark
 from emulators.visualization.narration.device_inspection import DeviceInspector
@@ -65,6 +66,7 @@ class EventRowBuilder:
         self._row_by_serial: dict[int, EventRow] = {}
         """A row of each message, whose text and annotations its later events reuse."""
         self._last_invocation_by_client: dict[int | None, Invocation] = {}
+        self._open_operations: dict[int | None, str] = {}  # by client, the oldest first
         self._first_merged_round = 0
 
     def add(self, event: RawEvent, step: int, line: int, is_acting: bool = False) -> None:
@@ -75,6 +77,8 @@ class EventRowBuilder:
         """
         kind, time, raw_device, subject = event
         device = raw_device if type(raw_device) is int else None
+        if kind in ("invoke", "respond", "refuse", "crash"):
+            self._open_operations.pop(device, None)
         if kind in MESSAGE_KINDS:
             self.rows.append(self._build_message_row(event, device, step, line))
         elif kind in ("invoke", "respond", "refuse"):
@@ -95,6 +99,19 @@ class EventRowBuilder:
             self.rows.append(row)
         if _is_caused_by_user(kind, subject, is_acting):
             self.rows[-1] = replace(self.rows[-1], by_person=True)
+
+    def clarify_last_row(self, run: Simulation) -> None:
+        """Reword the latest row if its event, which recordings fix, tells only half the story."""
+        row = self.rows[-1]
+        if row.kind == "leave" and row.device is not None and run.ports[row.device].ended:
+            # Its task is being unwound, as in a crash.
+            self.rows[-1] = replace(row, wording="{device} was still in the critical section")
+        elif row.kind == "idle":
+            requests = [*run.open_requests(), *self._open_operations.items()]
+            if requests:
+                device, request = requests[-1]
+                text = f"device {device}'s “{request}” is still open, and {row.text}"
+                self.rows[-1] = replace(row, text=text)
 
     def _add_round(self, number: int, time: int, step: int) -> None:
         """Add the start of a round. Rounds in which nothing happens share one row."""
@@ -120,7 +137,9 @@ class EventRowBuilder:
         self._describer.declared = self._layout.picture.sentences or {}
         wording = self._describer.special_template(event)
         text = _format_subject(kind, subject)
-        if kind == "refuse":  # A refusal is drawn as a response.
+        if kind == "invoke":
+            self._open_operations[device] = self._describer.operation_text(device)
+        elif kind == "refuse":  # A refusal is drawn as a response.
             wording = sentence_template(kind, device, text).replace("{text}", escape_braces(text))
             kind = "respond"
             text = _REFUSED_RESULT
