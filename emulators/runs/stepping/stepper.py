@@ -131,6 +131,8 @@ class Stepper:
         self.search_results: SearchResults = {} if search_results is None else search_results
         """What `follow_search` has added. `make` shares this table, to report the violations."""
         self._branch_count = 0
+        self._is_advancing = False
+        self._was_interrupted = False
         self.action_note = ""
         """What else the last action made necessary, such as restarting the run, or an empty string.
         """
@@ -155,6 +157,7 @@ class Stepper:
 
     def _start_emulator(self) -> None:
         """Start a new emulator for the current branch, at step 0 and with an empty trace."""
+        self._was_interrupted = False
         self.trace = Trace()
         self.emulator = self.new_emulator(self.trace)
         # With `once`, this takes no step, and only carries out the actions planned for step 0.
@@ -206,9 +209,11 @@ class Stepper:
         """Continue the run up to step `target`, and update the times in its statistics."""
         start_time = time.perf_counter()
         statistics = self.emulator.statistics
+        self._is_advancing = True
         try:
             self.emulator.advance(target)
         finally:
+            self._is_advancing = False
             statistics.elapsed += time.perf_counter() - start_time
             statistics.time = self.emulator.scheduler.now
 
@@ -340,6 +345,7 @@ class Stepper:
 
     def interrupt(self) -> None:
         """Stop a run that another thread is advancing."""
+        self._was_interrupted |= self._is_advancing
         self.emulator.scheduler.interrupt()
 
     def _record_progress(self) -> None:
@@ -370,6 +376,8 @@ class Stepper:
         is_at_limit = self.emulator.stopped_by in ("rounds", "time")
         with self._rollback_on_error():
             self.back()
+            if self._is_at_takeover():  # The action drops the search, which has ended the live run.
+                self._fork(self.position, self.actions_leading_here())
             is_request_at_limit = is_at_limit and action.kind == "request"
             request_needs_time = is_request_at_limit and not self._needs_restart_to_go_live()
             should_be_live = self.has_been_live or request_needs_time
@@ -416,6 +424,9 @@ class Stepper:
         if self.ended:
             raise UsageError("the run is over; go back before you act")
         self.action_note = ""
+        if self._was_interrupted:
+            # The run may have stopped between two steps, but a replay will act at the earlier one.
+            self.go_to_branch(self.branch, self.position)
         if kind == "live" and self._needs_restart_to_go_live():
             if self.position > 0:
                 self.action_note = RESTART_NOTE
@@ -476,7 +487,12 @@ class Stepper:
         has_gone_back = self.position < self.branch.steps
         if not has_gone_back or not self.emulator.awaits_effect:
             return False
-        return self._actions_so_far()[-1].kind in ("request", "timeout")
+        action = self._actions_so_far()[-1]
+        if action.kind != "timeout":
+            return action.kind == "request"
+        # A timeout that a step has shown stays, even if the device has yet to react.
+        later_steps = list(filter(is_step_event, self.trace))[action.step :]
+        return ("timeout", action.subject) not in {(step.kind, step.device) for step in later_steps}
 
     def _needs_restart_to_go_live(self) -> bool:
         """Return whether the run has to start over in order to become live.

@@ -1,4 +1,4 @@
-"""A crash applies to the state that its step shows."""
+"""An action, and above all a crash, applies to the state that its step shows."""
 
 from contextlib import closing
 
@@ -131,3 +131,24 @@ def test_a_crash_that_waits_for_answers_replaces_the_later_actions(counter):
     stepper.go_to(SECOND_RECEIPT)
     crash = perform_action(config, stepper, "crash 0 for 1").action
     assert stepper.branch.actions == [crash]
+
+
+def test_an_action_after_an_interruption_happens_at_the_time_of_its_step(counter):
+    _, stepper = counter(step=6)
+    scheduler = stepper.emulator.scheduler
+    shown_time = scheduler.now
+    scheduler.call_at(shown_time + 1, stepper.interrupt)
+    stepper.step()
+    assert (stepper.position, scheduler.now > shown_time) == (6, True)
+    stepper.do("crash 1")
+    assert stepper.trace[-1].time == shown_time
+
+
+def test_an_action_at_the_step_of_a_timeout_keeps_the_timeout(counter):
+    _, stepper = counter(step=1)
+    stepper.do("timeout 0")
+    stepper.run_until(lambda event: event.kind == "timeout")
+    stepper.step()
+    stepper.back()
+    stepper.do("crash 1")
+    assert [action.kind for action in stepper.branch.actions] == ["timeout", "crash"]
