@@ -441,7 +441,7 @@ class Stepper:
                 self.undo()
                 with suppress_output():
                     self.go_to(position)
-                    if self.ended:  # Only the replaced action has made the run last this long.
+                    if self.emulator.ended:  # Only the replaced action made the run this long.
                         self.back()
                 return self.act(kind, subject, **details)
         try:

@@ -167,7 +167,7 @@ def request_template(name: str, request: ClientRequest) -> str:
     return " ".join([name, *placeholders])
 
 
-def describe_request(name: str, request: ClientRequest, values: Sequence[RequestValue]) -> str:
+def describe_request(name: str, request: ClientRequest, values: Sequence[object]) -> str:
     """Return what a device is asked to do, such as ``submit X``."""
     values_by_name = dict(zip(request.values, values, strict=True))
     return request_template(name, request).format(**values_by_name)

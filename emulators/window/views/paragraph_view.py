@@ -98,10 +98,15 @@ class ParagraphView(QTextBrowser):
         """Replace the text, but keep the scroll position and the selected link."""
         scroll_position = self.scroll_bar.value()
         self._html = html
+        # Qt clears the text first. If the scroll bar left and came back, it would lay out twice.
+        policy = self.verticalScrollBarPolicy()
+        if self.scroll_bar.isVisible():
+            self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOn)
         self.setHtml(html)
         self.moveCursor(QTextCursor.MoveOperation.Start)  # Otherwise Qt scrolls to the end.
         # Measuring the last paragraph makes Qt lay out the text, and set the scroll bar's range.
         self.get_paragraph_rect(-1)
+        self.setVerticalScrollBarPolicy(policy)
         self.scroll_bar.setValue(scroll_position)
         self._link_cursor.restore()
 
