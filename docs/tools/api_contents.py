@@ -66,10 +66,9 @@ MEMBERS = {
         algorithms needs_clocks measures picture workload network data prepare script commands
         solutions file harness editable number""",
     "ClientRequest": """__init__ do values to words refuses unavailable only_live begins_run
-        before_run""",
+        before_run also_offered_at""",
     "Workload": """__init__ requests clients idle stop constants from_start finish quiet_after
-        is_set_up
-        waives""",
+        is_set_up run waives""",
     "MeasuredRun": "devices trace statistics constant judge",
     "Property": """__init__ name sentence begin end violated violation devices device
         number_of_devices present_round when clock_of has_own_clocks in_real_time calls looked_at

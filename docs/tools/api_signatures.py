@@ -170,7 +170,7 @@ def _format_fields(cls: griffe.Class, public_names: list[str]) -> list[str]:
             parameters.append(field.name)
         else:
             parameters.append(f"{field.name}={_format_value(field.value, field)}")
-    return parameters
+    return parameters[:-1] if parameters[-1:] == ["*"] else parameters
 
 
 def _format_value(expression: object, owner: griffe.Object) -> str:

@@ -155,6 +155,11 @@ class ShortestRoutes(Property):
             if isinstance(rows, dict):
                 self._offers[link] = read_table(rows)
 
+        cut_links = set(self._find_cut_links())
+        network = {
+            device: [neighbor for neighbor in neighbors if (device, neighbor) not in cut_links]
+            for device, neighbors in network.items()
+        }
         wrong_row = next(self._find_wrong_rows(network, tables), None)
         if wrong_row is None:
             return

@@ -138,7 +138,7 @@ class StepBuilder:
                 mark_templates=templates if scene.changes_mark else None,
             )
         splits = [parse_split(event.text) for event in events if event.kind in NETWORK_CHANGE_KINDS]
-        changes_one_link = len(splits) == 1 and [len(side) for side in splits[0]] == [1, 1]
+        changes_one_link = len(set(splits)) == 1 and [len(side) for side in splits[0]] == [1, 1]
         if splits and not changes_one_link:
             spare_clients = self._controls.list_spare_clients(self._row_builder.rows)
             draft = draft._replace(network_text=scene.describe_network(spare_clients))

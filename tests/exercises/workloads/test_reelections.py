@@ -131,6 +131,7 @@ def test_a_second_election_resets_a_default_of_the_class(tmp_path):
 
 @pytest.mark.parametrize("is_old", [True, False])
 def test_a_bookmark_on_another_branch_keeps_the_rules_under_which_it_was_made(is_old, tmp_path):
+    path = tmp_path / "run.jsonl"
     config, stepper = in_steps(replace(election(), fifth_release=is_old))
     with closing(stepper):
         stepper.do("live")
@@ -138,7 +139,8 @@ def test_a_bookmark_on_another_branch_keeps_the_rules_under_which_it_was_made(is
         stepper.go_to(100)
         stepper.bookmark("Elected")
         stepper.undo()
-        save_run(config, stepper, tmp_path / "run.jsonl")
-    config, stepper = open_recording(tmp_path / "run.jsonl", SOLUTIONS)
+        save_run(config, stepper, path)
+    path.write_bytes(path.read_bytes().replace(b',"fifth_release":true', b""))
+    config, stepper = open_recording(path, SOLUTIONS)
     stepper.close()
     assert config.fifth_release == is_old

@@ -161,3 +161,26 @@ def test_a_route_over_a_link_that_is_still_cut_is_reported(cut, is_reported):
     rip = ("--lecture", 2, "--algorithm", "RipCommunication", "--devices", 5, "--type", "sync")
     out = command("--exercises", SOLUTIONS, *rip, "--cut", cut, "--max-rounds", 20).out
     assert ("still routes to device 1 over the cut link" in out) == is_reported
+
+
+DETOUR = """
+class RipCommunication(LinkFailureRip):
+    def run(self):
+        self.send_table()
+        for _ in range(3):
+            self.medium.wait_for_next_round()
+            self.medium.receive_all()
+        if self.index < 2:
+            self.routing_table[1 - self.index] = (2, 2)
+        self.routing_table.setdefault(2, (2, 1))
+        if self.index == 2:
+            self.routing_table = {0: (0, 1), 1: (1, 1)}
+"""
+
+
+def test_a_route_around_a_cut_link_is_the_shortest(tmp_path):
+    solution = (SOLUTIONS / "exercise2.py").read_text(encoding="utf-8")
+    (tmp_path / "exercise2.py").write_text(solution + DETOUR, encoding="utf-8")
+    rip = ("--lecture", 2, "--algorithm", "RipCommunication", "--devices", 3, "--type", "sync")
+    out = command("--exercises", tmp_path, *rip, "--cut", "0-1@2", "--check", "shortest_routes").out
+    assert "shortest_routes: holds" in out

@@ -167,8 +167,9 @@ def require_secrets_from_messages(submission):
     """
     check = NothingKnownInAdvanceInOriginal if submission.is_original else NothingKnownInAdvance
     pilot = build_brief_run(submission, devices=7).pilot()
-    may_start_late = pilot is not None and pilot.stopped_by == "time" and not pilot.statistics.sent
-    limits = BRIEF._replace(time=LONGEST_DELAY) if may_start_late else BRIEF
+    is_silent = pilot is not None and pilot.stopped_by == "time" and not pilot.statistics.sent
+    may_start_late = is_silent and measure_budget(submission) is not STUCK
+    limits = BRIEF._replace(time=FULL_TIME) if may_start_late else BRIEF
     build_brief_run(submission, devices=5, limits=limits).satisfy(check)
 
 
