@@ -49,7 +49,7 @@ _DETAILS_BY_KIND: dict[str, tuple[str, ...]] = {
     "change": ("field", "value"),
     "crash": ("seconds", "after_step"),
     "restart": ("after_step",),
-    "pause": ("seconds",),
+    "pause": ("seconds", "after_step"),
     "partition": ("groups", "seconds"),
     "cue": ("method", "arguments"),
     "request": ("method", "arguments", "same_round"),
@@ -87,7 +87,7 @@ class Action:
     takeover: Takeover | None = None
     """The schedule of a search that continues the run from here. Only a search sets it."""
     after_step: bool = False
-    """Whether the device completes the work of its current step before a crash or a restart."""
+    """Whether the device completes the work of its current step before the fault strikes."""
     same_round: bool = False
     """Whether a worker that has had its turn in this round gets another one for a request."""
 

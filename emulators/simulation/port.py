@@ -367,13 +367,15 @@ class ControlledPort(Port):
     It is a class of its own so that other runs do not pay for these checks.
     """
 
-    __slots__ = ("byzantine_behavior", "is_about_to_crash", "pause_injector")
+    __slots__ = ("byzantine_behavior", "is_about_to_crash", "pause_injector", "task_ending_batch")
 
     def __init__(self, index: int, medium: Medium, simulation: _PortHost) -> None:
         super().__init__(index, medium, simulation)
         self.byzantine_behavior: Liar | None = None
         self.pause_injector: _DeviceFaults | None = None  # None if the device is never paused
         self.is_about_to_crash = False  # true during a `StepCompletion`
+        self.task_ending_batch: Task | None = None
+        """A task whose `receive_all` returns early, to handle those messages before a pause."""
         injector = simulation.fault_injector
         if injector is not None:
             self.byzantine_behavior = injector.byzantine_behaviors.get(index)
@@ -410,6 +412,9 @@ class ControlledPort(Port):
         If the user has picked the next message to be received, all others have to wait for it.
         """
         simulation = self.simulation
+        if self.task_ending_batch is not None and self.task_ending_batch is self.scheduler.current:
+            self.task_ending_batch = None
+            return None
         if self.pause_injector is not None and not simulation.in_rounds:
             self.pause_injector.wait_out_pause(self)
         if simulation.picked_serial and simulation.must_wait_for_pick(self):

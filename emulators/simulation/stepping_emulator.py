@@ -417,7 +417,7 @@ class SteppingEmulator(Simulation):
 
     def _perform(self, action: Action, *, is_by_user: bool = True) -> None:
         """Carry out an action, and bring the state of the run in line with it."""
-        if action.after_step:
+        if action.after_step and action.kind != "pause":
             self.complete_step(action.subject)
         self.is_user_acting = is_by_user
         try:

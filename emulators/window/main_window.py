@@ -153,7 +153,8 @@ class MainWindow(QMainWindow):
         self.headline.add_editor(self.editor)
 
         self.banner = FloatingBanner(center, self.footer.hint, self.header.title)
-        layout.insertWidget(layout.indexOf(self.footer), self.banner.spacer)
+        # With this stretch, the spacer gets its height unless the pictures are at their minimum.
+        layout.insertWidget(layout.indexOf(self.footer), self.banner.spacer, stretch=1000)
         self.notices = Notices(self.session, self.questions, self.banner)
         panes = (self.network, self.spacetime, self.inspector, self.why, self.panels)
         regions = (self.header, self.changed_file, self.editor, *panes, self.footer)

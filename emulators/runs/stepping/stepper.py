@@ -26,7 +26,7 @@ from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.device_state import format_attributes
 from emulators.runs.stepping.refusals import NOTHING_TO_UNDO
 from emulators.scenarios.actions import LIVE_FROM_START, Action, stays_live
-from emulators.simulation.faults.step_completion import find_interrupted_task
+from emulators.simulation.faults.step_completion import find_interrupted_task, is_in_receive_all
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
@@ -366,7 +366,7 @@ class Stepper:
         that directly follows another request is made in the same round.
         """
         action = parse_action(line)
-        if as_shown and action.kind in ("crash", "restart"):
+        if as_shown and action.kind in ("crash", "restart", "pause"):
             action = replace(action, after_step=True)
         follows_request = self.last is not None and self.last.kind == "request"
         if as_shown and follows_request and (action.kind, action.method) == ("request", "enter"):
@@ -488,11 +488,13 @@ class Stepper:
         if not has_gone_back or not self.emulator.awaits_effect:
             return False
         action = self._actions_so_far()[-1]
-        if action.kind != "timeout":
-            return action.kind == "request"
-        # A timeout that a step has shown stays, even if the device has yet to react.
+        if action.kind not in ("request", "timeout"):
+            return False
+        # An action that a step has shown stays, even if the device has yet to react.
         later_steps = list(filter(is_step_event, self.trace))[action.step :]
-        return ("timeout", action.subject) not in {(step.kind, step.device) for step in later_steps}
+        return all(
+            (step.kind, step.device) != (action.kind, action.subject) for step in later_steps
+        )
 
     def _needs_restart_to_go_live(self) -> bool:
         """Return whether the run has to start over in order to become live.
@@ -579,8 +581,11 @@ class Stepper:
         event = self.last
         if event is None or event.device != index:
             return False
-        if find_interrupted_task(self.emulator.ports[index]) is None:
+        task = find_interrupted_task(self.emulator.ports[index])
+        if task is None:
             return False
+        if kind == "pause":  # Anywhere else, the device does that work anyway.
+            return is_in_receive_all(task) and not self.emulator.in_rounds
         trace = Trace()
         with suppress_output(), closing(self.new_emulator(trace)) as copy:
             copy.advance(self.position)

@@ -28,6 +28,7 @@ from emulators.scenarios.message_parts import iter_message_parts, replace_part
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
+from emulators.simulation.faults.step_completion import find_interrupted_task
 from emulators.simulation.port import ControlledPort, Port
 from emulators.simulation.simulation import Simulation
 
@@ -284,6 +285,8 @@ class Interventions:
         self._schedule_end(action, lambda: self._injector.resume_device(port.index))
         assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
         port.pause_injector = self._injector  # from now on, the port checks for pauses
+        if action.after_step:
+            port.task_ending_batch = find_interrupted_task(port)
         self._injector.pause_device(port.index)
 
     def resume(self, action: Action) -> None:

@@ -45,6 +45,8 @@ class _Job:
         self.description = describe_request(name, request, values)
         self.step: int | None = None
         """The step at which the device has started the job, or None while it is queued."""
+        self.is_stalled = False
+        """Whether the run has become idle since the request, for example with its device paused."""
         self.follow_up: _Job | None = None
         """A second request to the same device, which is carried out right after this one.
 
@@ -100,12 +102,17 @@ class ClientController(Observer):
         This includes a request that is queued behind another request that has just started.
         """
         for index, job in self._jobs.items():
-            is_queued = job.step is None
+            is_queued = job.step is None and not job.is_stalled
             if is_queued and not self._is_finishing_automatic_operation(index):
                 return True
             if job.follow_up is not None and self._has_just_started(job):
                 return True
         return False
+
+    def on_idle(self, event: RawEvent) -> None:
+        """Note that the open requests are not about to finish."""
+        for job in self._jobs.values():
+            job.is_stalled = True
 
     def open_requests(self) -> list[tuple[int, str]]:
         """Return the unfinished requests, each as its device and its description."""
@@ -143,14 +150,16 @@ class ClientController(Observer):
     def busy_reason(self, index: int, request: ClientRequest, step: int) -> str:
         """Return why a device is too busy for a request that the user would make at `step`, or "".
 
-        An earlier request that has not started by then does not count. The user sees such a step
-        only by going back, and a new action there replaces the earlier request.
+        An earlier request that has not started by then does not count, unless it is stalled. The
+        user sees such a step only by going back, and a new action there replaces that request.
         """
         job = self._jobs.get(index)
         if job is None or self._is_finishing_automatic_operation(index):
             return self._explain_busy_device(index, request, step)
         has_started = job.step is not None and job.step <= step
-        return self._explain_busy_device(index, request, step) if has_started else ""
+        return (
+            self._explain_busy_device(index, request, step) if has_started or job.is_stalled else ""
+        )
 
     def _explain_busy_device(self, index: int, request: ClientRequest, step: int) -> str:
         """Return an error message if an earlier request keeps a device from accepting `request`.

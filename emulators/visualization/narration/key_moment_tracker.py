@@ -105,6 +105,8 @@ class KeyMomentTracker:
     def note_event(self, event: RawEvent, step: int) -> None:
         """Add an event of a step to the turn of its device."""
         kind, _, device, _ = event
+        if kind == "idle":  # A device that was paused in the middle of its turn may never go on.
+            self.end_all_turns()
         if self._finder is None or type(device) is not int:
             return
         if step - self.first_open_step > MAX_BATCH_STEPS:  # A device may never wait.

@@ -18,7 +18,7 @@ class FloatingBanner(Banner):
     """Covers the footer's hint if its text fits there, and otherwise the title of the run.
 
     So nothing moves for a text of one line. For a longer one, the banner makes room by enlarging
-    its `spacer`, which the window puts above the footer.
+    its `spacer`, which the window puts above the footer. It never makes the window grow.
     """
 
     background_margins = QMargins()
@@ -27,7 +27,7 @@ class FloatingBanner(Banner):
 
     def __init__(self, parent: QWidget, hint: QWidget, title: QWidget) -> None:
         self.spacer = QWidget(parent)
-        self.spacer.setFixedHeight(0)
+        self.spacer.setMaximumHeight(0)
         super().__init__(parent)  # This hides the banner, which needs the spacer.
         self._coverable_widgets = (hint, title)
         for widget in (parent, hint, hint.parentWidget(), title, self.spacer):
@@ -48,7 +48,7 @@ class FloatingBanner(Banner):
     def hideEvent(self, event: QHideEvent | None) -> None:  # noqa: N802
         """Give back the room that a long text has taken."""
         if self.isHidden():
-            self.spacer.setFixedHeight(0)
+            self.spacer.setMaximumHeight(0)
 
     def _update_geometry(self) -> None:
         self.raise_()
@@ -57,12 +57,12 @@ class FloatingBanner(Banner):
             overhang = max(0, self.heightForWidth(rect.width()) - rect.height())
             if widget.isVisible() and overhang <= _GAP:
                 self.setGeometry(rect.adjusted(0, -overhang, 0, 0))
-                self.spacer.setFixedHeight(0)
+                self.spacer.setMaximumHeight(0)
                 return
         width = self.spacer.width() - 2 * MARGIN
         height = self.heightForWidth(width)
-        self.spacer.setFixedHeight(height + _GAP)
-        self.setGeometry(MARGIN, self.spacer.y() + _GAP, width, height)
+        self.spacer.setMaximumHeight(height + _GAP)
+        self.setGeometry(MARGIN, self.spacer.y() + self.spacer.height() - height, width, height)
 
     def _map_widget_rect(self, widget: QWidget) -> QRect:
         """Return the bounds of a widget in the coordinates of the banner's parent."""

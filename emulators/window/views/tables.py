@@ -120,6 +120,10 @@ class EventTable(TextTable):
         kept_count = min(snapshot.kept_event_count, len(self.items))
         self.replace(range(len(self.session.events)), kept_count)
 
+    def data(self, index: QModelIndex, role: int = _Role.DisplayRole) -> Any:
+        """Return nothing for an event that the run has taken back, but whose row is still there."""
+        return super().data(index, role) if index.row() < len(self.session.events) else None
+
     def get_event(self, row: int) -> EventRow:
         """Return the event in a row."""
         return self.session.events[row]

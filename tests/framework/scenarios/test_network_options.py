@@ -183,4 +183,4 @@ def test_a_route_around_a_cut_link_is_the_shortest(tmp_path):
     (tmp_path / "exercise2.py").write_text(solution + DETOUR, encoding="utf-8")
     rip = ("--lecture", 2, "--algorithm", "RipCommunication", "--devices", 3, "--type", "sync")
     out = command("--exercises", tmp_path, *rip, "--cut", "0-1@2", "--check", "shortest_routes").out
-    assert "shortest_routes: holds" in out
+    assert "shortest_routes holds (6 routes)" in out

@@ -152,3 +152,31 @@ def test_an_action_at_the_step_of_a_timeout_keeps_the_timeout(counter):
     stepper.back()
     stepper.do("crash 1")
     assert [action.kind for action in stepper.branch.actions] == ["timeout", "crash"]
+
+
+def test_a_pause_keeps_the_effect_of_the_shown_messages(counter):
+    config, stepper = counter()
+    stepper.do("swap")
+    stepper.do("pause 0", as_shown=True)
+    with closing(Lookahead()) as lookahead:
+        assert lookahead.describe_step(config, stepper, SECOND_RECEIPT).devices[0].text == "2"
+
+
+def test_a_request_to_a_paused_device_keeps_it_from_offering_another():
+    config, stepper = in_steps(RunConfig(4, "RicartAgrawala", "stepping", 3, 1))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        for line in ("live", "pause 1", "request 1 enter"):
+            stepper.do(line)
+        stepper.follow()
+        refusals = lookahead.describe_step(config, stepper, stepper.position).refusals
+    assert (1, "request enter") in [(refusal.device, refusal.action) for refusal in refusals]
+
+
+def test_a_step_can_be_described_although_its_device_is_paused_within_receive_all():
+    config, stepper = in_steps(RunConfig(4, "SuzukiKasami", "async", 3, 1))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.do("live")
+        stepper.do("request 1 enter")
+        stepper.run_until(lambda event: event.kind == "receive")
+        stepper.act("pause", stepper.last.device)
+        assert lookahead.describe_step(config, stepper, stepper.position).number == stepper.position
