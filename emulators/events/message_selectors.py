@@ -1,7 +1,7 @@
 """A selector says which messages a rule, a filter or a condition is about.
 
-It is the name of a class, or the first words of a label in double quotes. A label is needed where
-one class is drawn in several ways, such as Bully's `Vote` as "Election" and "Coordinator 3".
+A selector is the name of a class or, in double quotes, the beginning of a label. A label is needed
+where one class is drawn in several ways, such as "Request" and "Grant".
 """
 
 from __future__ import annotations

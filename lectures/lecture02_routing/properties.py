@@ -147,6 +147,11 @@ class ShortestRoutes(Property):
         """Compare each routing table with the result of a breadth-first search."""
         raw_tables = read_tables(run.devices)
         network = self._read_network(run)
+        cut_links = set(self._find_cut_links())
+        network = {
+            device: [neighbor for neighbor in neighbors if (device, neighbor) not in cut_links]
+            for device, neighbors in network.items()
+        }
         read_table = make_table_reader(run.devices, network)
         tables = {index: read_table(rows) for index, rows in raw_tables.items()}
         self._offers = {}
@@ -155,11 +160,6 @@ class ShortestRoutes(Property):
             if isinstance(rows, dict):
                 self._offers[link] = read_table(rows)
 
-        cut_links = set(self._find_cut_links())
-        network = {
-            device: [neighbor for neighbor in neighbors if (device, neighbor) not in cut_links]
-            for device, neighbors in network.items()
-        }
         wrong_row = next(self._find_wrong_rows(network, tables), None)
         if wrong_row is None:
             return

@@ -585,7 +585,12 @@ class Stepper:
         if task is None:
             return False
         if kind == "pause":  # Anywhere else, the device does that work anyway.
-            return is_in_receive_all(task) and not self.emulator.in_rounds
+            # It goes on after a pause, so `receive_all` must not leave out a message.
+            has_more = any(
+                message.ready and message.envelope.destination == index
+                for message in self.waiting()
+            )
+            return is_in_receive_all(task) and not self.emulator.in_rounds and not has_more
         trace = Trace()
         with suppress_output(), closing(self.new_emulator(trace)) as copy:
             copy.advance(self.position)

@@ -157,9 +157,9 @@ class ClientController(Observer):
         if job is None or self._is_finishing_automatic_operation(index):
             return self._explain_busy_device(index, request, step)
         has_started = job.step is not None and job.step <= step
-        return (
-            self._explain_busy_device(index, request, step) if has_started or job.is_stalled else ""
-        )
+        if has_started or job.is_stalled:
+            return self._explain_busy_device(index, request, step)
+        return ""
 
     def _explain_busy_device(self, index: int, request: ClientRequest, step: int) -> str:
         """Return an error message if an earlier request keeps a device from accepting `request`.

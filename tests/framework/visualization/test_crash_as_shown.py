@@ -155,11 +155,17 @@ def test_an_action_at_the_step_of_a_timeout_keeps_the_timeout(counter):
 
 
 def test_a_pause_keeps_the_effect_of_the_shown_messages(counter):
-    config, stepper = counter()
+    config, stepper = counter(step=6)
     stepper.do("swap")
     stepper.do("pause 0", as_shown=True)
     with closing(Lookahead()) as lookahead:
-        assert lookahead.describe_step(config, stepper, SECOND_RECEIPT).devices[0].text == "2"
+        assert lookahead.describe_step(config, stepper, 6).devices[0].text == "3"
+
+
+def test_a_pause_does_not_shorten_the_result_of_receive_all(counter):
+    _, stepper = counter()
+    stepper.do("swap")
+    assert not stepper.do("pause 0", as_shown=True).after_step
 
 
 def test_a_request_to_a_paused_device_keeps_it_from_offering_another():
