@@ -89,6 +89,7 @@ describe("in the page", () => {
 
   test("a task has buttons for its runs, and none for the grader or an installation", async () => {
     assert.deepEqual(await page.locator("#task-text .command").allTextContents(), ["Stress"]);
+    await page.click("#whole-task"); // the end of the text makes room for the editor
     await page.click("#task-text button");
     assert.match(await page.innerText("#verdict"), /cannot run here/);
   });
