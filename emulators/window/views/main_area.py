@@ -40,6 +40,7 @@ _MAX_ANSWER_SHARE = 0.45
 # The shares of its width that the column beside the pictures takes.
 _STATE_COLUMN_SHARE = 0.25
 _CODE_COLUMN_SHARE = 0.4
+_MAX_CODE_COLUMN_SHARE = 0.52  # On a laptop, the code needs half, give or take the font.
 
 _PANE_COLUMN_WIDTH = 36 * MIN_LEGIBLE_SIZE
 _MIN_PICTURES_WIDTH = 34 * MIN_LEGIBLE_SIZE
@@ -319,7 +320,7 @@ class MainArea(QSplitter):
         if self._column.isHidden():
             column_width = 0
         elif shows_code:
-            max_width = min(width // 2, width - _MIN_PICTURES_WIDTH)
+            max_width = min(round(_MAX_CODE_COLUMN_SHARE * width), width - _MIN_PICTURES_WIDTH)
             column_width = min(self._inspector.width_for_code, max_width)
             column_width = max(column_width, round(_CODE_COLUMN_SHARE * width))
         else:
