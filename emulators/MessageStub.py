@@ -137,7 +137,9 @@ def _format_fields(message: MessageStub) -> list[str]:
 
 def _format_value(value: Any) -> str:
     """Return a short `repr` without memory addresses, so that it is the same in every run."""
-    text = re.sub(_ANGLE_BRACKET_REPR, r"\1", repr(value))
+    text = repr(value)
+    if "<" in text:
+        text = re.sub(_ANGLE_BRACKET_REPR, r"\1", text)
     if len(text) > _MAX_VALUE_LENGTH:
         return f"{text[:_MAX_VALUE_LENGTH]}…"
     return text

@@ -24,6 +24,7 @@ page, and are legible in both light and dark terminals.
 """
 
 _MESSAGE_KINDS = ("send", "receive", "pick", "delay", "lose", "duplicate", "corrupt")
+_MESSAGE_LABELS = {kind: WORDINGS[kind].label.capitalize() for kind in _MESSAGE_KINDS}
 _DEVICE_KINDS = (
     *("enter", "leave", "cut", "request"),
     *("crash", "restart", "pause", "resume", "timeout", "switch"),
@@ -49,9 +50,12 @@ def colorize(text: str, color: str, stream: TextIO) -> str:
 
 def colorize_for_device(text: str, device: int, stream: TextIO) -> str:
     """Wrap `text` in the escape codes for a device's color, if `stream` supports colors."""
+    return add_device_color(text, device) if supports_color(stream) else text
+
+
+def add_device_color(text: str, device: int) -> str:
+    """Wrap `text` in the escape codes for a device's color."""
     color = _DEVICE_COLORS[device % len(_DEVICE_COLORS)]
-    if not supports_color(stream):
-        return text
     return f"\x1b[38;5;{color}m{text}\x1b[0m"
 
 
@@ -135,15 +139,21 @@ class ConsolePrinter(Observer):
         return self._nameless_describer
 
     def _on_message(self, event: RawEvent) -> None:
-        """Print what happens to a message, such as ``Send Ping 0 -> 1``."""
-        kind, _, device, envelope = event
-        label = WORDINGS[kind].label.capitalize()
+        _, _, device, _ = event
+        _print_in_device_color(device, self._describe_message(event))
+
+    def _describe_message(self, event: RawEvent) -> str:
+        """Return what happens to a message, such as ``Send Ping 0 -> 1``."""
+        kind, _, _, envelope = event
+        label = _MESSAGE_LABELS[kind]
         message = safe_str(open_envelope(envelope))
+        if type(envelope) is tuple and not self.byzantine_devices:  # the usual case, without notes
+            return f"{label} {message}"
         reason = format_fault_reason(envelope)
         if "device" in reason:  # Only then is it worth loading the describer.
             reason = self._describer().name_devices_in(reason)
         note = byzantine_sender_note(envelope, self.byzantine_devices)
-        _print_in_device_color(device, f"{label} {message}{reason}{note}")
+        return f"{label} {message}{reason}{note}"
 
     def _on_device_event(self, event: RawEvent) -> None:
         """Print an event that involves one device and no message, such as a crash."""

@@ -9,18 +9,19 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TextIO
+from typing import TYPE_CHECKING, TextIO
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.handlers.run_summary import print_heading, print_report
 from emulators.cli.options.parsed_options import build_request, get_typed_flag, warn_of_ignored
-from emulators.cli.terminal.folded_output import FoldedOutput
+from emulators.cli.terminal.folded_output import FoldedOutput, FoldingConsole
 from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
 from emulators.commands import run as run_command
 from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
+from emulators.Device import Device
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import ConsolePrinter, colorize
 from emulators.kernel.decisions import ReplayDiverged
@@ -175,10 +176,10 @@ class _RunPrinter(TerminalListener, RunListener):
         self._folded_output: FoldedOutput | None = None
 
         is_verbose = not options.quiet
-        console = ConsolePrinter(messages=is_verbose, reports=False, logs=is_verbose)
+        self._console = FoldingConsole(messages=is_verbose, reports=False, logs=is_verbose)
         if not options.json:
-            self.console = console
-        self._leader_announcer = _LeaderAnnouncer(console)
+            self.console = self._console
+        self._leader_announcer = _LeaderAnnouncer(self._console)
 
         observers: list[Observer] = []
         if options.pace:
@@ -223,8 +224,9 @@ class _RunPrinter(TerminalListener, RunListener):
             print_heading(config, recorded)
 
     def on_start(self, run: Run) -> None:
-        """Start watching the devices of the run, to announce when one becomes the leader."""
-        self._leader_announcer.devices = {device._id: device for device in run.emulator.devices}
+        """Show the run to the console, and to the observer that announces leaders."""
+        self._leader_announcer.watch(run.emulator.devices)
+        self._console.is_first_release = run.config.first_release
 
     def on_end(self, result: RunResult) -> None:
         """Pass the verdict to the host, and print the report that precedes the verdict."""
@@ -258,10 +260,17 @@ class _LeaderAnnouncer(Observer):
     """An observer that prints a line whenever a device starts to consider itself the leader."""
 
     def __init__(self, console: ConsolePrinter) -> None:
-        self.devices: dict[int, Any] = {}
         self._console = console
+        self._devices: dict[int, Device] = {}
+        self._knows_of_leaders = False
         self._current_leaders: set[int] = set()
         self._previous_index: int | None = None
+
+    def watch(self, devices: list[Device]) -> None:
+        self._devices = {device._id: device for device in devices}
+        classes = set(map(type, devices))
+        names = ("leader", "_leader", "__getattr__")
+        self._knows_of_leaders = any(hasattr(cls, name) for cls in classes for name in names)
 
     def on_event(self, event: RawEvent) -> None:
         """Announce the device of this event or of the previous one, if it has become the leader.
@@ -269,12 +278,21 @@ class _LeaderAnnouncer(Observer):
         The previous device is checked too, because it may have changed after its last event.
         """
         _kind, _time, event_index, _subject = event  # hot path: this runs for every event
-        active_indices = {self._previous_index, event_index} - {None}
+        previous_index = self._previous_index
         self._previous_index = event_index
-        for index in active_indices:
+        for index in {previous_index, event_index}:
+            if index is None:
+                continue
+            device = self._devices.get(index)
+            # Most programs elect nobody, and this test is much faster than `leader_of`.
+            if device is not None and not self._knows_of_leaders:
+                variables = device.__dict__
+                if "leader" not in variables and "_leader" not in variables:
+                    continue
+                self._knows_of_leaders = True
             # The leader stores either True or its own index. The type is checked because False
             # would otherwise equal the index 0.
-            leader = leader_of(self.devices.get(index))
+            leader = leader_of(device)
             is_leader = leader is True or (leader == index and type(leader) is int)
             if not is_leader:
                 self._current_leaders.discard(index)

@@ -5,9 +5,17 @@ from __future__ import annotations
 import re
 import sys
 from collections import deque
+from collections.abc import Callable, Hashable
+from functools import partial
+from itertools import chain
 from typing import Any, TextIO
 
 from emulators.base.phrases import plural
+from emulators.events.copies import all_immutable
+from emulators.events.model import RawEvent
+from emulators.events.text_output import ConsolePrinter, add_device_color, supports_color
+from emulators.inspection.attributes import IMMUTABLE_TYPES
+from emulators.MessageStub import MessageStub
 
 _ROUND_HEADING = re.compile(r"## ROUND (\d+) ##")
 _ALWAYS_SHOWN_REPEATS = 2
@@ -16,6 +24,9 @@ _MAX_UNFOLDED_REPEATS = 5
 """If no more repeats than this were held back, they are printed after all."""
 _HEAD_LINES = 100
 _TAIL_LINES = 20
+
+_Line = str | Callable[[], str]
+"""The text of a line, or a function that returns it if it is ever needed."""
 
 
 class FoldedOutput:
@@ -26,15 +37,18 @@ class FoldedOutput:
     """
 
     def __init__(self, stream: TextIO) -> None:
+        self.has_colors = supports_color(stream)
         self._stream = stream
         self._partial_line = ""
         self._round_headings: list[str] = []
         """The first and the latest round heading since any other line was written."""
-        self._previous_line = ""
+        self._previous_line: _Line = ""
+        self._previous_topic: Hashable = None
         self._repeat_count = 0
         self._printed_count = 0
-        self._tail: deque[str] = deque(maxlen=_TAIL_LINES)
-        self._omitted_count = 0
+        self._tail: deque[_Line] = deque(maxlen=_TAIL_LINES)
+        self._held_count = 0
+        """The number of lines that have entered the tail, including those pushed out again."""
         self._has_ended = False
 
     def __getattr__(self, name: str) -> Any:
@@ -50,8 +64,38 @@ class FoldedOutput:
         lines = (self._partial_line + text).split("\n")
         self._partial_line = lines.pop()
         for line in lines:
-            self._fold_line(line)
+            if _ROUND_HEADING.search(line):
+                self._emit_repeats()
+                self._round_headings = [*self._round_headings[:1], line]
+            else:
+                self.write_line(line)
         return len(text)
+
+    def write_line(self, line: _Line, topic: Hashable = None) -> None:
+        """Print or hold back a line that is not a round heading. This is the hot path.
+
+        A line can only repeat one with the same `topic`, so other lines are not compared. A line
+        without a topic must be a text.
+        """
+        if self._has_ended or self._partial_line:
+            self.write(f"{_get_text(line)}\n")
+            return
+        if self._round_headings:
+            self._emit_round_headings()
+        if topic == self._previous_topic:
+            if topic is not None:
+                line = _get_text(line)
+                self._previous_line = _get_text(self._previous_line)
+            if line and line == self._previous_line:
+                self._repeat_count += 1
+                if self._repeat_count <= _ALWAYS_SHOWN_REPEATS:
+                    self._emit(line)
+                return
+        if self._repeat_count:
+            self._emit_repeats()
+        self._previous_line = line
+        self._previous_topic = topic
+        self._emit(line)
 
     def flush(self) -> None:
         """Print the current round heading and an incomplete line, such as a prompt."""
@@ -75,33 +119,13 @@ class FoldedOutput:
         self._emit_repeats()
         if self._partial_line:
             self._emit(self._partial_line)
-        if self._omitted_count:
-            omitted_lines = plural(self._omitted_count, "more line")
+        if self._held_count > _TAIL_LINES:
+            omitted_lines = plural(self._held_count - _TAIL_LINES, "more line")
             self._stream.write(f"\t… {omitted_lines} (--show-all shows everything)\n")
-        self._stream.writelines(f"{line}\n" for line in self._tail)
+        self._stream.writelines(f"{_get_text(line)}\n" for line in self._tail)
         self._partial_line = ""
-        self._omitted_count = 0
+        self._held_count = 0
         self._tail.clear()
-
-    def _fold_line(self, line: str) -> None:
-        """Hold back a round heading or an often repeated line, and emit any other line."""
-        if _ROUND_HEADING.search(line):
-            self._emit_repeats()
-            if self._round_headings:
-                first_heading = self._round_headings[0]
-                self._round_headings = [first_heading, line]
-            else:
-                self._round_headings = [line]
-            return
-        self._emit_round_headings()
-        if line and line == self._previous_line:
-            self._repeat_count += 1
-            if self._repeat_count <= _ALWAYS_SHOWN_REPEATS:
-                self._emit(line)
-            return
-        self._emit_repeats()
-        self._previous_line = line
-        self._emit(line)
 
     def _emit_round_headings(self, is_run_over: bool = False) -> None:
         """Emit the round headings that were held back, with one line for all the empty rounds.
@@ -139,16 +163,64 @@ class FoldedOutput:
             for _ in range(held_back_count):
                 self._emit(line)
 
-    def _emit(self, line: str) -> None:
+    def _emit(self, line: _Line) -> None:
         """Print a line if it is among the first, and otherwise keep it for the tail."""
         # Under a debugger nothing is held back, because its own output comes through here too.
         if self._printed_count < _HEAD_LINES or sys.gettrace() is not None:
             self._printed_count += 1
-            self._stream.write(f"{line}\n")
+            self._stream.write(f"{_get_text(line)}\n")
             return
-        if len(self._tail) == _TAIL_LINES:
-            self._omitted_count += 1  # appending pushes the oldest line out
+        self._held_count += 1
         self._tail.append(line)
+
+
+class FoldingConsole(ConsolePrinter):
+    """A console that spares a `FoldedOutput` the formatting of messages that it never shows."""
+
+    is_first_release = False
+    """Whether the run replays the first release, whose messages show no fields while it lasts."""
+
+    def _on_message(self, event: RawEvent) -> None:
+        output = sys.stdout
+        if not isinstance(output, FoldedOutput):
+            super()._on_message(event)
+            return
+        kind, _, _, envelope = event
+        _, _, _, destination, message_class, fields, is_plain, _ = envelope
+        if message_class.__str__ is not MessageStub.__str__:
+            # The program's code may read anything, so it must run now.
+            output.write_line(self._format_line(event, output))
+            return
+
+        topic = (kind, fields.get("_source"), destination)  # The default text begins with these.
+        # The text can wait if only the envelope's own copy of the fields decides it. The subclasses
+        # of envelopes have reasons, which use the present names of devices.
+        has_fixed_fields = is_plain or all(map(_has_fixed_text, fields.values()))
+        if has_fixed_fields and type(envelope) is tuple and not self.is_first_release:
+            output.write_line(partial(self._format_line, event, output), topic)
+        else:
+            output.write_line(self._format_line(event, output), topic)
+
+    def _format_line(self, event: RawEvent, output: FoldedOutput) -> str:
+        _, _, device, _ = event
+        text = self._describe_message(event)
+        if output.has_colors:
+            text = add_device_color(text, device)
+        return f"\t{text}"
+
+
+def _has_fixed_text(value: Any) -> bool:
+    """Return True only if `repr(value)` runs no code of the program."""
+    cls = type(value)
+    if cls is dict:
+        return all_immutable(map(type, chain(value, value.values())))
+    if cls in (list, set, tuple):
+        return all_immutable(map(type, value))
+    return cls in IMMUTABLE_TYPES
+
+
+def _get_text(line: _Line) -> str:
+    return line if isinstance(line, str) else line()
 
 
 def _parse_round_number(heading: str) -> int:

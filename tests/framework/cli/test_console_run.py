@@ -130,6 +130,65 @@ def test_what_says_nothing_new_is_folded(lines, shown):
     assert stream.getvalue().splitlines() == shown
 
 
+CHANGING = """
+from dataclasses import dataclass
+from emulators.api.students import Device, MessageStub
+
+latest = 0
+
+class Counter:
+    def __repr__(self):
+        return str(latest)
+
+@dataclass
+class Note(MessageStub):
+    content: object
+
+class Described(Note):
+    def __str__(self):
+        return f"number {latest}"
+
+class Sender(Device):
+    def run(self):
+        global latest
+        numbers = [0]
+        for latest in range(200):
+            numbers[0] = latest
+            if self.index == 0:
+                self.medium.send(MESSAGE)
+        numbers[0] = latest = -1
+"""
+
+
+def printed_sends(folder, message, *options):
+    exercise = write_exercise(folder, CHANGING.replace("MESSAGE", message))
+    out = command(*exercise, "--algorithm", "Sender", "--devices", 3, *options).out
+    return re.findall(r"(?m)^\t(Send .*|… .*)$", out)
+
+
+@pytest.mark.parametrize("content", ["latest", "numbers", "[numbers]", "{1: numbers}", "Counter()"])
+@pytest.mark.parametrize("name", ["Note", "Described"])
+def test_the_last_lines_show_messages_as_they_were_sent(tmp_path, name, content):
+    message = f"{name}(0, 1 + latest % 2, {content})"
+    last_lines = printed_sends(tmp_path, message)[-15:]
+    assert last_lines == printed_sends(tmp_path, message, "--show-all")[-15:]
+    assert "199" in last_lines[-1]
+
+
+def test_equal_messages_are_folded_among_the_last_lines_too(tmp_path):
+    lines = printed_sends(tmp_path, "Note(0, 1, min(latest, 150))")
+    assert lines[-4:] == ["Send Note 0 -> 1: content=150"] * 3 + ["… the same 47 times more"]
+
+
+def test_a_line_that_is_left_out_is_never_formatted():
+    formatted = []
+    output = FoldedOutput(io.StringIO())
+    for number in range(1_000):
+        output.write_line(lambda number=number: formatted.append(number) or "line", topic=number)
+    output.end()
+    assert formatted == [*range(100), *range(980, 1_000)]
+
+
 def test_the_critical_section_and_the_leader_are_seen_between_the_messages():
     four = ("--lecture", 4, "--seed", 1, "--algorithm")
     assert "\tDevice 0 enters the critical section\n" in command(*four, "TokenRing").out
