@@ -73,7 +73,7 @@ MEMBERS = {
     "Property": """__init__ name sentence begin end violated violation devices device
         number_of_devices present_round when clock_of has_own_clocks in_real_time calls looked_at
         not_judged exempt report_blocked needs_clock clock_optional needs_pace sealed events_only
-        watches summary holds_at_rest""",
+        watches summary peek_variables holds_at_rest""",
     "SharingProperty": "follow shared",
     "Event": "kind device time seconds message envelope subject",
     "Envelope": """sender destination sent arrives serial original is_a field required carried cls
@@ -96,8 +96,8 @@ MEMBERS = {
     "commands.RunRequest": "is_quiet",
     "Submission": """runs stress schedules algorithm promises constant has_constant has name_of
         known_settings is_as_given is_unfinished is_original require_work or_improved
-        trying_improved with_defaults with_seeds passes quietly aside only_a_rule
-        has_broken_a_rule""",
+        trying_improved with_defaults with_seeds passes quietly aside expect_floods
+        only_a_rule has_broken_a_rule""",
     "Runs": """satisfy passes satisfy_only first_run pilot floods observe blame with_limits
         with_checks configs""",
     "GradedRun": """trace messages results number_printed output ended stopped_by devices module

@@ -42,8 +42,12 @@ def describe_sends(history: TraceHistory, sends: Sequence[TracedEvent]) -> str:
     message = format_message(sends[0].envelope, MAX_MESSAGE_LENGTH)
     receivers = sorted({int(send.envelope[DESTINATION]) for send in sends})
     target = "itself" if receivers == [sends[0].device] else list_devices(receivers, history.names)
-    count = f" ({len(sends):,} messages)" if len(sends) > len(receivers) else ""
-    return f"sends {message} to {target}{count}"
+    phrase = f"sends {message} to {target}"
+    if len(sends) == len(receivers):
+        return phrase
+    may_go_on = history.is_cut and sends[-1].cause is history.executions[-1].cause
+    bound = "at least " if may_go_on else ""
+    return f"{phrase} ({bound}{len(sends):,} messages)"
 
 
 def draft_action_step(

@@ -483,6 +483,14 @@ class Submission(StudentProgram):
         """
         return replace(self, evidence=False)
 
+    def expect_floods(self) -> None:
+        """Say that the program floods the network, as a `Runs.pilot` may show.
+
+        In the rest of the case, `satisfy` and `passes` then try each run with low limits first, and
+        raise them only if it fails. This costs no points, but may miss a bug that appears late.
+        """
+        self.coverage.expects_floods = True
+
     def aside(self) -> Submission:
         """Return a copy of the submission whose runs do not appear in the report of the case.
 

@@ -4,6 +4,8 @@ from itertools import combinations, permutations
 
 import pytest
 
+from benchmarks.runaways import load_runaways
+from tests.framework.command_line import command
 from tests.framework.grading.suites import judging
 from tests.running import run
 from tests.solutions.exercise1 import telephone_calls
@@ -123,3 +125,20 @@ def test_a_number_in_a_message_of_the_students_design_is_not_called_a_secret(tmp
     graded = judging(1, tmp_path, seeds=1, evidence=False)
     verdict = graded.grade(graded.cases["everybody_knows_everything"])
     assert verdict.happened == "device 0 has only 1 of 2 secrets in _secrets"
+
+
+@pytest.mark.parametrize(
+    ("name", "points"),
+    [("endless_ping_pong", [2, 1, 0, 1]), ("sends_without_waiting", [0, 0, 0, 0])],
+)
+def test_a_flood_loses_only_the_points_for_what_it_gets_wrong(tmp_path, name, points):
+    load_runaways()[name].write(tmp_path)
+    graded = judging(1, tmp_path, evidence=False)
+    cases = [case for case in graded.cases.values() if case.algorithm == "Gossip"]
+    assert [graded.grade(case).points for case in cases] == points
+
+
+def test_a_report_that_follows_only_a_part_of_a_flood_does_not_claim_to_count_it(tmp_path):
+    load_runaways()["sends_without_waiting"].write(tmp_path)
+    options = ("--lecture", 1, "--algorithm", "Gossip", "--type", "async", "--devices", 2)
+    assert "to device 1 (at least " in command(*options, "--exercises", tmp_path).out

@@ -24,6 +24,7 @@ from tests.lectures.lecture01.runs import (
     choose_large_size,
     limit_floods,
     list_termination_checks,
+    perform_medium_run,
     rate_class,
     require_secrets_from_messages,
     require_success_with_any_delay,
@@ -108,7 +109,7 @@ def test_every_run_returns(submission):
 )
 def test_fifty_devices(submission):
     """The algorithm also works with many devices."""
-    small_run = submission.runs(devices=(10,), seeds=1).first_run()
+    small_run = perform_medium_run(submission)
     checks = [everybody_learns_everything]
     if small_run.ended == "done":  # Otherwise, the previous case has already taken off a point.
         checks.append(textbook.Termination)

@@ -23,6 +23,7 @@ from emulators.simulation.suite_time import program_time
 
 MAX_BYTES = 10_000_000
 """The limit on the total size of a run's messages, as its statistics count it."""
+_MAX_ORDINARY_MESSAGE_BYTES = 1_000
 MAX_CPU_PER_RUN = 10.0 * TIME_LIMIT_FACTOR
 """The limit on the CPU seconds of one run."""
 CPU_BUDGET_PER_RUN = 3.0 * TIME_LIMIT_FACTOR
@@ -74,11 +75,15 @@ class ResourceLimiter(Observer):
         _, _, sender, envelope = event
         _, serial, _, destination, message_class, _, _, _ = envelope
         if self._statistics.bytes > MAX_BYTES:
+            if self._statistics.bytes > _MAX_ORDINARY_MESSAGE_BYTES * self._statistics.sent:
+                hint = "does the content of a message keep doubling?"
+            else:
+                hint = "what should stop the devices from sending ever more messages?"
             self._fail_run(
                 f"{self._statistics.sent} messages have {self._statistics.bytes:,} bytes in total "
                 f"when device {sender} sends a {message_class.__name__} to device {destination}; "
                 f"{MAX_BYTES:,} are enough for a whole run",
-                "does the content of a message keep doubling?",
+                hint,
                 event,
             )
         if serial % VIOLATION_CHECK_INTERVAL == 0 and self._has_final_violation():

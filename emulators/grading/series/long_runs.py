@@ -21,18 +21,23 @@ TOLERATED_WASTE = 5_000
 """The work that floods and endless runs may waste before any limit is lowered."""
 SHARED_BUDGET = 12_000
 """From then on, the runs of the series get equal shares of this much work."""
+EXPECTED_FLOOD_BUDGET = 2_000
+"""The shared budget of a series whose case expects floods. It applies from the first run."""
 MIN_RUN_BUDGET = 200
 """The work that each run gets, however many runs there are."""
 LOWER_LIMITS_NOTE = "some runs with lower limits, after others were very long"
 _LIMIT_HEADROOM = 3
 """A suite's limit on messages is assumed to be at least this many times what a run needs."""
+_BUDGET_GROWTH = 4
 
 
 class LongRuns:
     """Tracks the wasted work in a series with a number of `runs`, and lowers their limits."""
 
-    def __init__(self, runs: int) -> None:
-        self._run_budget = max(MIN_RUN_BUDGET, SHARED_BUDGET // runs)
+    def __init__(self, runs: int, expects_floods: bool = False) -> None:
+        shared_budget = EXPECTED_FLOOD_BUDGET if expects_floods else SHARED_BUDGET
+        self._run_budget = max(MIN_RUN_BUDGET, shared_budget // runs)
+        self._expects_floods = expects_floods
         self._wasted_work = 0
         self._max_ordinary_work: Counter[str] = Counter()
         """For each type of network, the work of the longest run that was not a waste."""
@@ -63,10 +68,20 @@ class LongRuns:
         """
         self._needs_full_limits.add((config.type, config.devices))
 
+    def raise_budget(self, config: RunConfig) -> bool:
+        """Give the runs of an expected flood more work, and return whether that still saves any."""
+        if not self._expects_floods:
+            return False
+        higher_budget = _BUDGET_GROWTH * self._run_budget
+        if higher_budget * _LIMIT_HEADROOM > (config.limits.messages or 0):
+            return False
+        self._run_budget = higher_budget
+        return True
+
     @property
     def should_lower_limits(self) -> bool:
-        """Whether so much work has been wasted that the next runs get lower limits."""
-        return self._wasted_work > TOLERATED_WASTE
+        """Whether the next runs get lower limits."""
+        return self._expects_floods or self._wasted_work > TOLERATED_WASTE
 
     def lower_limits(self, config: RunConfig) -> RunConfig:
         """Return a configuration with limits that fit its share of the budget.

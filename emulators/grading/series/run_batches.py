@@ -100,6 +100,8 @@ class BatchRunner:
             return run
         leaves_checks_uncovered = not self._coverage.judged.issuperset(run.unjudged)
         if run.violations or leaves_checks_uncovered:
+            if run.stopped_by and long_runs.raise_budget(config):
+                return self._try_lower_limits(config, long_runs)
             long_runs.require_full_limits(config)
             return None
 

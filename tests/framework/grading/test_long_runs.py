@@ -19,6 +19,7 @@ TEN = {"types": ("sync",), "devices": (2,), "seeds": 10}
 BUDGETS = {
     "series.long_runs.TOLERATED_WASTE": 500,
     "series.long_runs.SHARED_BUDGET": 1_200,
+    "series.long_runs.EXPECTED_FLOOD_BUDGET": 200,
     "series.long_runs.MIN_RUN_BUDGET": 20,
     "series.run_batches._MAX_FAILED_WORK": 500,
     "failures.short_runs.MAX_SHRINKABLE_MESSAGES": 300,
@@ -85,6 +86,28 @@ def test_after_a_cut_that_was_too_short_runs_of_that_kind_are_not_done_twice(tmp
     asked = submitted(tmp_path, FLOOD).runs(**{**TEN, "seeds": 4}, max_messages=600)
     asked.satisfy(lambda run: "too few" if run.statistics.sent < 600 else None)
     assert sent(done) == [600, 200, 600, 600, 600]
+
+
+def test_an_expected_flood_gets_low_limits_that_rise_until_a_run_passes(tmp_path, done):
+    submission = submitted(tmp_path, FLOOD)
+    submission.expect_floods()
+    asked = submission.runs(**{**TEN, "seeds": 4}, max_messages=9_000)
+    asked.satisfy(lambda run: "too few" if run.statistics.sent < 600 else None)
+    assert sent(done) == [50, 200, 800, 800, 800, 800]
+
+
+def test_an_expected_flood_fails_only_at_its_full_limits(tmp_path, done):
+    submission = submitted(tmp_path, FLOOD, evidence=False)
+    submission.expect_floods()
+    failed(submission.runs(**{**TEN, "seeds": 4}, max_messages=900), "termination")
+    assert sent(done) == [50, 200, 900]
+
+
+def test_many_small_messages_are_not_said_to_double(tmp_path, monkeypatch):
+    monkeypatch.setattr(resource_limits, "MAX_BYTES", 1_000)
+    chatter = f"while True: {SENDS}; self.medium.wait_for_next_round(); self.medium.receive_all()"
+    error = failed(submitted(tmp_path, chatter, evidence=False).runs(**TEN))
+    assert error.hint == "what should stop the devices from sending ever more messages?"
 
 
 @pytest.mark.slow

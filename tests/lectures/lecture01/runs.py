@@ -35,6 +35,9 @@ FLOOD_MESSAGES_PER_PAIR = 300
 MAX_MESSAGES = 100_000
 STUCK = Limits(time=10, messages=3_000)
 """For a program that does not spread the secrets, and only repeats itself after half this time."""
+STARVED = Limits(time=FULL_TIME, messages=500)
+"""For a program in which one device sends without end, and the others never get to receive. With
+fewer messages, a run of 20 devices would not count as a flood."""
 
 MESSAGE_LIMIT_FOR_LARGE_RUN = 300
 """A program may send this many messages among 10 devices, but is then too slow to run with 50."""
@@ -71,13 +74,15 @@ def measure_budget(submission):
     run = build_brief_run(submission, devices=7).pilot()
     if run is None or run.ended == "done":
         return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
-    seconds = SHORT_TIME if is_spread_at_once(run) else FULL_TIME
 
     # A program that does not even end with two devices is flooding the network.
     limits = Limits(time=FULL_TIME, messages=8_000)
     pair_run = submission.runs(types=ASYNC, devices=(2,), seeds=1, limits=limits).pilot()
     if pair_run is None:
         return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
+    if is_starved(run) and is_starved(pair_run):
+        return STARVED
+    seconds = SHORT_TIME if is_spread_at_once(run) else FULL_TIME
     if pair_run.ended == "done":
         return build_budget(seconds, FULL_MESSAGES_PER_PAIR)
     if is_stuck(run) and is_stuck(pair_run):
@@ -86,7 +91,14 @@ def measure_budget(submission):
         trio_run = submission.runs(types=ASYNC, devices=(3,), seeds=1, limits=limits).pilot()
         if trio_run is not None and is_stuck(trio_run):
             return STUCK
+    if run.stopped_by == "messages" or pair_run.statistics.sent > BRIEF.messages:
+        submission.expect_floods()
     return build_budget(seconds, FLOOD_MESSAGES_PER_PAIR)
+
+
+def is_starved(run):
+    """Return whether a run uses up its messages before each device can have received one."""
+    return run.stopped_by == "messages" and run.statistics.received < len(run.devices)
 
 
 def is_stuck(run):
@@ -104,6 +116,14 @@ def is_spread_at_once(run):
     if any(event.time >= ticks(2) for event in run.trace.of("send")):
         return False
     return holds(everybody_learns_everything, run)
+
+
+def perform_medium_run(submission):
+    """Return a run with 10 devices. That of a flood is cut short, as it would not end anyway."""
+    runs = submission.runs(devices=(10,), seeds=1)
+    if submission.coverage.expects_floods:
+        runs = runs.with_limits(Limits(messages=BRIEF.messages))
+    return runs.first_run()
 
 
 def choose_large_size(small_run):
@@ -138,7 +158,7 @@ def build_hostile_runs(submission, devices, seeds=10, **options):
     The original course asks for less, so a file from that course gets ordinary runs with `options`.
     So does a program that gets stuck without any adversary.
     """
-    if submission.is_original or submission.defaults.get("limits") is STUCK:
+    if submission.is_original or submission.defaults.get("limits") in (STUCK, STARVED):
         return submission.runs(devices=devices, seeds=seeds, **options)
     return submission.stress(runs=2 * seeds, devices=devices)
 
