@@ -329,7 +329,11 @@ class PropertyGuard(Observer):
         if self._run is None:
             return {}
         if self._copies is None or self._copies.was_used:
-            self._copies = DeviceCopies(self._get_indices, self._get_snapshot, self._translate)
+            must_copy = self.checker.sealed or self._translate is not None
+            original = None if must_copy else self._get_original
+            self._copies = DeviceCopies(
+                self._get_indices, self._get_snapshot, self._translate, original
+            )
         return self._copies
 
     def _get_indices(self) -> Collection[int]:
@@ -345,6 +349,11 @@ class PropertyGuard(Observer):
         Passing this method instead of `_watcher.snapshot` avoids creating the watcher too early.
         """
         return self._watcher.snapshot(index)
+
+    def _get_original(self, index: int) -> Any:
+        assert self._run is not None
+        port = self._run.ports.get(index)
+        return None if port is None or port.main_task is None else port.device
 
     # -- violations and errors
 

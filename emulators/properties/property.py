@@ -138,6 +138,18 @@ class Property(PropertyInterface):
             return devices.summary(index, function)  # type: ignore[no-any-return]
         return function(devices[index])
 
+    def peek_variables(self, index: int) -> Mapping[str, Any]:
+        """Return `vars(self.device[index])`, but without copying the device if possible.
+
+        Use it for a quick test of whether a large device needs a closer look. The values may be the
+        device's own, so only compare them: do not change them, keep them or call their methods.
+        """
+        _, _, devices = thread_state.active
+        device: object = (
+            devices.peek(index) if isinstance(devices, DeviceCopies) else devices[index]
+        )
+        return vars(device)
+
     def hears(self, kind: str) -> bool:
         """Return whether events of this kind can matter to the property.
 

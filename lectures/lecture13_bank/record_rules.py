@@ -1,13 +1,15 @@
 """Rules 3 to 5 of lecture 13: which channels a record keeps open, and which amounts it holds.
 
 `RecordRule` carries out the algorithm itself, beside the nodes. After each step of a node (see
-`rules`), its subclasses compare the node's balance and records with the expected ones.
+`rules`), its subclasses compare the node's balance and records with the expected ones. Copying
+all records for each token would take far longer than a large run itself, so a node is copied only
+if a glance at its variables leaves a doubt.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, about
@@ -61,13 +63,18 @@ class RecordRule(MarkerRule):
         self.expected_balances: dict[int, int] = {}  # by node
         self.participants: dict[int, set[int]] = {}  # the nodes that existed when a snapshot began
         self.balances_at_cut: dict[RecordKey, int] = {}
-        self.expected_channels: dict[RecordKey, dict[int, tuple[int, ...]]] = {}
+        self.expected_channels: dict[RecordKey, dict[int, list[int]]] = {}
         """The amounts that each record should hold, by the source of their channel."""
         self.token_senders: dict[RecordKey, set[int]] = {}  # of the tokens that have arrived
         self.nodes_to_check: set[int] = set()  # Their current step may change their accounts.
+        self._awaited_sources: dict[RecordKey, set[int]] = {}  # whose tokens have yet to arrive
         self._step_starts: dict[int, Event] = {}  # the first event of each node's current step
         self._amount_receipts: dict[tuple[RecordKey, int], tuple[Event, ...]] = {}
         """The receipts of the amounts in `expected_channels`, by record and source."""
+
+    def is_record_as_expected(self, key: RecordKey, record: Mapping[str, Any]) -> bool:
+        """Return True only if `check_step` would accept a record with these variables."""
+        raise NotImplementedError
 
     def check_step(self, step: Event, accounts: NodeAccounts) -> None:
         """Check a node's accounts after the step that began with the event `step`."""
@@ -99,7 +106,9 @@ class RecordRule(MarkerRule):
         key = (snapshot, node)
         self.record_keys.add(key)
         self.balances_at_cut[key] = self.expected_balances[node]
-        self.expected_channels[key] = dict.fromkeys(self.node_numbers.keys() - {node}, ())
+        self.expected_channels[key] = {source: [] for source in self.node_numbers if source != node}
+        token_senders = self.token_senders.get(key, ())
+        self._awaited_sources[key] = self.expected_channels[key].keys() - token_senders
         self.nodes_to_check.add(node)
         self._step_starts.setdefault(node, event)
 
@@ -110,7 +119,7 @@ class RecordRule(MarkerRule):
         one step, whose result can now be checked, and begins the next.
         """
         node = event.device
-        if node in self.nodes_to_check and not self.stop_reason:
+        if node in self.nodes_to_check and not self.stop_reason and not self._is_as_expected(node):
             self.check_step(self._step_starts[node], self.summary(node, _read_accounts))
         self.nodes_to_check.discard(node)
         self._step_starts[node] = event
@@ -128,6 +137,18 @@ class RecordRule(MarkerRule):
     def on_todo(self, event: Event) -> None:
         """Stop checking, because a node has reached unfinished code."""
         self.stop_reason = NOT_IMPLEMENTED
+
+    def _is_as_expected(self, node: int) -> bool:
+        """Return whether a node keeps its accounts as the template does, with the right values."""
+        variables = self.peek_variables(node)
+        try:
+            for snapshot, record in dict.items(variables["records"]):
+                key = (snapshot, node)
+                if key in self.record_keys and not self.is_record_as_expected(key, vars(record)):
+                    return False
+            return bool(variables["balance"] == self.expected_balances[node])
+        except Exception:  # A program that keeps them in its own way may fail in any way.
+            return False
 
     def _remove_from_channel(self, receipt: Event) -> None:
         """Remove a received message from the list of those in transit on its channel.
@@ -148,7 +169,10 @@ class RecordRule(MarkerRule):
             return
         snapshot = get_snapshot_number(receipt)
         if envelope.is_a("SnapshotToken") and snapshot is not None:
-            self.token_senders.setdefault((snapshot, receipt.device), set()).add(envelope.sender)
+            key = (snapshot, receipt.device)
+            self.token_senders.setdefault(key, set()).add(envelope.sender)
+            if key in self.record_keys:
+                self._awaited_sources[key].discard(envelope.sender)
         else:
             self.stop_reason = "the nodes send other kinds of messages, which may act as tokens"
 
@@ -159,8 +183,8 @@ class RecordRule(MarkerRule):
         amount = receipt.envelope.required("amount")
         self.expected_balances[node] += amount
         for key in self.list_record_keys(node):
-            if source in self.find_awaited_sources(key):
-                self.expected_channels[key][source] += (amount,)
+            if source in self._awaited_sources[key]:
+                self.expected_channels[key][source].append(amount)
                 earlier_receipts = self._amount_receipts.get((key, source), ())
                 self._amount_receipts[key, source] = (*earlier_receipts, receipt)
 
@@ -168,11 +192,8 @@ class RecordRule(MarkerRule):
 
     def list_record_keys(self, node: int) -> list[RecordKey]:
         """Return the keys of all records that a node should have by now."""
-        return [(snapshot, owner) for snapshot, owner in self.expected_channels if owner == node]
-
-    def find_awaited_sources(self, key: RecordKey) -> set[int]:
-        """Return the nodes whose tokens have yet to arrive for a record."""
-        return self.expected_channels[key].keys() - self.token_senders.get(key, ())
+        keys = [(snapshot, node) for snapshot in self.participants]
+        return [key for key in keys if key in self.record_keys]
 
     def select_known_records(
         self, node: int, accounts: NodeAccounts
@@ -210,6 +231,14 @@ class ClosingRule(RecordRule):
         if receipt is None or classify_message(receipt.envelope.cls) != "Transfer":
             super().on_todo(event)
 
+    def is_record_as_expected(self, key: RecordKey, record: Mapping[str, Any]) -> bool:
+        """Return whether the awaited channels are open, and none after the last token."""
+        open_sources = record["open"]
+        if type(open_sources) not in (set, list):
+            return False
+        awaited_sources = self._awaited_sources[key]
+        return awaited_sources.issubset(open_sources) if awaited_sources else not open_sources
+
     def check_step(self, step: Event, accounts: NodeAccounts) -> None:
         """Check which channels are open in each record of the node that has taken a step."""
         for key, record in self.select_known_records(step.device, accounts):
@@ -218,7 +247,7 @@ class ClosingRule(RecordRule):
     def _check_open_channels(self, step: Event, key: RecordKey, record: RecordContents) -> None:
         """Report a channel that is closed before its token, or still open after the last token."""
         snapshot, node = key
-        awaited_sources = self.find_awaited_sources(key)
+        awaited_sources = self._awaited_sources[key]
         # A record may close its channels late, as long as all are closed after the last token.
         if awaited_sources:
             wrong_sources = awaited_sources - record.open_sources
@@ -245,6 +274,11 @@ class MoneyRules(RecordRule):
     name = "money_rules"
     sentence = "A record holds the balance at the cut and the money that arrives before each token."
 
+    def is_record_as_expected(self, key: RecordKey, record: Mapping[str, Any]) -> bool:
+        """Return whether the balance and all channels, even open ones, hold the right amounts."""
+        expected = (self.balances_at_cut[key], self.expected_channels[key])
+        return (record["balance"], record["channels"]) == expected
+
     def check_step(self, step: Event, accounts: NodeAccounts) -> None:
         """Check the amounts in each record, and the balance, of the node that has taken a step."""
         if not self.has_transfers:
@@ -262,7 +296,7 @@ class MoneyRules(RecordRule):
         node = step.device
         expected_balance = self.expected_balances[node]
         # While a node is recording, it may hold back the money that arrives.
-        is_recording = any(self.find_awaited_sources(key) for key in self.list_record_keys(node))
+        is_recording = any(self._awaited_sources[key] for key in self.list_record_keys(node))
         if balance != expected_balance and not is_recording:
             self.report_step(
                 step,
@@ -288,7 +322,7 @@ class MoneyRules(RecordRule):
     def _check_channel(self, step: Event, key: RecordKey, source: int, amounts: list[Any]) -> None:
         """Report a record whose `amounts` for the closed channel from `source` are wrong."""
         snapshot, node = key
-        expected_amounts = list(self.expected_channels[key][source])
+        expected_amounts = self.expected_channels[key][source]
         if _are_same_amounts(amounts, expected_amounts):
             return
         missed_receipt = self._find_unrecorded_receipt(key, source, amounts)

@@ -6,6 +6,7 @@ import pytest
 
 from emulators.runs.run import RunConfig, prepared
 from lectures.lecture13_bank.properties import ChannelStates, Conservation, ConsistentCut
+from lectures.lecture13_bank.record_rules import ClosingRule, MoneyRules
 from tests.running import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
@@ -53,3 +54,10 @@ def test_snapshots_overlap():
 def test_without_fifo_snapshots_are_wrong():
     broken = [seed for seed in range(8) if violations(seed, FIFO=False)]
     assert len(broken) > 4
+
+
+def test_the_records_of_a_correct_bank_are_checked_without_copying_a_node(monkeypatch):
+    monkeypatch.delattr("emulators.properties.snapshots.plain_snapshot.SnapshotCache.snapshot")
+    rules = [ClosingRule(), MoneyRules()]
+    run(13, "Bank", "async", devices=8, solution=True, properties=rules)
+    assert [(rule.violation, rule.not_judged()) for rule in rules] == [(None, "")] * 2

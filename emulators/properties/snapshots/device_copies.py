@@ -20,6 +20,7 @@ class DeviceCopies(Mapping[int, Any]):
     - `indices` returns the indices of the devices that have not crashed.
     - `snapshot` returns the current snapshot of one of them.
     - `translate`, if given, replaces the classes in each copy.
+    - `original`, if given, returns a device itself, or None if it has crashed.
     """
 
     def __init__(
@@ -27,7 +28,9 @@ class DeviceCopies(Mapping[int, Any]):
         indices: Callable[[], Collection[int]],
         snapshot: Callable[[int], ValueSnapshot | PlainSnapshot],
         translate: ClassTranslator | None = None,
+        original: Callable[[int], Any] | None = None,
     ) -> None:
+        self._original = original
         self._indices = indices
         self._snapshot = snapshot
         self._translate = translate
@@ -58,6 +61,11 @@ class DeviceCopies(Mapping[int, Any]):
             copied = self._snapshot(index).copy(self._translate)
             self.copies[index] = copied
         return copied
+
+    def peek(self, index: int) -> Any:
+        """Return a device itself where that is allowed, and otherwise its copy."""
+        device = None if self._original is None else self._original(index)
+        return self[index] if device is None else device
 
     def summary(self, index: int, function: Callable[[Any], Any]) -> Any:
         """Return the result of `function` for a copy of a device.

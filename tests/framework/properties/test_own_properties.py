@@ -426,6 +426,18 @@ def test_properties_with_events_only_see_changes_and_share_a_summary():
     assert len(seen) == 2 * len(summed_up)
 
 
+def test_a_sealed_property_peeks_only_at_copies():
+    class Meddling(Property):
+        sealed = True
+
+        def on_receive(self, event):
+            self.peek_variables(event.device)["meddled"] = True
+
+    emulator = SyncEmulator(3, PingPong, seed=1, quiet=True, properties=[Meddling()])
+    emulator.run()
+    assert not any(hasattr(device, "meddled") for device in emulator.devices)
+
+
 class Counting(Property):
     """Counts the messages that are sent, and does something at the second one."""
 
