@@ -143,7 +143,8 @@ class Algorithm(NamedTuple):
     requires: Callable[[int, ModuleType], str] | None = None
     """A function of the number of devices and the exercise module. It returns an empty string if
     the number is valid, and otherwise a phrase such as `"needs 4 devices"`. By default, a run uses
-    the smallest valid number. An invalid number is rejected.
+    the smallest valid number. An invalid number is rejected. The module also has the constants of
+    the exercise files that it imports, unless it defines them itself.
     """
     only_extended: bool = False
     """Whether the class is only a base class, and not an algorithm in itself."""

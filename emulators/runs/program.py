@@ -77,7 +77,7 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
         raise unknown_algorithm_error(config, find_algorithms(path))
     if not _can_create_devices(device_class):
         raise _not_a_device_error(config.algorithm, path)
-    if problem := _describe_unmet_requirement(config, config.devices, module):
+    if problem := _describe_unmet_requirement(config, config.devices, module, loader):
         raise Misfit(f"{config.algorithm} {problem}", config.devices)
 
     if config.real_run is not None:
@@ -193,13 +193,18 @@ def _declared_requirement(config: RunConfig) -> Callable[[int, ModuleType], str]
     return algorithms.get(config.algorithm, Algorithm()).requires
 
 
-def _describe_unmet_requirement(config: RunConfig, devices: int, module: ModuleType) -> str:
+def _describe_unmet_requirement(
+    config: RunConfig, devices: int, module: ModuleType, loader: Loader
+) -> str:
     """Return why the algorithm cannot run with this many devices, or an empty string if it can."""
-    requirement = _declared_requirement(config)
+    if requirement := _declared_requirement(config):
+        # A file that extends its template may leave the constants there.
+        merged_module = ModuleType(module.__name__)
+        for loaded_module in [*loader.modules(), module]:
+            vars(merged_module).update(vars(loaded_module))
+        if problem := requirement(devices, merged_module):
+            return problem
     device_class = getattr(module, config.algorithm)
-    problem = requirement(devices, module) if requirement else ""
-    if problem:
-        return problem
     if is_system(device_class):  # it has several roles, which each need some of the devices
         unmet_role: str = device_class.misfit(devices)
         return unmet_role
@@ -229,12 +234,14 @@ def default_device_count(config: RunConfig) -> int:
             loader = Loader(path.parent)
             module = loader.load(path.stem)
             apply_settings(config.settings, loader.modules())
-            return _find_suitable_device_count(config, module, preferred)
+            return _find_suitable_device_count(config, module, loader, preferred)
     except _LOAD_FAILURES:  # reported when the file is loaded for the run
         return preferred
 
 
-def _find_suitable_device_count(config: RunConfig, module: ModuleType, preferred: int) -> int:
+def _find_suitable_device_count(
+    config: RunConfig, module: ModuleType, loader: Loader, preferred: int
+) -> int:
     """Return a number of devices with which the algorithm can run.
 
     Try `preferred` first, then larger numbers, and then smaller ones. If no number is suitable,
@@ -244,7 +251,7 @@ def _find_suitable_device_count(config: RunConfig, module: ModuleType, preferred
     smaller = range(_MIN_DEVICE_COUNT, min(preferred, _DEVICE_COUNT_LIMIT))
     candidates: list[int] = [preferred, *larger, *smaller]
     for count in candidates:
-        if not _describe_unmet_requirement(config, count, module):
+        if not _describe_unmet_requirement(config, count, module, loader):
             return count
     return preferred
 

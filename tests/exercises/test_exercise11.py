@@ -5,6 +5,7 @@ import random
 import pytest
 
 from emulators.course.harness import changed_harness_parts
+from emulators.runs.load_errors import Misfit
 from exercises import exercise11 as template
 from tests.running import EXERCISES, run
 
@@ -119,3 +120,13 @@ def test_a_second_definition_of_the_node_is_the_one_that_runs(tmp_path):
 )
 def test_a_change_to_the_client_is_noticed(addition, part, tmp_path):
     assert part in changed_harness_parts(11, with_addition(tmp_path, addition))
+
+
+def test_a_file_that_extends_the_template_can_have_a_larger_circle():
+    result = run(11, "ChordNetwork", devices=100, solution=True, settings={"address_size": 12})
+    assert (result.ended, result.failures) == ("done", [])
+
+
+def test_a_file_that_extends_the_template_is_told_that_its_circle_is_too_small():
+    with pytest.raises(Misfit, match="at most 5 devices"):
+        run(11, "ChordNetwork", devices=10, solution=True, settings={"address_size": 2})
