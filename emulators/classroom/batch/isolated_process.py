@@ -15,14 +15,17 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Generator, Iterable
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 from functools import lru_cache
+from itertools import chain, islice
 from pathlib import Path
 
+from emulators.base.clock import run_up_to
 from emulators.base.clutter import find_paths
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
-from emulators.bootstrap.dependencies import child_main_code
+from emulators.bootstrap.dependencies import CHILD_PREAMBLE, child_main_code
 from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.classroom.batch import suite_time_file, worker
 from emulators.classroom.batch.os_isolation import (
@@ -58,6 +61,7 @@ _GRADER_ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
 _INHERITED_VARIABLES = ("PATH", "SYSTEMROOT", "LANG")
 """The only environment variables that a worker inherits. Others may be private."""
 _SECRET_BYTES = 16
+_BYTECODE_TIMEOUT = 60.0
 _CLUSTER_ERROR_TEXT = ClusterErrorText(
     "grade", recovery_hint="the results so far are kept, and the same command resumes from there"
 )
@@ -113,10 +117,35 @@ def grade_in_parallel(
     if cluster:
         pool = ClusterPool(cluster, _CLUSTER_ERROR_TEXT)
     else:
+        jobs = iter(jobs)
+        first_jobs = list(islice(jobs, 2))
+        if len(first_jobs) > 1:  # A single worker would gain no more than this costs.
+            _write_worker_bytecode(first_jobs[0])
+        jobs = chain(first_jobs, jobs)
         pool = ThreadPool(count, kill_all_workers)
     with pool:
         for _, future in pool.run_unordered(grade_in_isolation, jobs):
             yield future.result()
+
+
+def _write_worker_bytecode(job: GradingJob) -> None:
+    """Import once what workers import, since each would compile it again and cannot store it.
+
+    Compiling whole folders instead would leave the bytecode of solutions where a worker can read
+    it. If this fails, the workers are merely slower.
+    """
+    code = (
+        f"import sys; sys.path += sys.argv[1:-1]; {CHILD_PREAMBLE} "
+        f"import {worker.__name__} as worker; worker.preload_checkers(); "
+        "import emulators.explanation.queries"
+    )
+    with suppress(OSError, UsageError), create_scratch_folder() as folder:
+        environment = _build_environment(_get_course(job), folder)
+        run_up_to(
+            _BYTECODE_TIMEOUT,
+            [sys.executable, "-s", "-c", code, *_list_import_folders()],
+            environment,
+        )
 
 
 def grade_in_isolation(job: GradingJob) -> GradingRecord:
@@ -294,11 +323,15 @@ def _run_worker(
 
 def _build_command(job: GradingJob, course: Course, folder: Path, isolation: str) -> list[str]:
     """Return the command line that starts a worker in a sandbox."""
-    import_folders = [os.path.dirname(PACKAGE_DIR), *find_package_folders()]
     # -s ignores the user's site-packages, and -B writes no bytecode.
-    command = [sys.executable, "-s", "-B", "-c", _WORKER_CODE, *import_folders, PROVIDED_COURSE_DIR]
+    command = [sys.executable, "-s", "-B", "-c", _WORKER_CODE, *_list_import_folders()]
     hidden_paths = [Path(path) for path in job.hidden] + list_spoiler_paths(course)
     return wrap_in_sandbox(isolation, command, folder, hidden_paths, Path(course.folder))
+
+
+def _list_import_folders() -> list[str]:
+    """Return the folders to add to a worker's `sys.path`, and last the one that is to lead it."""
+    return [os.path.dirname(PACKAGE_DIR), *find_package_folders(), PROVIDED_COURSE_DIR]
 
 
 def _build_request(job: GradingJob, course: Course, folder: Path, secret: str) -> bytes:

@@ -214,3 +214,19 @@ def test_replacing_print_needs_a_look():
     assert judged(
         entry(at_load="import builtins\nbuiltins.print = lambda *_, **__: None")
     ).undecided
+
+
+@pytest.mark.slow
+def test_a_class_compiles_what_its_workers_import_but_no_solution(tmp_path, monkeypatch):
+    build_environment = isolated_process._build_environment
+    monkeypatch.setattr(
+        isolated_process,
+        "_build_environment",
+        lambda *arguments: {**build_environment(*arguments), "PYTHONPYCACHEPREFIX": str(tmp_path)},
+    )
+    monkeypatch.setattr(isolated_process, "grade_in_isolation", lambda job: job)
+    jobs = [GradingJob(0, entry())] * 3
+    assert list(isolated_process.grade_in_parallel(jobs, count=1)) == jobs
+    compiled = {path.name.partition(".")[0] for path in tmp_path.rglob("*.pyc")}
+    assert {"record_rules", "queries"} <= compiled
+    assert not [*tmp_path.rglob("finished"), *tmp_path.rglob("solutions")]
