@@ -18,6 +18,7 @@ ensure("test")
 
 BENCHMARKS = (
     "release",
+    "whole_command",
     "throughput",
     "instructions",
     "scale",

@@ -1,5 +1,7 @@
 """The benchmarks still run. Each is tried at a tiny size, and no test depends on a speed."""
 
+import sys
+
 import pytest
 
 from benchmarks import (
@@ -9,9 +11,11 @@ from benchmarks import (
     monitor,
     network,
     recording,
+    runaways,
     spin,
     throughput,
     unasked,
+    whole_command,
 )
 from benchmarks.installations import CURRENT
 from benchmarks.measuring import measure_rates, take_turns
@@ -108,3 +112,18 @@ def test_a_jump_and_single_steps_in_the_window_are_measured():
 def test_spin_and_a_search_without_reductions_count_the_same_states_of_paxos(tmp_path):
     states_in_spin = spin.run_spin(acceptors=3, optimization="-O0", folder=tmp_path).states
     assert spin.search_without_reductions(acceptors=3).states == states_in_spin == 39_097
+
+
+@pytest.mark.parametrize("name", runaways.load_runaways())
+def test_each_runaway_still_fits_its_reference_solution(name, tmp_path):
+    runaway = runaways.load_runaways()[name]
+    runaway.write(tmp_path)
+    assert runaway.new in (tmp_path / f"exercise{runaway.lecture}.py").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="needs the CPU time of a child process")
+def test_a_whole_command_is_compared_with_another(capsys):
+    ring = (*whole_command.RING, "--algorithm=Ring", "--max-messages=200")
+    whole_command.compare("Ring", {"default": ring, "quiet": (*ring, "--quiet")}, turns=1)
+    assert "| quiet |" in capsys.readouterr().out
