@@ -22,6 +22,7 @@ from tests.lectures.lecture01.runs import (
     build_hostile_runs,
     build_overtaking_runs,
     choose_large_size,
+    is_flooding,
     limit_floods,
     list_termination_checks,
     perform_medium_run,
@@ -36,6 +37,13 @@ from tests.lectures.lecture01.runs import (
 @every_case
 def floods_stay_cheap(submission):
     yield limit_floods(submission)
+
+
+@every_case
+def floods_start_short(submission):
+    if is_flooding(submission):
+        submission.expect_floods()
+    yield submission
 
 
 @every_case
@@ -164,7 +172,13 @@ def test_improved_is_optimal(submission):
 # -- task 1b: on a ring
 
 
-@case("RingGossip", task="1b", hint=RING_HINT, without=[secrets_come_from_messages])
+# Only a ring of more than three devices can show a wrong message, so its runs must not be short.
+@case(
+    "RingGossip",
+    task="1b",
+    hint=RING_HINT,
+    without=[floods_start_short, secrets_come_from_messages],
+)
 def test_the_ring_is_respected(submission):
     """RingGossip: a device sends only to its left and right neighbors."""
     submission.runs(devices=(2, 3, 6), seeds=3).satisfy(only_neighbors_talk)

@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, TextIO
+from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.handlers.run_summary import print_heading, print_report
@@ -21,7 +21,6 @@ from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
-from emulators.Device import Device
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import ConsolePrinter, colorize
 from emulators.kernel.decisions import ReplayDiverged
@@ -225,7 +224,7 @@ class _RunPrinter(TerminalListener, RunListener):
 
     def on_start(self, run: Run) -> None:
         """Show the run to the console, and to the observer that announces leaders."""
-        self._leader_announcer.watch(run.emulator.devices)
+        self._leader_announcer.devices = {device._id: device for device in run.emulator.devices}
         self._console.is_first_release = run.config.first_release
 
     def on_end(self, result: RunResult) -> None:
@@ -261,16 +260,10 @@ class _LeaderAnnouncer(Observer):
 
     def __init__(self, console: ConsolePrinter) -> None:
         self._console = console
-        self._devices: dict[int, Device] = {}
-        self._knows_of_leaders = False
+        self.devices: dict[int, Any] = {}
+        self._may_have_leader = False
         self._current_leaders: set[int] = set()
         self._previous_index: int | None = None
-
-    def watch(self, devices: list[Device]) -> None:
-        self._devices = {device._id: device for device in devices}
-        classes = set(map(type, devices))
-        names = ("leader", "_leader", "__getattr__")
-        self._knows_of_leaders = any(hasattr(cls, name) for cls in classes for name in names)
 
     def on_event(self, event: RawEvent) -> None:
         """Announce the device of this event or of the previous one, if it has become the leader.
@@ -283,13 +276,14 @@ class _LeaderAnnouncer(Observer):
         for index in {previous_index, event_index}:
             if index is None:
                 continue
-            device = self._devices.get(index)
-            # Most programs elect nobody, and this test is much faster than `leader_of`.
-            if device is not None and not self._knows_of_leaders:
-                variables = device.__dict__
-                if "leader" not in variables and "_leader" not in variables:
-                    continue
-                self._knows_of_leaders = True
+            device = self.devices.get(index)
+            if not self._may_have_leader:  # Most programs elect nobody, and `leader_of` is slow.
+                try:
+                    if not hasattr(device, "leader") and not hasattr(device, "_leader"):
+                        continue
+                except Exception:  # A property of the program may raise anything.
+                    pass
+                self._may_have_leader = True
             # The leader stores either True or its own index. The type is checked because False
             # would otherwise equal the index 0.
             leader = leader_of(device)

@@ -193,8 +193,8 @@ class FoldingConsole(ConsolePrinter):
             return
 
         topic = (kind, fields.get("_source"), destination)  # The default text begins with these.
-        # The text can wait if only the envelope's own copy of the fields decides it. The subclasses
-        # of envelopes have reasons, which use the present names of devices.
+        # The text can wait if the fields are built-in values, since the envelope has its own copy
+        # of them. The subclasses of envelopes have reasons, which use the present names of devices.
         has_fixed_fields = is_plain or all(map(_has_fixed_text, fields.values()))
         if has_fixed_fields and type(envelope) is tuple and not self.is_first_release:
             output.write_line(partial(self._format_line, event, output), topic)

@@ -24,6 +24,7 @@ from emulators.simulation.suite_time import program_time
 MAX_BYTES = 10_000_000
 """The limit on the total size of a run's messages, as its statistics count it."""
 _MAX_ORDINARY_MESSAGE_BYTES = 1_000
+"""If messages are smaller on average, it is their number that exceeds `MAX_BYTES`."""
 MAX_CPU_PER_RUN = 10.0 * TIME_LIMIT_FACTOR
 """The limit on the CPU seconds of one run."""
 CPU_BUDGET_PER_RUN = 3.0 * TIME_LIMIT_FACTOR

@@ -2,7 +2,7 @@
 
 A case about safety can pass although no run ends, and would then perform each run up to a limit
 that is meant to be generous. A run with lower limits is trusted only if it passes. If it fails, the
-caller repeats it in full, so a lower limit never costs a point.
+caller repeats it with higher limits, and at last in full, so a lower limit never costs a point.
 
 Work is counted as in `estimate_work`, so the decisions are the same on every machine.
 """
@@ -22,13 +22,14 @@ TOLERATED_WASTE = 5_000
 SHARED_BUDGET = 12_000
 """From then on, the runs of the series get equal shares of this much work."""
 EXPECTED_FLOOD_BUDGET = 2_000
-"""The shared budget of a series whose case expects floods. It applies from the first run."""
+"""The shared budget of a series whose case expects floods. Only a cheap first run is exempt."""
 MIN_RUN_BUDGET = 200
 """The work that each run gets, however many runs there are."""
 LOWER_LIMITS_NOTE = "some runs with lower limits, after others were very long"
 _LIMIT_HEADROOM = 3
 """A suite's limit on messages is assumed to be at least this many times what a run needs."""
 _BUDGET_GROWTH = 4
+"""With this factor, the attempts that were too short cost a third as much as the last one."""
 
 
 class LongRuns:
@@ -38,6 +39,7 @@ class LongRuns:
         shared_budget = EXPECTED_FLOOD_BUDGET if expects_floods else SHARED_BUDGET
         self._run_budget = max(MIN_RUN_BUDGET, shared_budget // runs)
         self._expects_floods = expects_floods
+        self._is_first_run = True
         self._wasted_work = 0
         self._max_ordinary_work: Counter[str] = Counter()
         """For each type of network, the work of the longest run that was not a waste."""
@@ -51,6 +53,7 @@ class LongRuns:
         it, if any. Its work is wasted if it flooded the network, or if it reached a time limit
         although the algorithm promises to terminate.
         """
+        self._is_first_run = False
         work = estimate_work(messages, config.devices, time)
         message_limit = config.limits.messages or inf
         is_flood = bool(stopped_by) and messages * _LIMIT_HEADROOM > message_limit
@@ -92,6 +95,8 @@ class LongRuns:
         if (config.type, config.devices) in self._needs_full_limits:
             return config
         limits = config.limits
+        if self._is_first_run and (limits.messages or inf) <= TOLERATED_WASTE:
+            return config  # One whole run shows the bugs that appear late in every run.
         work = max(self._run_budget, 2 * self._max_ordinary_work[config.type])
         max_messages = work
         if limits.messages:

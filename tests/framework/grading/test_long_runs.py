@@ -103,6 +103,14 @@ def test_an_expected_flood_fails_only_at_its_full_limits(tmp_path, done):
     assert sent(done) == [50, 200, 900]
 
 
+def test_a_cheap_first_run_of_an_expected_flood_shows_a_late_mistake(tmp_path):
+    submission = submitted(tmp_path, FLOOD, evidence=False)
+    submission.expect_floods()
+    asked = submission.runs(**TEN, max_messages=500)
+    error = failed(asked, lambda run: "late" if run.statistics.sent > 400 else None)
+    assert error.happened == "late"
+
+
 def test_many_small_messages_are_not_said_to_double(tmp_path, monkeypatch):
     monkeypatch.setattr(resource_limits, "MAX_BYTES", 1_000)
     chatter = f"while True: {SENDS}; self.medium.wait_for_next_round(); self.medium.receive_all()"

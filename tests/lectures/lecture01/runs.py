@@ -3,6 +3,8 @@
 All runs are asynchronous, because the tasks are stated for that type of network.
 """
 
+from dataclasses import dataclass
+
 from emulators.api.lectures import Limits, frozen, textbook, ticks
 from tests.lectures.lecture01.checks import (
     NothingKnownInAdvance,
@@ -54,14 +56,24 @@ def limit_floods(submission):
     return submission.with_defaults(types=ASYNC, limits=measure_budget(submission))
 
 
-def build_budget(seconds, messages_per_pair):
-    """Return a function that chooses the limits for a number of devices."""
+@dataclass(frozen=True)
+class Budget:
+    """A function that chooses the limits for a number of devices."""
 
-    def choose_limits(devices):
+    seconds: int
+    messages_per_pair: int
+    is_for_flood: bool = False
+    """Whether the program keeps sending until a limit stops it."""
+
+    def __call__(self, devices):
         pairs = max(3, devices) ** 2
-        return Limits(time=seconds, messages=min(messages_per_pair * pairs, MAX_MESSAGES))
+        return Limits(time=self.seconds, messages=min(self.messages_per_pair * pairs, MAX_MESSAGES))
 
-    return choose_limits
+
+def is_flooding(submission):
+    """Return whether `limit_floods` has found a program that keeps sending."""
+    budget = submission.defaults["limits"]
+    return isinstance(budget, Budget) and budget.is_for_flood
 
 
 def measure_budget(submission):
@@ -73,27 +85,26 @@ def measure_budget(submission):
     """
     run = build_brief_run(submission, devices=7).pilot()
     if run is None or run.ended == "done":
-        return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
+        return Budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
 
     # A program that does not even end with two devices is flooding the network.
     limits = Limits(time=FULL_TIME, messages=8_000)
     pair_run = submission.runs(types=ASYNC, devices=(2,), seeds=1, limits=limits).pilot()
     if pair_run is None:
-        return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
+        return Budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
     if is_starved(run) and is_starved(pair_run):
         return STARVED
     seconds = SHORT_TIME if is_spread_at_once(run) else FULL_TIME
     if pair_run.ended == "done":
-        return build_budget(seconds, FULL_MESSAGES_PER_PAIR)
+        return Budget(seconds, FULL_MESSAGES_PER_PAIR)
     if is_stuck(run) and is_stuck(pair_run):
         # The program may merely be slow, and fail only with two devices.
         limits = limits._replace(time=LONGEST_DELAY)
         trio_run = submission.runs(types=ASYNC, devices=(3,), seeds=1, limits=limits).pilot()
         if trio_run is not None and is_stuck(trio_run):
             return STUCK
-    if run.stopped_by == "messages" or pair_run.statistics.sent > BRIEF.messages:
-        submission.expect_floods()
-    return build_budget(seconds, FLOOD_MESSAGES_PER_PAIR)
+    is_for_flood = run.stopped_by == "messages" or pair_run.statistics.sent > BRIEF.messages
+    return Budget(seconds, FLOOD_MESSAGES_PER_PAIR, is_for_flood)
 
 
 def is_starved(run):
@@ -121,7 +132,7 @@ def is_spread_at_once(run):
 def perform_medium_run(submission):
     """Return a run with 10 devices. That of a flood is cut short, as it would not end anyway."""
     runs = submission.runs(devices=(10,), seeds=1)
-    if submission.coverage.expects_floods:
+    if is_flooding(submission):
         runs = runs.with_limits(Limits(messages=BRIEF.messages))
     return runs.first_run()
 
@@ -156,7 +167,7 @@ def build_hostile_runs(submission, devices, seeds=10, **options):
     """Return runs against the adversary, which delays messages as it likes.
 
     The original course asks for less, so a file from that course gets ordinary runs with `options`.
-    So does a program that gets stuck without any adversary.
+    So does a program that gets stuck or starves its devices without any adversary.
     """
     if submission.is_original or submission.defaults.get("limits") in (STUCK, STARVED):
         return submission.runs(devices=devices, seeds=seeds, **options)
