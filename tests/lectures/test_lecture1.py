@@ -172,7 +172,7 @@ def test_improved_is_optimal(submission):
 # -- task 1b: on a ring
 
 
-# Only a ring of more than three devices can show a wrong message, so its runs must not be short.
+# Only the larger rings have non-neighbors, and their runs would be the shortest.
 @case(
     "RingGossip",
     task="1b",

@@ -18,11 +18,12 @@ from emulators.grading.execution.graded_run import DEVICE_ROUNDS_PER_MESSAGE, es
 from emulators.runs.config import RunConfig
 
 TOLERATED_WASTE = 5_000
-"""The work that floods and endless runs may waste before any limit is lowered."""
+"""The work that floods and endless runs may waste before any limit is lowered. Where floods are
+expected, it is the largest limit on messages that a series still tries once in full."""
 SHARED_BUDGET = 12_000
 """From then on, the runs of the series get equal shares of this much work."""
 EXPECTED_FLOOD_BUDGET = 2_000
-"""The shared budget of a series whose case expects floods. Only a cheap first run is exempt."""
+"""The shared budget of a series whose case expects floods."""
 MIN_RUN_BUDGET = 200
 """The work that each run gets, however many runs there are."""
 LOWER_LIMITS_NOTE = "some runs with lower limits, after others were very long"
@@ -39,7 +40,7 @@ class LongRuns:
         shared_budget = EXPECTED_FLOOD_BUDGET if expects_floods else SHARED_BUDGET
         self._run_budget = max(MIN_RUN_BUDGET, shared_budget // runs)
         self._expects_floods = expects_floods
-        self._is_first_run = True
+        self._has_whole_run = False
         self._wasted_work = 0
         self._max_ordinary_work: Counter[str] = Counter()
         """For each type of network, the work of the longest run that was not a waste."""
@@ -53,7 +54,7 @@ class LongRuns:
         it, if any. Its work is wasted if it flooded the network, or if it reached a time limit
         although the algorithm promises to terminate.
         """
-        self._is_first_run = False
+        self._has_whole_run = True
         work = estimate_work(messages, config.devices, time)
         message_limit = config.limits.messages or inf
         is_flood = bool(stopped_by) and messages * _LIMIT_HEADROOM > message_limit
@@ -95,7 +96,7 @@ class LongRuns:
         if (config.type, config.devices) in self._needs_full_limits:
             return config
         limits = config.limits
-        if self._is_first_run and (limits.messages or inf) <= TOLERATED_WASTE:
+        if not self._has_whole_run and (limits.messages or inf) <= TOLERATED_WASTE:
             return config  # One whole run shows the bugs that appear late in every run.
         work = max(self._run_budget, 2 * self._max_ordinary_work[config.type])
         max_messages = work

@@ -189,6 +189,22 @@ def test_a_line_that_is_left_out_is_never_formatted():
     assert formatted == [*range(100), *range(980, 1_000)]
 
 
+LATE_LEADER = """
+from emulators.api.students import Device, MessageStub
+
+class Usurper(Device):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 0))
+        Usurper.leader = 1
+        self.medium.send(MessageStub(self.index, 0))
+"""
+
+
+def test_a_leader_that_a_class_gains_during_the_run_is_announced(tmp_path):
+    exercise = write_exercise(tmp_path, LATE_LEADER)
+    assert "\tDevice 1 becomes leader\n" in command(*exercise, "--algorithm", "Usurper").out
+
+
 def test_the_critical_section_and_the_leader_are_seen_between_the_messages():
     four = ("--lecture", 4, "--seed", 1, "--algorithm")
     assert "\tDevice 0 enters the critical section\n" in command(*four, "TokenRing").out

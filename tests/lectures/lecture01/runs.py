@@ -71,7 +71,7 @@ class Budget:
 
 
 def is_flooding(submission):
-    """Return whether `limit_floods` has found a program that keeps sending."""
+    """Return whether `limit_floods` has found a program that keeps sending, and receives too."""
     budget = submission.defaults["limits"]
     return isinstance(budget, Budget) and budget.is_for_flood
 
