@@ -108,7 +108,7 @@ def test_a_cheap_first_run_of_an_expected_flood_shows_a_late_mistake(tmp_path):
     submission.expect_floods()
     asked = submission.runs(**TEN, max_messages=500)
     error = failed(asked, lambda run: "late" if run.statistics.sent > 400 else None)
-    assert error.happened == "late"
+    assert error.happened == "the network is flooded with MessageStub; late"
 
 
 def test_many_small_messages_are_not_said_to_double(tmp_path, monkeypatch):
