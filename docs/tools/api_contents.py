@@ -96,8 +96,8 @@ MEMBERS = {
     "commands.RunRequest": "is_quiet",
     "Submission": """runs stress schedules algorithm promises constant has_constant has name_of
         known_settings is_as_given is_unfinished is_original require_work or_improved
-        trying_improved with_defaults with_seeds passes quietly aside expect_floods
-        only_a_rule has_broken_a_rule""",
+        trying_improved with_defaults with_seeds passes quietly aside only_a_rule
+        has_broken_a_rule""",
     "Runs": """satisfy passes satisfy_only first_run pilot floods observe blame with_limits
         with_checks configs""",
     "GradedRun": """trace messages results number_printed output ended stopped_by devices module

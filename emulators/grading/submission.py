@@ -483,15 +483,6 @@ class Submission(StudentProgram):
         """
         return replace(self, evidence=False)
 
-    def expect_floods(self) -> None:
-        """Say that the program floods the network, as a `Runs.pilot` may show.
-
-        In the rest of the case, `satisfy` and `passes` then try a run with low limits first, and
-        raise them only if it fails. This costs no points, but may miss a bug that appears late. So
-        the first run of a series is performed in full if it is limited to 5,000 messages or fewer.
-        """
-        self.coverage.expects_floods = True
-
     def aside(self) -> Submission:
         """Return a copy of the submission whose runs do not appear in the report of the case.
 

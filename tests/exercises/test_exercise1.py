@@ -138,6 +138,21 @@ def test_a_flood_loses_only_the_points_for_what_it_gets_wrong(tmp_path, name, po
     assert [graded.grade(case).points for case in cases] == points
 
 
+FORGETS_LATE = """
+        for count in range(10**9):
+            self.tell(self.listen())
+            if count >= 300 and self.number_of_devices > 3:
+                self._secrets = {self.index}
+
+    def tell("""
+
+
+def test_a_flood_that_forgets_its_secrets_late_in_larger_networks_is_caught(tmp_path):
+    load_runaways()["endless_ping_pong"]._replace(new=FORGETS_LATE[1:]).write(tmp_path)
+    graded = judging(1, tmp_path, evidence=False)
+    assert "did not keep it" in graded.grade(graded.cases["everybody_knows_everything"]).happened
+
+
 def test_a_report_that_follows_only_a_part_of_a_flood_does_not_claim_to_count_it(tmp_path):
     load_runaways()["sends_without_waiting"].write(tmp_path)
     options = ("--lecture", 1, "--algorithm", "Gossip", "--type", "async", "--devices", 2)

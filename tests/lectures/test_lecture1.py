@@ -22,12 +22,11 @@ from tests.lectures.lecture01.runs import (
     build_hostile_runs,
     build_overtaking_runs,
     choose_large_size,
-    is_flooding,
     limit_floods,
     list_termination_checks,
-    perform_medium_run,
     rate_class,
     require_secrets_from_messages,
+    require_spreading_without_end,
     require_success_with_any_delay,
 )
 
@@ -37,13 +36,6 @@ from tests.lectures.lecture01.runs import (
 @every_case
 def floods_stay_cheap(submission):
     yield limit_floods(submission)
-
-
-@every_case
-def floods_start_short(submission):
-    if is_flooding(submission):
-        submission.expect_floods()
-    yield submission
 
 
 @every_case
@@ -117,11 +109,12 @@ def test_every_run_returns(submission):
 )
 def test_fifty_devices(submission):
     """The algorithm also works with many devices."""
-    small_run = perform_medium_run(submission)
-    checks = [everybody_learns_everything]
-    if small_run.ended == "done":  # Otherwise, the previous case has already taken off a point.
-        checks.append(textbook.Termination)
-    submission.runs(devices=(choose_large_size(small_run),), seeds=2).satisfy(*checks)
+    small_run = submission.runs(devices=(10,), seeds=1).first_run()
+    runs = submission.runs(devices=(choose_large_size(small_run),), seeds=2)
+    if small_run.ended == "done":
+        runs.satisfy(everybody_learns_everything, textbook.Termination)
+    else:  # The previous case has already taken off a point for that.
+        require_spreading_without_end(submission, runs, small_run)
 
 
 # -- task 2: fewer messages
@@ -172,13 +165,7 @@ def test_improved_is_optimal(submission):
 # -- task 1b: on a ring
 
 
-# Only the larger rings have non-neighbors, and their runs would be the shortest.
-@case(
-    "RingGossip",
-    task="1b",
-    hint=RING_HINT,
-    without=[floods_start_short, secrets_come_from_messages],
-)
+@case("RingGossip", task="1b", hint=RING_HINT, without=[secrets_come_from_messages])
 def test_the_ring_is_respected(submission):
     """RingGossip: a device sends only to its left and right neighbors."""
     submission.runs(devices=(2, 3, 6), seeds=3).satisfy(only_neighbors_talk)

@@ -175,10 +175,10 @@ class _RunPrinter(TerminalListener, RunListener):
         self._folded_output: FoldedOutput | None = None
 
         is_verbose = not options.quiet
-        self._console = FoldingConsole(messages=is_verbose, reports=False, logs=is_verbose)
+        console = FoldingConsole(messages=is_verbose, reports=False, logs=is_verbose)
         if not options.json:
-            self.console = self._console
-        self._leader_announcer = _LeaderAnnouncer(self._console)
+            self.console = console
+        self._leader_announcer = _LeaderAnnouncer(console)
 
         observers: list[Observer] = []
         if options.pace:
@@ -223,9 +223,8 @@ class _RunPrinter(TerminalListener, RunListener):
             print_heading(config, recorded)
 
     def on_start(self, run: Run) -> None:
-        """Show the run to the console, and to the observer that announces leaders."""
+        """Start watching the devices of the run, to announce when one becomes the leader."""
         self._leader_announcer.devices = {device._id: device for device in run.emulator.devices}
-        self._console.is_first_release = run.config.first_release
 
     def on_end(self, result: RunResult) -> None:
         """Pass the verdict to the host, and print the report that precedes the verdict."""

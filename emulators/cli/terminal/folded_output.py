@@ -15,6 +15,7 @@ from emulators.events.copies import all_immutable
 from emulators.events.model import RawEvent
 from emulators.events.text_output import ConsolePrinter, add_device_color, supports_color
 from emulators.inspection.attributes import IMMUTABLE_TYPES
+from emulators.kernel.thread_state import is_replaying_first_release
 from emulators.MessageStub import MessageStub
 
 _ROUND_HEADING = re.compile(r"## ROUND (\d+) ##")
@@ -177,8 +178,9 @@ class FoldedOutput:
 class FoldingConsole(ConsolePrinter):
     """A console that spares a `FoldedOutput` the formatting of messages that it never shows."""
 
-    is_first_release = False
-    """Whether the run replays the first release, whose messages show no fields while it lasts."""
+    def __init__(self, **options: bool) -> None:
+        super().__init__(**options)
+        self._has_default_text: dict[type, bool] = {}
 
     def _on_message(self, event: RawEvent) -> None:
         output = sys.stdout
@@ -187,7 +189,16 @@ class FoldingConsole(ConsolePrinter):
             return
         kind, _, _, envelope = event
         _, _, _, destination, message_class, fields, is_plain, _ = envelope
-        if message_class.__str__ is not MessageStub.__str__:
+        if message_class not in self._has_default_text:
+            has_properties = any(
+                hasattr(getattr(message_class, name, None), "__set__") for name in fields
+            )
+            self._has_default_text[message_class] = (
+                message_class.__str__ is MessageStub.__str__
+                and not has_properties
+                and not is_replaying_first_release()  # Its text changes when the run is over.
+            )
+        if not self._has_default_text[message_class]:
             # The program's code may read anything, so it must run now.
             output.write_line(self._format_line(event, output))
             return
@@ -196,7 +207,7 @@ class FoldingConsole(ConsolePrinter):
         # The text can wait if the fields are built-in values, since the envelope has its own copy
         # of them. The subclasses of envelopes have reasons, which use the present names of devices.
         has_fixed_fields = is_plain or all(map(_has_fixed_text, fields.values()))
-        if has_fixed_fields and type(envelope) is tuple and not self.is_first_release:
+        if has_fixed_fields and type(envelope) is tuple:
             output.write_line(partial(self._format_line, event, output), topic)
         else:
             output.write_line(self._format_line(event, output), topic)

@@ -30,7 +30,6 @@ class Coverage:
         self.caveats: dict[str, None] = {}
         """The notes that even a brief report shows if the case passes."""
         self.rules = RuleTracker()
-        self.expects_floods = False
         self._on_run = on_run
         self._run_count = 0
         self._sizes: set[int] = set()

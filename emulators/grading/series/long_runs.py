@@ -2,7 +2,7 @@
 
 A case about safety can pass although no run ends, and would then perform each run up to a limit
 that is meant to be generous. A run with lower limits is trusted only if it passes. If it fails, the
-caller repeats it with higher limits, and at last in full, so a lower limit never costs a point.
+caller repeats it in full, so a lower limit never costs a point.
 
 Work is counted as in `estimate_work`, so the decisions are the same on every machine.
 """
@@ -18,29 +18,21 @@ from emulators.grading.execution.graded_run import DEVICE_ROUNDS_PER_MESSAGE, es
 from emulators.runs.config import RunConfig
 
 TOLERATED_WASTE = 5_000
-"""The work that floods and endless runs may waste before any limit is lowered. Where floods are
-expected, it is the largest limit on messages that a series still tries once in full."""
+"""The work that floods and endless runs may waste before any limit is lowered."""
 SHARED_BUDGET = 12_000
 """From then on, the runs of the series get equal shares of this much work."""
-EXPECTED_FLOOD_BUDGET = 2_000
-"""The shared budget of a series whose case expects floods."""
 MIN_RUN_BUDGET = 200
 """The work that each run gets, however many runs there are."""
 LOWER_LIMITS_NOTE = "some runs with lower limits, after others were very long"
 _LIMIT_HEADROOM = 3
 """A suite's limit on messages is assumed to be at least this many times what a run needs."""
-_BUDGET_GROWTH = 4
-"""With this factor, the attempts that were too short cost a third as much as the last one."""
 
 
 class LongRuns:
     """Tracks the wasted work in a series with a number of `runs`, and lowers their limits."""
 
-    def __init__(self, runs: int, expects_floods: bool = False) -> None:
-        shared_budget = EXPECTED_FLOOD_BUDGET if expects_floods else SHARED_BUDGET
-        self._run_budget = max(MIN_RUN_BUDGET, shared_budget // runs)
-        self._expects_floods = expects_floods
-        self._has_whole_run = False
+    def __init__(self, runs: int) -> None:
+        self._run_budget = max(MIN_RUN_BUDGET, SHARED_BUDGET // runs)
         self._wasted_work = 0
         self._max_ordinary_work: Counter[str] = Counter()
         """For each type of network, the work of the longest run that was not a waste."""
@@ -54,7 +46,6 @@ class LongRuns:
         it, if any. Its work is wasted if it flooded the network, or if it reached a time limit
         although the algorithm promises to terminate.
         """
-        self._has_whole_run = True
         work = estimate_work(messages, config.devices, time)
         message_limit = config.limits.messages or inf
         is_flood = bool(stopped_by) and messages * _LIMIT_HEADROOM > message_limit
@@ -72,20 +63,10 @@ class LongRuns:
         """
         self._needs_full_limits.add((config.type, config.devices))
 
-    def raise_budget(self, config: RunConfig) -> bool:
-        """Give the runs of an expected flood more work, and return whether that still saves any."""
-        if not self._expects_floods:
-            return False
-        higher_budget = _BUDGET_GROWTH * self._run_budget
-        if higher_budget * _LIMIT_HEADROOM > (config.limits.messages or 0):
-            return False
-        self._run_budget = higher_budget
-        return True
-
     @property
     def should_lower_limits(self) -> bool:
-        """Whether the next runs get lower limits."""
-        return self._expects_floods or self._wasted_work > TOLERATED_WASTE
+        """Whether so much work has been wasted that the next runs get lower limits."""
+        return self._wasted_work > TOLERATED_WASTE
 
     def lower_limits(self, config: RunConfig) -> RunConfig:
         """Return a configuration with limits that fit its share of the budget.
@@ -96,8 +77,6 @@ class LongRuns:
         if (config.type, config.devices) in self._needs_full_limits:
             return config
         limits = config.limits
-        if not self._has_whole_run and (limits.messages or inf) <= TOLERATED_WASTE:
-            return config  # One whole run shows the bugs that appear late in every run.
         work = max(self._run_budget, 2 * self._max_ordinary_work[config.type])
         max_messages = work
         if limits.messages:

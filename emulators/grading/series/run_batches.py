@@ -85,8 +85,8 @@ class BatchRunner:
         """Perform a run with lower limits, and return it if its result can be trusted.
 
         A hang is trusted. So is a pass, if earlier runs have covered every check that this one left
-        open. Otherwise an expected flood is tried again with higher limits. If that is of no use,
-        or if the limits cannot be lowered, return None: the caller must perform the full run.
+        open. Otherwise, or if the limits cannot be lowered, return None: the caller must perform
+        the full run.
         """
         short_config = long_runs.lower_limits(config)
         if short_config.limits == config.limits:
@@ -100,8 +100,6 @@ class BatchRunner:
             return run
         leaves_checks_uncovered = not self._coverage.judged.issuperset(run.unjudged)
         if run.violations or leaves_checks_uncovered:
-            if run.stopped_by and long_runs.raise_budget(config):
-                return self._try_lower_limits(config, long_runs)
             long_runs.require_full_limits(config)
             return None
 

@@ -388,8 +388,7 @@ class Runs:
         self.configs[0].chosen_properties(name for name in judgements if isinstance(name, str))
         tally = _SeriesTally(self._has_scenario, judged=self._find_credited_checks(judgements))
         perform_run = partial(self.run_with_adversary, judgements=(*judgements, *self.always))
-        long_runs = LongRuns(len(self), self.coverage.expects_floods)
-        runner = BatchRunner(perform_run, self.coverage, long_runs)
+        runner = BatchRunner(perform_run, self.coverage, LongRuns(len(self)))
         for batch in self._iter_batches(tally.situations):
             failed_run = self._find_best_failure(runner.iter_runs(batch), tally)
             if failed_run is not None:

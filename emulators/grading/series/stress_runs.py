@@ -119,7 +119,7 @@ class Stress:
         # Long delays would replace some of the runs that a suite's points depend on.
         runner = SeriesRunner(models, full_length=True, long_delays=False)
         tally = StressTally()
-        long_runs = LongRuns(self.runs, self.plain.coverage.expects_floods)
+        long_runs = LongRuns(self.runs)
         self._perform_remaining_runs(runner, tally, long_runs)
         # If the runs are too costly, the call above stops early, and we go on with lower limits. If
         # a run then fails, repeat it and perform the rest with the full limits.

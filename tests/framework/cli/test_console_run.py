@@ -148,6 +148,13 @@ class Described(Note):
     def __str__(self):
         return f"number {latest}"
 
+class Computed(MessageStub):
+    content = property(lambda self: latest)
+
+    def __init__(self, source, destination, content):
+        super().__init__(source, destination)
+        vars(self)["content"] = content
+
 class Sender(Device):
     def run(self):
         global latest
@@ -167,7 +174,7 @@ def printed_sends(folder, message, *options):
 
 
 @pytest.mark.parametrize("content", ["latest", "numbers", "[numbers]", "{1: numbers}", "Counter()"])
-@pytest.mark.parametrize("name", ["Note", "Described"])
+@pytest.mark.parametrize("name", ["Note", "Described", "Computed"])
 def test_the_last_lines_show_messages_as_they_were_sent(tmp_path, name, content):
     message = f"{name}(0, 1 + latest % 2, {content})"
     last_lines = printed_sends(tmp_path, message)[-15:]

@@ -19,7 +19,6 @@ TEN = {"types": ("sync",), "devices": (2,), "seeds": 10}
 BUDGETS = {
     "series.long_runs.TOLERATED_WASTE": 500,
     "series.long_runs.SHARED_BUDGET": 1_200,
-    "series.long_runs.EXPECTED_FLOOD_BUDGET": 200,
     "series.long_runs.MIN_RUN_BUDGET": 20,
     "series.run_batches._MAX_FAILED_WORK": 500,
     "failures.short_runs.MAX_SHRINKABLE_MESSAGES": 300,
@@ -86,29 +85,6 @@ def test_after_a_cut_that_was_too_short_runs_of_that_kind_are_not_done_twice(tmp
     asked = submitted(tmp_path, FLOOD).runs(**{**TEN, "seeds": 4}, max_messages=600)
     asked.satisfy(lambda run: "too few" if run.statistics.sent < 600 else None)
     assert sent(done) == [600, 200, 600, 600, 600]
-
-
-def test_an_expected_flood_gets_low_limits_that_rise_until_a_run_passes(tmp_path, done):
-    submission = submitted(tmp_path, FLOOD)
-    submission.expect_floods()
-    asked = submission.runs(**{**TEN, "seeds": 4}, max_messages=9_000)
-    asked.satisfy(lambda run: "too few" if run.statistics.sent < 600 else None)
-    assert sent(done) == [50, 200, 800, 800, 800, 800]
-
-
-def test_an_expected_flood_fails_only_at_its_full_limits(tmp_path, done):
-    submission = submitted(tmp_path, FLOOD, evidence=False)
-    submission.expect_floods()
-    failed(submission.runs(**{**TEN, "seeds": 4}, max_messages=900), "termination")
-    assert sent(done) == [50, 200, 900]
-
-
-def test_a_cheap_first_run_of_an_expected_flood_shows_a_late_mistake(tmp_path):
-    submission = submitted(tmp_path, FLOOD, evidence=False)
-    submission.expect_floods()
-    asked = submission.runs(**TEN, max_messages=500)
-    error = failed(asked, lambda run: "late" if run.statistics.sent > 400 else None)
-    assert error.happened == "the network is flooded with MessageStub; late"
 
 
 def test_many_small_messages_are_not_said_to_double(tmp_path, monkeypatch):

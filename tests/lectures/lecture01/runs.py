@@ -3,8 +3,6 @@
 All runs are asynchronous, because the tasks are stated for that type of network.
 """
 
-from dataclasses import dataclass
-
 from emulators.api.lectures import Limits, frozen, textbook, ticks
 from tests.lectures.lecture01.checks import (
     NothingKnownInAdvance,
@@ -41,6 +39,12 @@ STARVED = Limits(time=FULL_TIME, messages=500)
 """For a program in which one device sends without end, and the others never get to receive. With
 fewer messages, a run of 20 devices would not count as a flood."""
 
+FLOOD_MESSAGES = 10_000
+"""A program that is stopped after this many messages among 10 devices may, in a larger network,
+exceed the grader's limit on bytes before it reaches its limit on messages."""
+SHORT_FLOODS = (4_000, 16_000)
+"""The limits on messages with which such a program is tried first."""
+
 MESSAGE_LIMIT_FOR_LARGE_RUN = 300
 """A program may send this many messages among 10 devices, but is then too slow to run with 50."""
 
@@ -56,24 +60,14 @@ def limit_floods(submission):
     return submission.with_defaults(types=ASYNC, limits=measure_budget(submission))
 
 
-@dataclass(frozen=True)
-class Budget:
-    """A function that chooses the limits for a number of devices."""
+def build_budget(seconds, messages_per_pair):
+    """Return a function that chooses the limits for a number of devices."""
 
-    seconds: int
-    messages_per_pair: int
-    is_for_flood: bool = False
-    """Whether the program keeps sending until a limit stops it."""
-
-    def __call__(self, devices):
+    def choose_limits(devices):
         pairs = max(3, devices) ** 2
-        return Limits(time=self.seconds, messages=min(self.messages_per_pair * pairs, MAX_MESSAGES))
+        return Limits(time=seconds, messages=min(messages_per_pair * pairs, MAX_MESSAGES))
 
-
-def is_flooding(submission):
-    """Return whether `limit_floods` has found a program that keeps sending, and receives too."""
-    budget = submission.defaults["limits"]
-    return isinstance(budget, Budget) and budget.is_for_flood
+    return choose_limits
 
 
 def measure_budget(submission):
@@ -85,26 +79,25 @@ def measure_budget(submission):
     """
     run = build_brief_run(submission, devices=7).pilot()
     if run is None or run.ended == "done":
-        return Budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
+        return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
 
     # A program that does not even end with two devices is flooding the network.
     limits = Limits(time=FULL_TIME, messages=8_000)
     pair_run = submission.runs(types=ASYNC, devices=(2,), seeds=1, limits=limits).pilot()
     if pair_run is None:
-        return Budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
+        return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
     if is_starved(run) and is_starved(pair_run):
         return STARVED
     seconds = SHORT_TIME if is_spread_at_once(run) else FULL_TIME
     if pair_run.ended == "done":
-        return Budget(seconds, FULL_MESSAGES_PER_PAIR)
+        return build_budget(seconds, FULL_MESSAGES_PER_PAIR)
     if is_stuck(run) and is_stuck(pair_run):
         # The program may merely be slow, and fail only with two devices.
         limits = limits._replace(time=LONGEST_DELAY)
         trio_run = submission.runs(types=ASYNC, devices=(3,), seeds=1, limits=limits).pilot()
         if trio_run is not None and is_stuck(trio_run):
             return STUCK
-    is_for_flood = run.stopped_by == "messages" or pair_run.statistics.sent > BRIEF.messages
-    return Budget(seconds, FLOOD_MESSAGES_PER_PAIR, is_for_flood)
+    return build_budget(seconds, FLOOD_MESSAGES_PER_PAIR)
 
 
 def is_starved(run):
@@ -127,14 +120,6 @@ def is_spread_at_once(run):
     if any(event.time >= ticks(2) for event in run.trace.of("send")):
         return False
     return holds(everybody_learns_everything, run)
-
-
-def perform_medium_run(submission):
-    """Return a run with 10 devices. That of a flood is cut short, as it would not end anyway."""
-    runs = submission.runs(devices=(10,), seeds=1)
-    if is_flooding(submission):
-        runs = runs.with_limits(Limits(messages=BRIEF.messages))
-    return runs.first_run()
 
 
 def choose_large_size(small_run):
@@ -189,6 +174,21 @@ def require_success_with_any_delay(submission, checks, devices):
     limits = Limits(time=20 * LONGEST_DELAY, messages=MAX_MESSAGES)
     network = {"latency": f"{LONGEST_DELAY}s"}
     submission.runs(devices=(2,), seeds=1, network=network, limits=limits).satisfy(*checks)
+
+
+def require_spreading_without_end(submission, runs, small_run):
+    """Check only that the `runs` spread all secrets, for a program whose `small_run` has not ended.
+
+    A flood is stopped soon after it has spread them, or it would fail again for not ending.
+    """
+    is_flood = small_run.statistics.sent >= FLOOD_MESSAGES
+    if is_flood and holds(everybody_learns_everything, small_run):
+        for messages in SHORT_FLOODS:
+            short_runs = runs.with_limits(Limits(messages=messages))
+            if short_runs.passes(everybody_learns_everything, until_failure=True):
+                submission.coverage.note(f"the largest runs were stopped at {messages:,} messages")
+                return
+    runs.satisfy(everybody_learns_everything)
 
 
 def require_secrets_from_messages(submission):
