@@ -180,7 +180,7 @@ class FoldingConsole(ConsolePrinter):
 
     def __init__(self, **options: bool) -> None:
         super().__init__(**options)
-        self._has_default_text: dict[type, bool] = {}
+        self._is_deferrable: dict[type, bool] = {}
 
     def _on_message(self, event: RawEvent) -> None:
         output = sys.stdout
@@ -189,17 +189,9 @@ class FoldingConsole(ConsolePrinter):
             return
         kind, _, _, envelope = event
         _, _, _, destination, message_class, fields, is_plain, _ = envelope
-        if message_class not in self._has_default_text:
-            has_properties = any(
-                hasattr(getattr(message_class, name, None), "__set__") for name in fields
-            )
-            self._has_default_text[message_class] = (
-                message_class.__str__ is MessageStub.__str__
-                and not has_properties
-                and not is_replaying_first_release()  # Its text changes when the run is over.
-            )
-        if not self._has_default_text[message_class]:
-            # The program's code may read anything, so it must run now.
+        if message_class not in self._is_deferrable:
+            self._is_deferrable[message_class] = _can_format_later(message_class)
+        if not self._is_deferrable[message_class]:
             output.write_line(self._format_line(event, output))
             return
 
@@ -218,6 +210,18 @@ class FoldingConsole(ConsolePrinter):
         if output.has_colors:
             text = add_device_color(text, device)
         return f"\t{text}"
+
+
+def _can_format_later(message_class: type[MessageStub]) -> bool:
+    """Return whether the text of such a message depends on nothing but its fields.
+
+    The program's own `__str__` or property may read anything. And in a replay of the first release,
+    the default text leaves out the fields only while the run lasts.
+    """
+    if message_class.__str__ is not MessageStub.__str__ or is_replaying_first_release():
+        return False
+    names = set(dir(message_class)).difference(dir(MessageStub))
+    return not any(isinstance(getattr(message_class, name, None), property) for name in names)
 
 
 def _has_fixed_text(value: Any) -> bool:

@@ -36,13 +36,13 @@ MAX_MESSAGES = 100_000
 STUCK = Limits(time=10, messages=3_000)
 """For a program that does not spread the secrets, and only repeats itself after half this time."""
 STARVED = Limits(time=FULL_TIME, messages=500)
-"""For a program in which one device sends without end, and the others never get to receive. With
-fewer messages, a run of 20 devices would not count as a flood."""
+"""For a program in which one device uses up all messages of the pilot runs before the others get to
+receive. With fewer messages, a run of 20 devices would not count as a flood."""
 
-FLOOD_MESSAGES = 10_000
+LONG_SMALL_RUN = 10_000
 """A program that is stopped after this many messages among 10 devices may, in a larger network,
 exceed the grader's limit on bytes before it reaches its limit on messages."""
-SHORT_FLOODS = (4_000, 16_000)
+FIRST_MESSAGE_LIMITS = (4_000, 16_000)
 """The limits on messages with which such a program is tried first."""
 
 MESSAGE_LIMIT_FOR_LARGE_RUN = 300
@@ -179,11 +179,12 @@ def require_success_with_any_delay(submission, checks, devices):
 def require_spreading_without_end(submission, runs, small_run):
     """Check only that the `runs` spread all secrets, for a program whose `small_run` has not ended.
 
-    A flood is stopped soon after it has spread them, or it would fail again for not ending.
+    A flood may pass with a low limit on messages, or it would fail again for not ending. It must
+    have kept the secrets for all of `small_run`, since a short run hides a bug that appears late.
     """
-    is_flood = small_run.statistics.sent >= FLOOD_MESSAGES
+    is_flood = small_run.statistics.sent >= LONG_SMALL_RUN
     if is_flood and holds(everybody_learns_everything, small_run):
-        for messages in SHORT_FLOODS:
+        for messages in FIRST_MESSAGE_LIMITS:
             short_runs = runs.with_limits(Limits(messages=messages))
             if short_runs.passes(everybody_learns_everything, until_failure=True):
                 submission.coverage.note(f"the largest runs were stopped at {messages:,} messages")
