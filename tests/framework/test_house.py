@@ -1,12 +1,12 @@
-"""The rules of the house, each held by the tool that knows it (configured in pyproject.toml)."""
+"""The project's own rules. ruff.toml, mypy.ini and .importlinter configure the tools."""
 
 import ast
 import re
 import subprocess
 import sys
 from collections import Counter
+from configparser import ConfigParser
 from graphlib import TopologicalSorter
-from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -17,9 +17,10 @@ from tests.windows_lacks import need_rust
 
 ROOT = Path(__file__).resolve().parents[2]
 MACHINE_PATH = re.compile(rb"/(?<![\w.~-]/)(?:work|root)/")  # quick to search: it begins with "/"
-tomllib = import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
-CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["tool"]["importlinter"]
-LAYERS = [re.findall(r"\w+", layer) for layer in reversed(CONTRACTS["contracts"][0]["layers"])]
+CONTRACTS = ConfigParser()
+CONTRACTS.read(ROOT / ".importlinter", "utf-8")
+LAYER_LINES = CONTRACTS["importlinter:contract:layers"]["layers"].strip().splitlines()
+LAYERS = [re.findall(r"\w+", line) for line in reversed(LAYER_LINES)]
 NAMES_A_LAYER = re.compile(r"\bemulators(\.\w+| import [\w, ]+)")
 PUT_TOGETHER = re.compile(
     r"[\w.]*(import_module|__import__|run_module)\((f?'\.|.*'emulators\.?['{%])"
