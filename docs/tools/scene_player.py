@@ -86,7 +86,7 @@ class ScenePlayer:
         self._session.refused.connect(self._problems.append)
         self._wait_for_run()
 
-    def play(self, cue: Cue) -> None:  # noqa: C901
+    def play(self, cue: Cue) -> None:
         """Do what a cue says, or check that the window shows it."""
         match cue:
             case Choose(item, device):

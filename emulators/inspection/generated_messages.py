@@ -154,7 +154,7 @@ def _unwrap_init(init: Any) -> Any:
     return getattr(init, "generated", init)
 
 
-def _with_addresses(cls: Any, fields: dict[str, bool], has_post_init: bool) -> Callable[..., None]:  # noqa: C901
+def _with_addresses(cls: Any, fields: dict[str, bool], has_post_init: bool) -> Callable[..., None]:
     """Return a wrapper for a class's generated ``__init__`` that also takes the two addresses.
 
     The addresses are the source and the destination. They may be passed by keyword or as the first
@@ -171,7 +171,7 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_post_init: bool) -> C
     is_dataclass = "__dataclass_fields__" in vars(cls)
     is_plain_dataclass = is_dataclass and not hasattr(cls, "__pydantic_config__")
 
-    def init(self: Any, /, *args: Any, **kwargs: Any) -> None:  # noqa: C901
+    def init(self: Any, /, *args: Any, **kwargs: Any) -> None:
         """Take the addresses out of the arguments, and pass the rest on."""
         # This is the hot path of each such message, so it is not split into helpers.
         stored = self.__dict__

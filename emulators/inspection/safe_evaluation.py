@@ -89,7 +89,7 @@ def _require_known(value: Any) -> Any:
     return value
 
 
-def _evaluate(node: ast.AST, scope: EvaluationScope) -> Any:  # noqa: C901
+def _evaluate(node: ast.AST, scope: EvaluationScope) -> Any:
     """Return the value of an expression. Raises `UnknownValue`, or the expression's own error."""
     match node:
         case ast.Constant(value):

@@ -233,7 +233,7 @@ class Protocol:
         self._become_ready_if_due(now)
         self.advance(now)
 
-    def _dispatch(self, frame: ProtocolFrame, now: float, sender: int | None) -> None:  # noqa: C901
+    def _dispatch(self, frame: ProtocolFrame, now: float, sender: int | None) -> None:
         """Call the handler for the type of a frame."""
         match frame:
             case RequestFrame():

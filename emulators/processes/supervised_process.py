@@ -75,7 +75,7 @@ class ChildProcess:
         self.process.wait()
         reports.put((self, None))
 
-    def update(self, report: ChildReport) -> None:  # noqa: C901
+    def update(self, report: ChildReport) -> None:
         """Update the known state of the device from a report."""
         match report:
             case ReadyReport():

@@ -183,7 +183,7 @@ class TransitionTable:
             successors += self._apply_transitions(fault_kind, state, local_states, context)
         return successors
 
-    def _apply_transitions(  # noqa: C901
+    def _apply_transitions(
         self, kind: int, state: int, local_states: list[int], context: int
     ) -> list[int]:
         """Return the states that all devices' transitions of one kind lead to.

@@ -213,7 +213,7 @@ class _SnapshotPickler(pickle.Pickler):
         self.shared.append(value)
         return _load_shared, (len(self.shared) - 1,)
 
-    def reducer_override(self, value: Any) -> Any:  # noqa: C901
+    def reducer_override(self, value: Any) -> Any:
         """Return the reduce tuple for a value, which says how to rebuild it.
 
         `pickle` calls this for everything but numbers, strings and the built-in collections.
