@@ -1,1 +1,1 @@
-"""The benchmarks, and the helpers that they share. README.md has their results and methods."""
+"""The benchmarks, one in each module. README.md has their results and methods."""

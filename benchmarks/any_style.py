@@ -20,8 +20,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main, split_at_commas
-from benchmarks.mutant_grading import (
+from benchmarks.support.command_line import (
+    make_parser,
+    parse_positive_integer,
+    run_main,
+    split_at_commas,
+)
+from benchmarks.support.mutant_grading import (
     MUTANT_CATEGORIES,
     GradingTrial,
     MutantGrader,
@@ -30,15 +35,15 @@ from benchmarks.mutant_grading import (
     read_survivor_labels,
     select_cases_worth_points,
 )
-from benchmarks.mutation import (
+from benchmarks.support.mutation import (
     Mutation,
     find_dependent_algorithms,
     generate_mutations,
     sample_mutations,
 )
-from benchmarks.paths import DATA
-from benchmarks.submissions import read_edited_solution, strip_subtask
-from benchmarks.tables import print_table
+from benchmarks.support.paths import DATA
+from benchmarks.support.submissions import read_edited_solution, strip_subtask
+from benchmarks.support.tables import print_table
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course

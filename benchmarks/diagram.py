@@ -13,10 +13,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import NamedTuple
 
-from benchmarks.measuring import time_call
-from benchmarks.offscreen import offscreen_application, open_main_window
-from benchmarks.tables import print_result, print_table
-from benchmarks.timed_window import jump_near_end, write_ring_program
+from benchmarks.support.measuring import time_call
+from benchmarks.support.offscreen import offscreen_application, open_main_window
+from benchmarks.support.tables import print_result, print_table
+from benchmarks.support.timed_window import jump_near_end, write_ring_program
 from emulators.base.files import temporary_folder
 from emulators.window.main_window import MainWindow
 

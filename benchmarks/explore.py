@@ -15,9 +15,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from benchmarks.measuring import Stopwatch
-from benchmarks.paths import SOLUTIONS
-from benchmarks.tables import print_table
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.paths import SOLUTIONS
+from benchmarks.support.tables import print_table
 from emulators.base.files import temporary_folder
 from emulators.explore.explorer import Explorer
 from emulators.explore.search_options import SearchOptions

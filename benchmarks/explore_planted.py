@@ -11,8 +11,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import NamedTuple
 
-from benchmarks.measuring import Stopwatch
-from benchmarks.tables import format_share, print_result, print_table
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.tables import format_share, print_result, print_table
 from emulators.base.files import temporary_folder
 from emulators.explore.answer import ExploreAnswer
 from tests.framework.explore.planted import NOT_BY_A_SEARCH, PLANTED, Planted

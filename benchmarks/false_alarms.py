@@ -12,10 +12,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.measuring import Stopwatch
-from benchmarks.paths import ROOT
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.paths import ROOT
+from benchmarks.support.tables import print_result, print_table
 from emulators.course.catalog import current_course
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases

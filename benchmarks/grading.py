@@ -15,10 +15,10 @@ import time
 from collections.abc import Iterator
 from functools import partial
 
-from benchmarks.installations import CURRENT, RUNNER, build_call_arguments
-from benchmarks.measuring import Stopwatch, measure_rates
-from benchmarks.paths import SOLUTIONS
-from benchmarks.tables import print_rates, print_table
+from benchmarks.support.installations import CURRENT, RUNNER, build_call_arguments
+from benchmarks.support.measuring import Stopwatch, measure_rates
+from benchmarks.support.paths import SOLUTIONS
+from benchmarks.support.tables import print_rates, print_table
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_parallel
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.course.catalog import BUILTIN_COURSE

@@ -13,10 +13,10 @@ import re
 import shutil
 import sys
 
-from benchmarks.exchange import EMULATORS
-from benchmarks.installations import CURRENT, TimedProcess, build_call_arguments
-from benchmarks.paths import ROOT
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.exchange import EMULATORS
+from benchmarks.support.installations import CURRENT, TimedProcess, build_call_arguments
+from benchmarks.support.paths import ROOT
+from benchmarks.support.tables import print_result, print_table
 from benchmarks.throughput import run_in_simpy, run_on_greenlets
 
 DEVICES = 100

@@ -11,9 +11,9 @@ import json
 import math
 from collections.abc import Sequence
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.installations import CURRENT, RELEASE, Installation, install_release
-from benchmarks.tables import print_table
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.installations import CURRENT, RELEASE, Installation, install_release
+from benchmarks.support.tables import print_table
 
 MOVES = ("jump to the end", "step forward", "step back")
 
@@ -25,7 +25,7 @@ def measure_moves(
     best = {installation: dict.fromkeys(MOVES, math.inf) for installation in installations}
     for _ in range(turns):
         for installation, best_seconds in best.items():
-            output = installation.read_output("-m", "benchmarks.timed_window", messages)
+            output = installation.read_output("-m", "benchmarks.support.timed_window", messages)
             for move, seconds in json.loads(output).items():
                 best_seconds[move] = min(best_seconds[move], seconds)
     return best

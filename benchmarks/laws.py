@@ -13,9 +13,9 @@ from typing import TypeVar
 import numpy as np
 from numpy.random import Generator
 
-from benchmarks.command_line import make_parser, run_main
-from benchmarks.measuring import Stopwatch
-from benchmarks.synthetic_costs import (
+from benchmarks.support.command_line import make_parser, run_main
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.synthetic_costs import (
     BASIC_COSTS,
     COMMON_NOISE_MODELS,
     COSTS_WITHOUT_KNOWN_RATE,
@@ -29,7 +29,7 @@ from benchmarks.synthetic_costs import (
     add_outliers,
     add_rounding_noise,
 )
-from benchmarks.tables import print_table
+from benchmarks.support.tables import print_table
 from emulators.experiments.fit import GrowthFit, fit_growth_rate
 
 T = TypeVar("T")

@@ -15,9 +15,9 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from statistics import median
 
-from benchmarks.measuring import Stopwatch
-from benchmarks.paths import SOLUTIONS
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.paths import SOLUTIONS
+from benchmarks.support.tables import print_result, print_table
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.declaration import Lecture
 from emulators.course.roles import algorithms_and_parts, default_algorithm

@@ -12,8 +12,8 @@ from __future__ import annotations
 import random
 from typing import NamedTuple
 
-from benchmarks.measuring import Stopwatch
-from benchmarks.tables import print_table
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.tables import print_table
 from emulators.properties.linearizability.checker import linearize
 from emulators.properties.linearizability.history import Operation
 

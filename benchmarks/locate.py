@@ -11,11 +11,11 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, run_main
-from benchmarks.installations import CURRENT, RUNNER
-from benchmarks.measuring import Stopwatch
-from benchmarks.tables import format_share, print_table
-from benchmarks.wrong_programs import WrongProgram, add_program_options, choose_programs
+from benchmarks.support.command_line import make_parser, run_main
+from benchmarks.support.installations import CURRENT, RUNNER
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.tables import format_share, print_table
+from benchmarks.support.wrong_programs import WrongProgram, add_program_options, choose_programs
 from emulators.base.files import temporary_folder
 
 

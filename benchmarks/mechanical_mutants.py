@@ -13,8 +13,13 @@ from collections.abc import Collection, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main, split_at_commas
-from benchmarks.mutant_grading import (
+from benchmarks.support.command_line import (
+    make_parser,
+    parse_positive_integer,
+    run_main,
+    split_at_commas,
+)
+from benchmarks.support.mutant_grading import (
     CAUGHT,
     HARMFUL,
     HARMLESS,
@@ -27,15 +32,15 @@ from benchmarks.mutant_grading import (
     read_survivor_labels,
     select_cases_worth_points,
 )
-from benchmarks.mutation import (
+from benchmarks.support.mutation import (
     Mutation,
     find_dependent_algorithms,
     generate_mutations,
     sample_mutations,
 )
-from benchmarks.paths import DATA
-from benchmarks.submissions import write_submission
-from benchmarks.tables import format_share, print_result, print_table
+from benchmarks.support.paths import DATA
+from benchmarks.support.submissions import write_submission
+from benchmarks.support.tables import format_share, print_result, print_table
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import read_text
 from emulators.course.catalog import current_course

@@ -20,10 +20,10 @@ from functools import partial
 
 import zmq
 
-from benchmarks.installations import build_call_arguments
-from benchmarks.measuring import Stopwatch, take_turns
-from benchmarks.paths import ROOT
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.installations import build_call_arguments
+from benchmarks.support.measuring import Stopwatch, take_turns
+from benchmarks.support.paths import ROOT
+from benchmarks.support.tables import print_result, print_table
 from docs.examples.monitor.starting import free_addresses
 from emulators.monitor import DistributedMonitor
 

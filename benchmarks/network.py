@@ -10,9 +10,9 @@ from __future__ import annotations
 
 from functools import partial
 
-from benchmarks.exchange import EMULATORS, Exchanger, Ping, build_exchange
-from benchmarks.measuring import measure_rates, time_call
-from benchmarks.tables import print_rates, print_table
+from benchmarks.support.exchange import EMULATORS, Exchanger, Ping, build_exchange
+from benchmarks.support.measuring import measure_rates, time_call
+from benchmarks.support.tables import print_rates, print_table
 from emulators.events.model import Trace
 from emulators.scenarios.network import Network
 

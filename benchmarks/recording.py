@@ -11,10 +11,10 @@ from __future__ import annotations
 from functools import partial
 from pathlib import Path
 
-from benchmarks.exchange import EMULATORS, build_exchange, run_to_completion
-from benchmarks.installations import CURRENT, build_call_arguments
-from benchmarks.measuring import measure_rates
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.exchange import EMULATORS, build_exchange, run_to_completion
+from benchmarks.support.installations import CURRENT, build_call_arguments
+from benchmarks.support.measuring import measure_rates
+from benchmarks.support.tables import print_result, print_table
 from emulators.base.files import temporary_folder
 from emulators.events.model import Trace
 from emulators.events.recorder import Recorder

@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.installations import CURRENT, RELEASE, RUNNER, Installation, install_release
-from benchmarks.submissions import replace_once, write_submission
-from benchmarks.tables import print_table
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.installations import CURRENT, RELEASE, RUNNER, Installation, install_release
+from benchmarks.support.submissions import replace_once, write_submission
+from benchmarks.support.tables import print_table
 from emulators.base.files import temporary_folder
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 

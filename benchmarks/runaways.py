@@ -13,11 +13,11 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, run_main
-from benchmarks.installations import CURRENT, RUNNER, Installation, install_release
-from benchmarks.paths import DATA, SOLUTIONS
-from benchmarks.submissions import replace_once, write_submission
-from benchmarks.tables import print_table
+from benchmarks.support.command_line import make_parser, run_main
+from benchmarks.support.installations import CURRENT, RUNNER, Installation, install_release
+from benchmarks.support.paths import DATA, SOLUTIONS
+from benchmarks.support.submissions import replace_once, write_submission
+from benchmarks.support.tables import print_table
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import read_toml
 

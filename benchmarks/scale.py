@@ -11,10 +11,10 @@ from __future__ import annotations
 import gc
 from functools import partial
 
-from benchmarks.exchange import EMULATORS, Ping, build_exchange, run_to_completion
-from benchmarks.installations import CURRENT, build_call_arguments
-from benchmarks.measuring import Stopwatch, take_turns
-from benchmarks.tables import print_table
+from benchmarks.support.exchange import EMULATORS, Ping, build_exchange, run_to_completion
+from benchmarks.support.installations import CURRENT, build_call_arguments
+from benchmarks.support.measuring import Stopwatch, take_turns
+from benchmarks.support.tables import print_table
 from emulators.Device import Device
 from emulators.events.model import Trace
 

@@ -15,10 +15,10 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.measuring import Stopwatch
-from benchmarks.tables import format_share, print_table
-from benchmarks.wrong_programs import find_solution
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.tables import format_share, print_table
+from benchmarks.support.wrong_programs import find_solution
 from emulators.base.files import temporary_folder
 from emulators.events.recording_reader import Recorded
 from emulators.grading.cases.suite_files import list_lectures_with_suites

@@ -18,10 +18,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.paths import DATA
-from benchmarks.submissions import read_edited_solution, strip_subtask, write_submission
-from benchmarks.tables import format_share, print_table
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.paths import DATA
+from benchmarks.support.submissions import read_edited_solution, strip_subtask, write_submission
+from benchmarks.support.tables import format_share, print_table
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import read_toml
 from emulators.grading.cases.case import Case

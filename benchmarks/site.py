@@ -1,6 +1,6 @@
 """How long a student waits, and how much is downloaded, on the first visit to the course's website.
 
-This needs Chromium, and `npm ci` in site/. The script site.mjs serves the website on the loopback
+This needs Chromium, and `npm ci` in site/. support/site.mjs serves the website on the loopback
 interface and visits it. Times are wall-clock times from the request for the page, and each figure
 is the median of several visits.
 """
@@ -13,14 +13,14 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from statistics import median
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.installations import CURRENT, RUNNER
-from benchmarks.paths import ROOT
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.installations import CURRENT, RUNNER
+from benchmarks.support.paths import ROOT
+from benchmarks.support.tables import print_result, print_table
 from emulators.base.files import temporary_folder
 
 SLOW_NETWORK = "10 Mbit/s, 20 ms"
-"""The name of a network in site.mjs."""
+"""The name of a network in support/site.mjs."""
 
 Visit = Mapping[str, float]
 """The seconds until each part of the page was ready, and the megabytes that were downloaded."""
@@ -28,7 +28,7 @@ Visit = Mapping[str, float]
 
 def visit_site(folder: Path, visits: int) -> dict[str, Visit]:
     """Visit the website in a folder repeatedly, and return the median figures for each network."""
-    script = ROOT / "benchmarks" / "site.mjs"
+    script = ROOT / "benchmarks" / "support" / "site.mjs"
     output = subprocess.check_output(["node", str(script), str(visits), str(folder)])
     visits_by_network = json.loads(output)
     return {network: _take_medians(results) for network, results in visits_by_network.items()}

@@ -13,11 +13,11 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.installations import CURRENT, RUNNER, ProcessResult, TimedProcess
-from benchmarks.measuring import Stopwatch
-from benchmarks.paths import DATA
-from benchmarks.tables import print_table
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.installations import CURRENT, RUNNER, ProcessResult, TimedProcess
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.paths import DATA
+from benchmarks.support.tables import print_table
 from emulators.base.files import temporary_folder
 from emulators.explore.answer import HOLDS, ExploreAnswer
 from emulators.explore.run_search import explore

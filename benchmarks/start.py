@@ -13,10 +13,10 @@ import time
 from collections.abc import Sequence
 from functools import partial
 
-from benchmarks.installations import CURRENT, RUNNER, TimedProcess
-from benchmarks.measuring import Stopwatch, take_turns
-from benchmarks.paths import ROOT
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.installations import CURRENT, RUNNER, TimedProcess
+from benchmarks.support.measuring import Stopwatch, take_turns
+from benchmarks.support.paths import ROOT
+from benchmarks.support.tables import print_result, print_table
 
 TURNS = 30
 BASELINE = "bare Python"

@@ -17,10 +17,10 @@ from statistics import median
 import psutil
 from PyQt6.QtCore import QEventLoop, QTimer
 
-from benchmarks.installations import CURRENT, RUNNER
-from benchmarks.measuring import Stopwatch
-from benchmarks.offscreen import offscreen_application
-from benchmarks.tables import print_table
+from benchmarks.support.installations import CURRENT, RUNNER
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.offscreen import offscreen_application
+from benchmarks.support.tables import print_table
 from emulators.base.files import temporary_folder
 from emulators.course.catalog import current_course
 from emulators.grading.mutants import load_mutants

@@ -15,9 +15,9 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from functools import partial
 
-from benchmarks.measuring import Stopwatch, take_turns, time_call
-from benchmarks.offscreen import offscreen_application, open_main_window, perform_request
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.measuring import Stopwatch, take_turns, time_call
+from benchmarks.support.offscreen import offscreen_application, open_main_window, perform_request
+from benchmarks.support.tables import print_result, print_table
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.runs.stepping.stepper import Stepper
 

@@ -11,11 +11,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import mean
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.measuring import Stopwatch
-from benchmarks.paths import DATA
-from benchmarks.submissions import replace_once
-from benchmarks.tables import print_table
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.paths import DATA
+from benchmarks.support.submissions import replace_once
+from benchmarks.support.tables import print_table
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import read_toml
 from emulators.course.declaration import NO_LECTURE

@@ -16,10 +16,10 @@ from functools import partial
 
 import simpy
 
-from benchmarks.exchange import EMULATORS, Ping, build_exchange, run_to_completion
-from benchmarks.measuring import measure_rates
-from benchmarks.tables import print_rates
-from benchmarks.thread_carrier import ThreadCarrier
+from benchmarks.support.exchange import EMULATORS, Ping, build_exchange, run_to_completion
+from benchmarks.support.measuring import measure_rates
+from benchmarks.support.tables import print_rates
+from benchmarks.support.thread_carrier import ThreadCarrier
 from emulators.events.model import Trace
 
 DEVICE_COUNTS = (10, 100, 1000)

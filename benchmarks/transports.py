@@ -19,10 +19,10 @@ from multiprocessing.connection import Connection
 import zmq
 
 from benchmarks.data.demo import Ping
-from benchmarks.installations import CURRENT, RUNNER
-from benchmarks.measuring import Stopwatch, take_turns
-from benchmarks.paths import DATA
-from benchmarks.tables import print_rates, print_result
+from benchmarks.support.installations import CURRENT, RUNNER
+from benchmarks.support.measuring import Stopwatch, take_turns
+from benchmarks.support.paths import DATA
+from benchmarks.support.tables import print_rates, print_result
 
 ROUND_TRIPS = 5_000
 TURNS = 5

@@ -14,16 +14,16 @@ from dataclasses import replace
 from functools import partial
 from statistics import median
 
-from benchmarks.command_line import make_parser, run_main
-from benchmarks.installations import CURRENT
 from benchmarks.lectures import (
     NETWORK_TYPES,
     choose_main_algorithm,
     find_exercises_folder,
     list_algorithms,
 )
-from benchmarks.measuring import Stopwatch, take_turns
-from benchmarks.tables import print_result, print_table
+from benchmarks.support.command_line import make_parser, run_main
+from benchmarks.support.installations import CURRENT
+from benchmarks.support.measuring import Stopwatch, take_turns
+from benchmarks.support.tables import print_result, print_table
 from emulators.base.errors import UsageError
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.declaration import Lecture

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from statistics import median
 
-from benchmarks.installations import CURRENT, RUNNER
-from benchmarks.paths import DATA, SOLUTIONS
-from benchmarks.tables import print_table
+from benchmarks.support.installations import CURRENT, RUNNER
+from benchmarks.support.paths import DATA, SOLUTIONS
+from benchmarks.support.tables import print_table
 
 TURNS = 9
 _RUN = (RUNNER, "--type=async", "--seed=1")

@@ -19,12 +19,18 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from benchmarks.command_line import make_parser, parse_positive_integer, run_main
-from benchmarks.installations import CURRENT, RUNNER, Installation, ProcessResult, install_release
-from benchmarks.paths import DATA
-from benchmarks.report_scoring import ReportScore, parse_code_rows, score_report
-from benchmarks.tables import format_share, print_table
-from benchmarks.wrong_programs import WrongProgram, add_program_options, choose_programs
+from benchmarks.support.command_line import make_parser, parse_positive_integer, run_main
+from benchmarks.support.installations import (
+    CURRENT,
+    RUNNER,
+    Installation,
+    ProcessResult,
+    install_release,
+)
+from benchmarks.support.paths import DATA
+from benchmarks.support.report_scoring import ReportScore, parse_code_rows, score_report
+from benchmarks.support.tables import format_share, print_table
+from benchmarks.support.wrong_programs import WrongProgram, add_program_options, choose_programs
 from emulators.base.files import temporary_folder
 
 MEASUREMENTS = ("reports", "time", "late")

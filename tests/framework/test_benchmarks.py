@@ -17,9 +17,9 @@ from benchmarks import (
     unasked,
     whole_command,
 )
-from benchmarks.installations import CURRENT
-from benchmarks.measuring import measure_rates, take_turns
-from benchmarks.paths import SOLUTIONS
+from benchmarks.support.installations import CURRENT
+from benchmarks.support.measuring import measure_rates, take_turns
+from benchmarks.support.paths import SOLUTIONS
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.runs.config import RunConfig
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from benchmarks.changed_lines import find_changed_lines
-from benchmarks.paths import DATA
-from benchmarks.report_scoring import ReportScore, parse_code_rows, score_report
-from benchmarks.wrong_programs import write_mutant
+from benchmarks.support.changed_lines import find_changed_lines
+from benchmarks.support.paths import DATA
+from benchmarks.support.report_scoring import ReportScore, parse_code_rows, score_report
+from benchmarks.support.wrong_programs import write_mutant
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants

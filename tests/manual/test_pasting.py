@@ -19,7 +19,15 @@ TEXTS = [
     "emulators/course/example/text.md.in",
 ]
 SOURCES = (
-    *("*.py", ".ci/*.py", "benchmarks/*.py", "docs/**/*.py", "ex9data/*.py", "exercises/*.py"),
+    *(
+        "*.py",
+        ".ci/*.py",
+        "benchmarks/*.py",
+        "benchmarks/support/*.py",
+        "docs/**/*.py",
+        "ex9data/*.py",
+        "exercises/*.py",
+    ),
     *("emulators/**/*.py", "emulators/**/*.py.in", "lectures/**/*.py", "tests/lectures/*.py"),
 )
 

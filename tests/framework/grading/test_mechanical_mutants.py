@@ -1,7 +1,11 @@
 """Mechanical mutants: what is mutated, how a mutation is named, and which algorithms it affects."""
 
-from benchmarks.mutant_grading import select_cases_worth_points
-from benchmarks.mutation import find_dependent_algorithms, generate_mutations, sample_mutations
+from benchmarks.support.mutant_grading import select_cases_worth_points
+from benchmarks.support.mutation import (
+    find_dependent_algorithms,
+    generate_mutations,
+    sample_mutations,
+)
 from emulators.grading.cases.case import Case
 
 SOURCE = '''

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from benchmarks.paths import DATA
+from benchmarks.support.paths import DATA
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.course.layout import LectureLayout
 from emulators.export.run_data import RunRecorder

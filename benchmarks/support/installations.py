@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.paths import ROOT
+from benchmarks.support.paths import ROOT
 
 RELEASE = "7d95332b"
 """The commit of the release with which this version is compared, as in the figures of README.md."""
@@ -167,5 +167,6 @@ def install_release() -> Iterator[Installation | None]:
         zipfile.ZipFile(io.BytesIO(archive.stdout)).extractall(release.root)
         for script in ROOT.glob("benchmarks/*.py"):
             shutil.copy(script, release.root / "benchmarks")
+        shutil.copytree(ROOT / "benchmarks/support", release.root / "benchmarks/support")
         release.write_bytecode()
         yield release

@@ -17,8 +17,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.changed_lines import find_changed_lines
-from benchmarks.command_line import parse_positive_integer, split_at_commas
+from benchmarks.support.changed_lines import find_changed_lines
+from benchmarks.support.command_line import parse_positive_integer, split_at_commas
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course
 from emulators.grading.cases.suite_files import list_lectures_with_suites

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection
 from typing import NamedTuple
 
-from benchmarks.changed_lines import extract_code_lines
+from benchmarks.support.changed_lines import extract_code_lines
 
 _CODE_ROW = re.compile(r" +(?P<marker>> +)?(?:\S+\.py:)?(?P<number>\d+)  +(?P<code>\S.*)")
 """A row such as ``  >   42  self.count += 1``. The number may follow the name of a file."""

@@ -23,8 +23,8 @@ from multiprocessing.connection import Connection
 from pathlib import Path
 from typing import Any
 
-from benchmarks.measuring import Stopwatch
-from benchmarks.submissions import write_submission
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.submissions import write_submission
 from emulators.base.errors import UsageError
 from emulators.base.files import temporary_folder, write_atomically
 from emulators.base.input_limits import read_toml

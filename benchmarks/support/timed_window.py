@@ -1,6 +1,6 @@
 """Times the moves of `jump` in one version of the framework, and prints the seconds as JSON.
 
-    python3 -m benchmarks.timed_window MESSAGES
+    python3 -m benchmarks.support.timed_window MESSAGES
 
 `jump` runs this module in an earlier release too, so it may use only names that exist there.
 """
@@ -13,8 +13,8 @@ import tempfile
 from pathlib import Path
 from statistics import median
 
-from benchmarks.measuring import Stopwatch
-from benchmarks.offscreen import offscreen_application, open_main_window, perform_request
+from benchmarks.support.measuring import Stopwatch
+from benchmarks.support.offscreen import offscreen_application, open_main_window, perform_request
 from emulators.runs.run import RunConfig
 from emulators.window.model.session import Session
 
