@@ -7,6 +7,7 @@ To follow one submission from its suite to its points, read these in order:
 
 - `cases` defines test cases and loads suites.
 - `grader` decides which case is tested when, and `classes` which class is graded as what.
+  `given_classes` shortens the tests of provided classes that the student has not changed.
 - `submission` is the object that a case receives, and `student_program` its view of the file. It
   builds the `series` of runs and the searches that the case asks for, which `stories` may direct.
 - `execution` performs each run, and `failures` chooses and describes the one that is shown.

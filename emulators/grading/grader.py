@@ -17,9 +17,9 @@ from emulators.course.catalog import current_course
 from emulators.course.template_detection import has_original_template
 from emulators.course.unchanged_classes import has_provided_mistake, is_unchanged_class
 from emulators.grading.cases.case import Case, FitFunction
-from emulators.grading.classes.given_classes import BriefTest, find_unchanged_classes
 from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.execution.graded_run import GradedRun
+from emulators.grading.given_classes import BriefTest, find_unchanged_classes
 from emulators.grading.outcome import NotPassed, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.leftover_todos import name_leftover_todos

@@ -25,8 +25,8 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case, CaseFunction
-from emulators.grading.cases.current_case import CurrentCase
 from emulators.grading.cases.suites import load_cases
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import BUILTIN_CHECKS
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.failures.failure_order import classify_property

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from emulators.base.outcomes import BAD, GOOD
 from emulators.checklists.results import Run
 from emulators.export.run_data import RunRecorder
-from emulators.grading.cases.current_case import CurrentCase
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.submission import Submission
 from emulators.runs.config import RunConfig

@@ -1,9 +1,5 @@
-"""Finds out which classes of a submission are unchanged, and which implement which algorithm.
+"""Finds out which class of a submission implements which algorithm, if their names differ.
 
-Start with `stand_ins`, which chooses the class to grade.
-
-given_classes  recognizes provided classes that a student has not changed, and tests them briefly
-matching       matches a student's classes with the lecture's algorithms by given scores
-stand_ins      finds the class to grade if a published one is missing, by trying the others
-reached_code   finds the functions that a run calls
+Start with `stand_ins`, which tries the student's classes on the cases of a missing algorithm.
+`matching` selects those classes, and matches them with algorithms by scores that a caller supplies.
 """

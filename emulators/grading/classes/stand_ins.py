@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
 
-from emulators.grading.cases.current_case import CurrentCase
+from emulators.grading.current_case import CurrentCase
 from emulators.inspection.class_source import is_runnable_class, used_classes
 
 if TYPE_CHECKING:

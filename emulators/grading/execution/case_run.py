@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import gc
 from collections.abc import Sequence
+from math import inf
 
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, UsageError
-from emulators.grading.cases.current_case import CurrentCase
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import (
     MESSAGES_CHECK,
     NO_FAILURE,
@@ -23,7 +24,6 @@ from emulators.grading.execution.unfinished_parts import (
     build_missing_class_error,
     raise_if_unfinished,
 )
-from emulators.grading.failures.failure_order import rank_violation
 from emulators.grading.outcome import CouldNotRun
 from emulators.properties.mistakes import PropertyMistake
 from emulators.properties.violation import Violation
@@ -66,11 +66,27 @@ def run_for_case(
     failures = [failure for failure in run.failures if _is_mistake(failure, run, judged_apart)]
     for failure in _select_failures_of_case(failures, run, case):
         run.violations.append(_convert_to_violation(failure, run))
-    run.violations.sort(key=rank_violation)
+    run.violations.sort(key=_rank_violation)
     raise_if_unfinished(run, failures, case, repair)
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
+
+
+def _rank_violation(violation: Violation) -> tuple[bool, bool, float]:
+    """Return a key that sorts the violations of one run, the likeliest cause first.
+
+    Violations at a certain step come first, in the order of time. Omissions follow, because
+    something may be missing only as a consequence. A violation of termination says the least about
+    the cause, so it comes last in its group.
+    """
+    last_time = max((time for _, time, _, _ in violation.events), default=inf)
+    return is_omission(violation), violation.property == "termination", last_time
+
+
+def is_omission(violation: Violation) -> bool:
+    """Return whether a violation shows only at the end of its run, and not in a certain step."""
+    return violation.at_end or not violation.events
 
 
 def explain_silence(run: GradedRun) -> Violation:

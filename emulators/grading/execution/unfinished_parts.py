@@ -5,8 +5,10 @@ A case that meets a missing class, a `todo` or an empty method ends as *not impl
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from pathlib import Path
+from types import FrameType
 from typing import NamedTuple
 
 from emulators.base.errors import Failure
@@ -14,10 +16,9 @@ from emulators.base.source_locations import SourceLocation, display_path
 from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_path
 from emulators.course.unfinished import UNTOUCHED, format_with_location, unfinished_parts_with_lines
-from emulators.grading.cases.current_case import CurrentCase
-from emulators.grading.classes.reached_code import trace_called_functions
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.graded_run import GradedRun
-from emulators.grading.execution.run_execution import Repair
+from emulators.grading.execution.run_execution import Repair, graded_run
 from emulators.grading.outcome import NotYetImplemented
 from emulators.runs.config import RunConfig, exercise_file
 
@@ -150,3 +151,24 @@ def _list_empty_methods(
         if is_of_case or UNTOUCHED in text:
             parts.append(_UnfinishedPart.from_line(text, file, line))
     return parts
+
+
+def trace_called_functions(config: RunConfig, repair: Repair | None = None) -> set[int]:
+    """Repeat a run, and return the first line of each function that it calls in the exercise file.
+
+    `repair` is passed on to the run.
+    """
+    function_locations: set[tuple[str, int]] = set()
+
+    def record_call(frame: FrameType, event: str, argument: object) -> None:
+        # This returns None, so Python reports only calls, and not the lines within them.
+        function_locations.add((frame.f_code.co_filename, frame.f_code.co_firstlineno))
+
+    previous_tracer = sys.gettrace()
+    sys.settrace(record_call)
+    try:
+        graded_run(config, repair=repair)
+    finally:
+        sys.settrace(previous_tracer)
+    file_name = exercise_file(config).name
+    return {line for path, line in function_locations if Path(path).name == file_name}

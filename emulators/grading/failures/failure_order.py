@@ -7,10 +7,10 @@ merely does not end.
 from __future__ import annotations
 
 from dataclasses import replace
-from math import inf
 
 from emulators.events.model import Event
 from emulators.grading.execution.builtin_checks import EFFORT_CHECK, NO_FAILURE_CHECK
+from emulators.grading.execution.case_run import is_omission
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.outcome import FailureKind
 from emulators.properties import subjects
@@ -18,22 +18,6 @@ from emulators.properties.violation import Violation
 
 _PROGRESS_PROPERTIES = ("termination", "deadlock", "can_finish", "livelock", EFFORT_CHECK)
 """The properties whose violation says only that a run does not end."""
-
-
-def rank_violation(violation: Violation) -> tuple[bool, bool, float]:
-    """Return a key that sorts the violations of one run, the likeliest cause first.
-
-    Violations at a certain step come first, in the order of time. Omissions follow, because
-    something may be missing only as a consequence. A violation of termination says the least about
-    the cause, so it comes last in its group.
-    """
-    last_time = max((time for _, time, _, _ in violation.events), default=inf)
-    return is_omission(violation), violation.property == "termination", last_time
-
-
-def is_omission(violation: Violation) -> bool:
-    """Return whether a violation shows only at the end of its run, and not in a certain step."""
-    return violation.at_end or not violation.events
 
 
 def classify_property(name: str) -> FailureKind:

@@ -6,8 +6,9 @@ from emulators.base.phrases import devices
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.events.model import Event
 from emulators.grading.execution.builtin_checks import EFFORT_CHECK, NO_FAILURE_CHECK
+from emulators.grading.execution.case_run import is_omission
 from emulators.grading.execution.graded_run import GradedRun
-from emulators.grading.failures.failure_order import get_flood_to_blame, is_omission
+from emulators.grading.failures.failure_order import get_flood_to_blame
 from emulators.properties import subjects
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.violation import Violation

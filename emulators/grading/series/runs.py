@@ -17,7 +17,7 @@ from pathlib import Path
 from types import FrameType
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.grading.cases.current_case import CurrentCase
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.dropped_results import UNUSED_ANSWER, UNUSED_RUNS, require_use
 from emulators.grading.execution.builtin_checks import EFFORT_CHECK, NO_FAILURE_CHECK
 from emulators.grading.execution.case_run import explain_silence, run_for_case

@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.base import outcomes
 from emulators.base.errors import UsageError
@@ -24,21 +24,30 @@ from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.report import format_state_count
 from emulators.explore.run_search import check_random_schedules, run_search
 from emulators.explore.search_options import SearchOptions
-from emulators.grading.cases.current_case import CurrentCase
+from emulators.explore.situation import Situation
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import NO_FAILURE, NO_FAILURE_CHECK
+from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.execution.unfinished_parts import is_todo_of_case
 from emulators.grading.failures.failure_order import classify_property
 from emulators.grading.failures.failure_tracing import add_story_note
 from emulators.grading.failures.replay_commands import format_recording_command
-from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotYetImplemented
+from emulators.grading.outcome import (
+    CouldNotRun,
+    Evidence,
+    Failed,
+    NothingToCheck,
+    NotYetImplemented,
+)
 from emulators.grading.series.coverage import Coverage
 from emulators.grading.series.runs import Runs
 from emulators.grading.series.search_arguments import Goal
-from emulators.grading.stories.story_ending import StoryEnding, tell_story
+from emulators.grading.stories.story_runner import StoryRunner
 from emulators.inspection.check_code import find_reachable_names
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
+from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.watchdog import strict_watchdog_for_search
 
 _SUBSTITUTE_RUNS = 10
@@ -48,6 +57,13 @@ _SAMPLED_OUTCOMES = 2**53
 """How many outcomes one draw can have in those schedules: as many as `random.random` has."""
 _PROBE_LIMITS: dict[str, Any] = {"max_time": 10, "max_messages": 200}
 """The limits of the ordinary run that shows which variables the devices share."""
+
+
+class _StoryEnding(NamedTuple):
+    """The situation at the end of a story, and the story's steps as text."""
+
+    situation: Situation
+    lines: list[str]
 
 
 @dataclass
@@ -100,7 +116,7 @@ class Schedules:
         self, story: Runs, checks: tuple[str, ...], properties: Sequence[str]
     ) -> None:
         """Tell a story while checking `properties`, and search for `checks` from where it ends."""
-        endings = tell_story(story, properties)
+        endings = _tell_story(story, properties)
         if self.config.separate:
             # A search cannot give devices separate memory, and random schedules would not reach the
             # story's situation. So the story's own runs have to be enough.
@@ -131,7 +147,7 @@ class Schedules:
         with contextlib.suppress(UsageError):
             graded_run(replace(self.config, **_PROBE_LIMITS))
 
-    def _search(self, checks: tuple[str, ...], ending: StoryEnding | None) -> None:
+    def _search(self, checks: tuple[str, ...], ending: _StoryEnding | None) -> None:
         """Search from the start or from the end of a story: for violations, and then for goals."""
         with _guard_search():
             options = self._build_options(checks, ending)
@@ -173,7 +189,7 @@ class Schedules:
         )
 
     def _require_success(
-        self, answer: ExploreAnswer, options: SearchOptions, ending: StoryEnding | None
+        self, answer: ExploreAnswer, options: SearchOptions, ending: _StoryEnding | None
     ) -> None:
         self._require_work(answer, options)
         if answer.counterexample is not None:
@@ -207,7 +223,9 @@ class Schedules:
         if todos:
             raise NotYetImplemented("; ".join(todos), gist=todos[0])
 
-    def _require_goal(self, goal: Goal, options: SearchOptions, ending: StoryEnding | None) -> None:
+    def _require_goal(
+        self, goal: Goal, options: SearchOptions, ending: _StoryEnding | None
+    ) -> None:
         """Search for a goal, and raise `NotPassed` if it is out of reach or a `todo` is met."""
         with _guard_search():
             answer = search_for_goal(options, goal)
@@ -238,7 +256,7 @@ class Schedules:
                 raise error
         self.coverage.add_caveat(str(condition.error))
 
-    def _build_options(self, checks: tuple[str, ...], ending: StoryEnding | None) -> SearchOptions:
+    def _build_options(self, checks: tuple[str, ...], ending: _StoryEnding | None) -> SearchOptions:
         """Return the options of a search, and create the folder for its recording."""
         if self.recording is not None:
             with contextlib.suppress(OSError):  # In a read-only folder, the verdict is the same.
@@ -251,6 +269,40 @@ class Schedules:
         situation = ending.situation
         config = situation.build_search_config(self.config.type)
         return SearchOptions(config, checks, save=recording, situation=situation, **self.options)
+
+
+def _tell_story(runs: Runs, checks: Sequence[str]) -> list[_StoryEnding]:
+    """Perform the runs of a story, and return the endings of those that reached its situation.
+
+    The runs are checked like those of any story, so this raises `Failed` if an expectation or one
+    of the `checks` fails on the way.
+    """
+    create_runner = runs.adversary
+    assert create_runner is not None
+    current_runner: Adversary | None = None
+    endings: list[_StoryEnding] = []
+
+    def create_and_remember_runner(config: RunConfig) -> Adversary:
+        nonlocal current_runner
+        current_runner = create_runner(config)
+        return current_runner
+
+    def record_ending(run: GradedRun) -> None:
+        # This is passed to `satisfy` as a check that never fails. Checks are called right after
+        # each run, and only if its story has come to its end, which is when there is an ending.
+        assert isinstance(current_runner, StoryRunner)
+        if all(run.reached.values()):
+            situation = Situation.after_story(run.config, current_runner.drop_filter)
+            endings.append(_StoryEnding(situation, run.story))
+
+    # A finished run does not refer to its story's runner, but `record_ending` needs to know which
+    # messages that runner was still dropping. So the runner is remembered when it is created.
+    observed_runs = replace(runs, adversary=create_and_remember_runner, may_be_silent=True)
+    try:
+        observed_runs.satisfy(*checks, record_ending)
+    except NothingToCheck:
+        return []
+    return endings
 
 
 @contextlib.contextmanager
@@ -318,7 +370,7 @@ def _describe_open_goal(answer: GoalAnswer) -> str:
 
 
 def _build_failure(
-    counterexample: Counterexample, options: SearchOptions, ending: StoryEnding | None
+    counterexample: Counterexample, options: SearchOptions, ending: _StoryEnding | None
 ) -> Failed:
     """Return the exception that ends a case whose search has found a counterexample."""
     violation = counterexample.violation
@@ -341,7 +393,7 @@ def _build_failure(
     return failure
 
 
-def _build_evidence(counterexample: Counterexample, ending: StoryEnding | None) -> Evidence:
+def _build_evidence(counterexample: Counterexample, ending: _StoryEnding | None) -> Evidence:
     """Return the evidence for a counterexample, which the search has already recorded."""
     config = counterexample.config
     recording = counterexample.recording
