@@ -42,8 +42,6 @@ class NeedsFullTest(Exception):
 
 
 class _LoadedExercise(NamedTuple):
-    """An exercise file that has been executed."""
-
     module: ModuleType
     lecture_inputs: list[object]
     """What the lecture takes from it besides a class: the network, and the names that it reads."""
@@ -83,11 +81,17 @@ def find_unchanged_classes(submission: Submission, names: Iterable[str]) -> list
             has_side_effects = scheduler.input_count or scheduler.tasks or scheduler.timers
             if has_side_effects or any(_was_patched(snapshot) for snapshot in snapshots):
                 return []
-            return [
-                name
-                for name in names
-                if _is_same_class(template, name, work, submission.name_of(name))
-            ]
+
+            unchanged = []
+            for name in names:
+                student_name = submission.name_of(name)
+                provided_class = getattr(template.module, name, None)
+                student_class = getattr(work.module, student_name, None)
+                if provided_class is not None and are_alike(
+                    (provided_class, template.lecture_inputs), (student_class, work.lecture_inputs)
+                ):
+                    unchanged.append(name)
+            return unchanged
     return []
 
 
@@ -95,30 +99,11 @@ def _load_exercise(loader: Loader, file: Path, config: RunConfig) -> _LoadedExer
     """Execute an exercise file, and collect what the lecture would take from it for a run."""
     module = loader.load(file.stem)
     modules = list(loader.modules())
-    network = build_network(config, loader)
-    values = [_find_global(modules, name) for name in config.declared_lecture.reads]
-    return _LoadedExercise(module, [network, *values])
-
-
-def _find_global(modules: Iterable[ModuleType], name: str) -> object:
-    """Return the value of a name in the first module that has it, or None if none does."""
-    for module in modules:
-        if name in vars(module):
-            return vars(module)[name]
-    return None
-
-
-def _is_same_class(
-    template: _LoadedExercise, published_name: str, work: _LoadedExercise, student_name: str
-) -> bool:
-    """Return whether a class of the template and one of the student's work would run the same."""
-    provided_class = getattr(template.module, published_name, None)
-    student_class = getattr(work.module, student_name, None)
-    if provided_class is None:
-        return False
-    return are_alike(
-        (provided_class, template.lecture_inputs), (student_class, work.lecture_inputs)
-    )
+    lecture_inputs: list[object] = [build_network(config, loader)]
+    for name in config.declared_lecture.reads:
+        values = (vars(other)[name] for other in modules if name in vars(other))
+        lecture_inputs.append(next(values, None))
+    return _LoadedExercise(module, lecture_inputs)
 
 
 class _ProvidedCodeTable(dict[Path, CodeType]):
@@ -140,18 +125,15 @@ class _ProvidedCodeTable(dict[Path, CodeType]):
         for root in current_course().roots:
             exercises_folder = Path(root, "exercises").resolve()
             if path.is_relative_to(exercises_folder):
-                text = self._read_provided_text(path.relative_to(exercises_folder).as_posix())
+                # The student's file shows which edition of the template it was made from.
+                name = path.relative_to(exercises_folder).as_posix()
+                student_file = self._student_folder / name
+                location = student_file if student_file.exists() else self._student_folder
+                text = provided_template_text(name, location, self._lecture_roots)
+                if text is None:  # The student's edited file may be the only copy that is left.
+                    raise NeedsFullTest
                 self[path] = compile(text, path, "exec", dont_inherit=True, optimize=0)
         return super().__contains__(path)
-
-    def _read_provided_text(self, name: str) -> bytes:
-        """Return the edition of an exercise file that the student started from."""
-        student_file = self._student_folder / name
-        location = student_file if student_file.exists() else self._student_folder
-        text = provided_template_text(name, location, self._lecture_roots)
-        if text is None:  # The student's edited file may be the only copy that is left.
-            raise NeedsFullTest
-        return text
 
 
 def _snapshot_shared_namespaces() -> list[_NamespaceSnapshot]:

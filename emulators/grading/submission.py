@@ -25,13 +25,13 @@ from emulators.grading.execution.unfinished_parts import build_missing_class_err
 from emulators.grading.failures.recording_names import build_recording_name
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.series.coverage import Coverage
-from emulators.grading.series.run_limits import Budget, build_limited_models, has_duration_limit
+from emulators.grading.series.run_limits import Budget, build_limit_options, build_limited_models
 from emulators.grading.series.run_matrix import (
     DecisionSource,
-    RunMatrix,
     ScenarioSource,
     apply_mix,
     apply_random_mixes,
+    build_configs,
     build_network,
 )
 from emulators.grading.series.runs import Runs
@@ -53,8 +53,6 @@ if TYPE_CHECKING:  # Few suites need the model checker, which takes a while to i
     from emulators.grading.series.search_arguments import Goal
 
 BOTH_TYPES = ("sync", "async")
-_PROBE_LIMITS: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
-"""The limits of a run that only finds out whether the program works with a number of devices."""
 
 _Method = TypeVar("_Method", bound=Callable[..., Any])
 
@@ -197,10 +195,13 @@ class Submission(StudentProgram):
             if adversary is not None:
                 raise ValueError("a run has a story or an adversary, not both")
             adversary = partial(StoryRunner, story, Stage)
-            if not has_duration_limit(limits, options, devices=max(sizes, default=0)):
+            stated_options = {**build_limit_options(limits, max(sizes, default=0)), **options}
+            if "max_rounds" not in stated_options and "max_time" not in stated_options:
                 options["max_time"] = MAX_STORY_SECONDS
 
-        matrix = RunMatrix(
+        configs = build_configs(
+            self,
+            algorithm or self.algorithm,
             types=types,
             sizes=sizes,
             seeds=range(self.first, self.first + (self.seeds or seeds)),
@@ -210,7 +211,6 @@ class Submission(StudentProgram):
             decisions=decisions,
             options={**options, **self.run_options},
         )
-        configs = matrix.build_configs(self, algorithm or self.algorithm)
         if mix:
             configs = apply_mix(configs, mix)
         elif mix is None and story is None and decisions is None:
@@ -596,7 +596,7 @@ class Submission(StudentProgram):
     def _addresses_missing_device(self, devices: int) -> bool:
         """Return whether a short run sends to a device that does not exist, or looks one up."""
         probe = replace(self, seeds=1, first=1, defaults={})
-        runs = probe.runs(types=("async",), devices=(devices,), **_PROBE_LIMITS)
+        runs = probe.runs(types=("async",), devices=(devices,), max_time=10, max_messages=1_000)
         try:
             run = runs.observe()
         except UsageError:  # The real runs of the case will report it.
@@ -646,7 +646,6 @@ class Submission(StudentProgram):
             raise self._excuse_stand_in(given, failure) from None
 
     def _excuse_stand_in(self, given: str, failure: NotPassed) -> NotYetImplemented:
-        """Return the outcome for a provided class that has failed in place of the case's class."""
         return NotYetImplemented(
             f"{self.file.name} has no class {self.algorithm}; "
             f"with {given} in its place, {failure.happened}"

@@ -78,7 +78,10 @@ def assign_stand_ins(
         }
     stand_ins = _find_best_assignment(missing_algorithms, shares).class_by_algorithm
 
-    classes_in_use = _find_supporting_classes(submission).union(stand_ins.values())
+    # A class that another one extends or uses is not left over.
+    classes_in_use = set(stand_ins.values())
+    for device_class in submission.list_classes():
+        classes_in_use |= used_classes(submission.file, device_class)
     spare_classes = [name for name in student_classes if name not in classes_in_use]
     unmatched_algorithms = set(missing_algorithms) - stand_ins.keys()
     first_task = next((case.algorithm for case in task_cases if not case.bonus), "")
@@ -87,14 +90,6 @@ def assign_stand_ins(
         unmatched_algorithms.remove(first_task)
     # Spare classes are worth mentioning only while an algorithm has none.
     return submission.with_stand_ins(stand_ins, spare_classes if unmatched_algorithms else ())
-
-
-def _find_supporting_classes(submission: ClassProvider) -> set[str]:
-    """Return the classes that some other device class of a submission extends or uses."""
-    names: set[str] = set()
-    for device_class in submission.list_classes():
-        names |= used_classes(submission.file, device_class)
-    return names
 
 
 def _find_best_assignment(

@@ -64,7 +64,12 @@ def run_for_case(
         gc.collect()  # The garbage of such a long run has reached the oldest generation.
 
     failures = [failure for failure in run.failures if _is_mistake(failure, run, judged_apart)]
-    for failure in _select_failures_of_case(failures, run, case):
+    failures_of_case = failures
+    if case is not None and case.parts and not run.violations and not run.hangs:
+        # The case is about certain methods and all its checks hold, so an exception elsewhere is
+        # left to the other cases.
+        failures_of_case = [failure for failure in failures if _may_be_in(case.parts, failure)]
+    for failure in failures_of_case:
         run.violations.append(_convert_to_violation(failure, run))
     run.violations.sort(key=_rank_violation)
     raise_if_unfinished(run, failures, case, repair)
@@ -108,10 +113,7 @@ def explain_silence(run: GradedRun) -> Violation:
 
 
 def _is_mistake(failure: Failure, run: GradedRun, judged_apart: str = "") -> bool:
-    """Return whether a failure that the simulator has reported makes a graded run fail.
-
-    `judged_apart` names a function of the program whose exceptions do not count.
-    """
+    """Return whether a failure that the simulator has reported makes a graded run fail."""
     if failure.when.startswith("in print_result") and not run.prints_matter:
         return False  # No check has looked at what the devices print.
     if judged_apart and failure.raised_in == judged_apart:
@@ -121,20 +123,7 @@ def _is_mistake(failure: Failure, run: GradedRun, judged_apart: str = "") -> boo
     return failure.fatal or not failure.tolerated
 
 
-def _select_failures_of_case(
-    failures: list[Failure], run: GradedRun, case: CurrentCase | None
-) -> list[Failure]:
-    """Return those failures of a run for which its case loses points.
-
-    If a case is about certain methods and all its checks hold, an exception elsewhere is left to
-    the other cases.
-    """
-    if case is None or not case.parts or run.violations or run.hangs:
-        return failures
-    return [failure for failure in failures if _may_be_in_methods(failure, case.parts)]
-
-
-def _may_be_in_methods(failure: Failure, methods: Sequence[str]) -> bool:
+def _may_be_in(methods: Sequence[str], failure: Failure) -> bool:
     """Return whether a failure is in one of `methods` (``Class.method``), or has no location."""
     if failure.place is None:
         return True

@@ -122,7 +122,10 @@ def graded_run(
         is_exhausted = run.stopped_by == "messages" or limiter.violation is not None
         run.flood = check_backlog(result, is_exhausted)
         is_cut_off = limiter.has_stopped_failed_run and result.ended == "interrupted"
-        run.violations += _list_property_violations(result, is_cut_off)
+        for checker in result.properties:
+            may_be_undone = is_cut_off and not checker.final  # by the rest of the run
+            if checker.violation is not None and not may_be_undone:
+                run.violations.append(checker.violation)
         if limiter.violation is not None:
             run.violations.append(limiter.violation)
         elif is_cut_off:
@@ -147,23 +150,18 @@ def _sort_checks(
         if isinstance(judgement, str):
             names.append(judgement)
             continue
-        check = _instantiate_check(judgement)
+        check: Any = judgement
+        if isinstance(judgement, Property):
+            check = judgement.fork()
+        elif isinstance(judgement, type):
+            with errors_as_mistakes(judgement):
+                check = judgement()
         if isinstance(check, Property):
             reject_misspelled_handlers(check)
             properties.append(check)
         else:
             functions.append(check)
     return names, properties, functions
-
-
-def _instantiate_check(judgement: Judgement) -> Any:
-    """Return a copy of a property, a new instance of a class, or else the check as it is."""
-    if isinstance(judgement, Property):
-        return judgement.fork()
-    if isinstance(judgement, type):
-        with errors_as_mistakes(judgement):
-            return judgement()
-    return judgement
 
 
 def _simulate(
@@ -195,7 +193,17 @@ def _build_graded_run(prepared_run: Run, result: Result, output: BoundedText) ->
     has_failed_device = any(
         failure.fatal and failure.device is not None for failure in result.failures
     )
-    printed_results = _capture_printed_results(result)
+    streams = [BoundedText() for _ in result.devices]
+
+    def redirect_each_device() -> Iterator[Device]:
+        # This generator is paused inside the `with` block while the emulator calls the device's
+        # `print_result`, so the output goes to that device's stream.
+        for device, stream in zip(result.devices, streams, strict=True):
+            with contextlib.redirect_stdout(stream):
+                yield device
+
+    result.emulator.print_result(redirect_each_device())
+    printed_results = [stream.getvalue() for stream in streams]
     raise_if_framework_fault(result.failures)
     assert prepared_run.trace is not None
     return GradedRun(
@@ -214,35 +222,6 @@ def _build_graded_run(prepared_run: Run, result: Result, output: BoundedText) ->
         clocks=result.emulator.clocks,
         has_failed_device=has_failed_device,
     )
-
-
-def _capture_printed_results(result: Result) -> list[str]:
-    """Call `print_result` of each device, and return separately what each has printed."""
-    streams = [BoundedText() for _ in result.devices]
-
-    def redirect_each_device() -> Iterator[Device]:
-        # This generator is paused inside the `with` block while the emulator calls the device's
-        # `print_result`, so the output goes to that device's stream.
-        for device, stream in zip(result.devices, streams, strict=True):
-            with contextlib.redirect_stdout(stream):
-                yield device
-
-    result.emulator.print_result(redirect_each_device())
-    return [stream.getvalue() for stream in streams]
-
-
-def _list_property_violations(result: Result, is_cut_off: bool) -> list[Violation]:
-    """Return the violations that the properties of a run have found.
-
-    If the run `is_cut_off` before its end, this leaves out the violations that the rest of the run
-    could still have undone.
-    """
-    violations = []
-    for checker in result.properties:
-        may_be_premature = is_cut_off and not checker.final
-        if checker.violation is not None and not may_be_premature:
-            violations.append(checker.violation)
-    return violations
 
 
 def _check_finished_run(

@@ -24,8 +24,6 @@ from emulators.runs.config import RunConfig, exercise_file
 
 
 class _UnfinishedPart(NamedTuple):
-    """A part of an exercise that is not implemented yet."""
-
     text: str
     """What is missing, and where."""
     gist: str
@@ -48,12 +46,30 @@ def raise_if_unfinished(
     an empty method that a failed run has called. Finding empty methods repeats the run, which needs
     the same `repair` function as the original run.
     """
-    parts = _list_todos(run, case)
+    parts = []
+    for event in run.trace.of("todo"):
+        gist, file, line = event.subject
+        todo = _UnfinishedPart.from_line(gist, file, line)
+        if is_todo_of_case(todo.text, case):
+            parts.append(todo)
+
     if not parts:
-        parts = _list_not_implemented_errors(failures)
+        errors = [
+            _UnfinishedPart(f"{failure.problem} ({failure.place})", failure.problem, failure.place)
+            for failure in failures
+            if failure.problem.startswith("NotImplementedError")
+        ]
+        parts = list(dict.fromkeys(errors))  # Several devices may fail in the same line.
+
     is_provided_class = case is not None and case.given  # Its methods may be empty on purpose.
     if not parts and run.violations and not is_provided_class:
-        parts = _find_empty_methods_to_blame(run, case, repair)
+        empty_methods = _list_empty_methods(run.config, case)
+        if empty_methods:
+            # They explain the failure only if the run has called one. Then all are reported.
+            called_functions = trace_called_functions(run.config, repair)
+            if _list_empty_methods(run.config, case, called_functions):
+                parts = empty_methods
+
     if parts:
         text = "; ".join(part.text for part in parts)
         raise NotYetImplemented(text, gist=parts[0].gist, place=parts[0].location)
@@ -95,43 +111,6 @@ def describe_missing_class(file: Path, name: str, others: Sequence[str] = ()) ->
     elif others:
         problem += f"; there are {', '.join(others)}"
     return f"{problem}. Called yours differently? --algorithm {name}={suggestion}"
-
-
-def _list_todos(run: GradedRun, case: CurrentCase | None) -> list[_UnfinishedPart]:
-    """Return the calls of `todo` in a run that concern its case."""
-    todos = []
-    for event in run.trace.of("todo"):
-        gist, file, line = event.subject
-        todo = _UnfinishedPart.from_line(gist, file, line)
-        if is_todo_of_case(todo.text, case):
-            todos.append(todo)
-    return todos
-
-
-def _list_not_implemented_errors(failures: Sequence[Failure]) -> list[_UnfinishedPart]:
-    """Return the places where devices have raised `NotImplementedError`, each only once."""
-    parts = [
-        _UnfinishedPart(f"{failure.problem} ({failure.place})", failure.problem, failure.place)
-        for failure in failures
-        if failure.problem.startswith("NotImplementedError")
-    ]
-    return list(dict.fromkeys(parts))
-
-
-def _find_empty_methods_to_blame(
-    run: GradedRun, case: CurrentCase | None, repair: Repair | None
-) -> list[_UnfinishedPart]:
-    """Return all unwritten methods that a case is about, if its failed run has called any of them.
-
-    An empty method that was never called cannot explain the failure, so the result is then empty.
-    """
-    empty_methods = _list_empty_methods(run.config, case)
-    if not empty_methods:
-        return []
-    called_functions = trace_called_functions(run.config, repair)  # This repeats the run.
-    if not _list_empty_methods(run.config, case, called_functions):
-        return []
-    return empty_methods
 
 
 def _list_empty_methods(

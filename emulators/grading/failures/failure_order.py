@@ -72,6 +72,13 @@ def add_wrong_address(run: GradedRun) -> Violation:
     event = _find_wrong_address(run)
     if event is None or event in violation.events:
         return violation
+
+    hint = ""
+    if type(event.envelope.destination) is not int:  # The simulator has a hint for such a value.
+        for failure in run.failures:
+            if failure.device == event.device and not failure.fatal:
+                hint = failure.hint
+                break
     return replace(
         violation,
         reason=f"{_describe_wrong_address(event, run.config.devices)}; after that, "
@@ -79,7 +86,7 @@ def add_wrong_address(run: GradedRun) -> Violation:
         events=(event, *violation.events),
         at_end=True,
         notes=(),
-        hint=_find_address_hint(run, event),
+        hint=hint,
         about=(subjects.message(event, "destination"), *violation.about),
     )
 
@@ -99,7 +106,6 @@ def _find_wrong_address(run: GradedRun) -> Event | None:
 
 
 def _describe_wrong_address(event: Event, device_count: int) -> str:
-    """Return a clause that says what is wrong with the destination of an undeliverable message."""
     from emulators.events.value_text import format_value  # A run that passes does not need it.
 
     sender = f"device {event.device}"
@@ -114,13 +120,3 @@ def _describe_wrong_address(event: Event, device_count: int) -> str:
         f"{sender} sends to device {destination}, which does not exist: "
         f"with {device_count} devices there are only {indices}"
     )
-
-
-def _find_address_hint(run: GradedRun, event: Event) -> str:
-    """Return the simulator's hint on a destination that is not a number, or an empty string."""
-    if type(event.envelope.destination) is int:
-        return ""
-    for failure in run.failures:
-        if failure.device == event.device and not failure.fatal:
-            return failure.hint
-    return ""

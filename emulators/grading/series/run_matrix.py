@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import product
-from typing import Any, NamedTuple
+from typing import Any
 
 from emulators.base.usage_error import warn
 from emulators.grading.series.run_limits import Budget, build_limit_options
@@ -22,78 +22,71 @@ DecisionSource = Callable[[int, int], Iterable[float]]
 """A function of the number of devices and the seed that returns a run's first random numbers."""
 
 
-class _Combination(NamedTuple):
-    devices: int
-    seed: int
-    network_type: str
+def build_configs(
+    program: StudentProgram,
+    algorithm: str,
+    *,
+    types: Sequence[str],
+    sizes: Sequence[int],
+    seeds: range,
+    in_turns: bool,
+    limits: Budget | None,
+    network: ScenarioSource | None,
+    decisions: DecisionSource | None,
+    options: Mapping[str, Any],
+) -> list[RunConfig]:
+    """Return the configuration of each run of a published algorithm, the smallest first.
+
+    `Submission.runs` explains the arguments. The `sizes` must be ascending, and `options` override
+    `limits`. With `in_turns`, each seed gets only one run, with the next pair of size and type.
+
+    Raises `ValueError` if there is no run, `UsageError` if the options are invalid, and `NotPassed`
+    if the program cannot run the algorithm.
+    """
+    class_name = program.name_of(algorithm)
+    template = program.template_name
+    configs = []
+    for devices, seed, network_type in _list_combinations(sizes, seeds, types, in_turns):
+        config = RunConfig(
+            program.lecture,
+            class_name,
+            network_type,
+            devices,
+            seed,
+            program.folder,
+            network=build_network(network, devices, seed),
+            decisions=tuple(decisions(devices, seed)) if decisions else (),
+            stands_for="" if class_name == algorithm else algorithm,
+            template=template,
+            **{**build_limit_options(limits, devices), **options},
+        )
+        configs.append(config)
+    if not configs:
+        raise ValueError("there is no run: devices, seeds or types is empty")
+    if "latency" in options and all(config.type == "sync" for config in configs):
+        # Refusing or applying it would change the results of released suites.
+        warn('a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}')
+
+    config_of_each_shape = {(config.type, config.devices): config for config in configs}
+    for config in config_of_each_shape.values():
+        validate_options(config)
+    program.require_runnable(configs[0])
+    return configs
 
 
-@dataclass(frozen=True)
-class RunMatrix:
-    """The runs that a case asks for. `Submission.runs` explains the fields."""
-
-    types: Sequence[str]
-    sizes: Sequence[int]
-    """The numbers of devices, in ascending order."""
-    seeds: range
-    in_turns: bool
-    """Whether each seed gets only one run, with the next pair of size and network type."""
-    limits: Budget | None
-    network: ScenarioSource | None
-    decisions: DecisionSource | None
-    options: Mapping[str, Any]
-    """Further fields of `RunConfig`, which are the same in all runs and override `limits`."""
-
-    def build_configs(self, program: StudentProgram, algorithm: str) -> list[RunConfig]:
-        """Return the configuration of each run of a published algorithm, the smallest first.
-
-        Raises `ValueError` if there is no run, `UsageError` if the options are invalid, and
-        `NotPassed` if the program cannot run the algorithm.
-        """
-        class_name = program.name_of(algorithm)
-        template = program.template_name
-        configs = []
-        for devices, seed, network_type in self._list_combinations():
-            network = build_network(self.network, devices, seed)
-            decisions = tuple(self.decisions(devices, seed)) if self.decisions else ()
-            options = {**build_limit_options(self.limits, devices), **self.options}
-            config = RunConfig(
-                program.lecture,
-                class_name,
-                network_type,
-                devices,
-                seed,
-                program.folder,
-                network=network,
-                decisions=decisions,
-                stands_for="" if class_name == algorithm else algorithm,
-                template=template,
-                **options,
-            )
-            configs.append(config)
-        if not configs:
-            raise ValueError("there is no run: devices, seeds or types is empty")
-        if "latency" in self.options and all(config.type == "sync" for config in configs):
-            # Refusing or applying it would change the results of released suites.
-            warn('a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}')
-
-        config_of_each_shape = {(config.type, config.devices): config for config in configs}
-        for config in config_of_each_shape.values():
-            validate_options(config)
-        program.require_runnable(configs[0])
-        return configs
-
-    def _list_combinations(self) -> list[_Combination]:
-        if not self.in_turns:
-            return [_Combination(*values) for values in product(self.sizes, self.seeds, self.types)]
-        shapes = list(product(self.sizes, self.types))
-        if not shapes:
-            return []
-        combinations = []
-        for seed in self.seeds:
-            devices, network_type = shapes[(seed - 1) % len(shapes)]
-            combinations.append(_Combination(devices, seed, network_type))
-        return sorted(combinations)
+def _list_combinations(
+    sizes: Sequence[int], seeds: range, types: Sequence[str], in_turns: bool
+) -> list[tuple[int, int, str]]:
+    if not in_turns:
+        return list(product(sizes, seeds, types))
+    shapes = list(product(sizes, types))
+    if not shapes:
+        return []
+    combinations = []
+    for seed in seeds:
+        devices, network_type = shapes[(seed - 1) % len(shapes)]
+        combinations.append((devices, seed, network_type))
+    return sorted(combinations)
 
 
 def build_network(scenario: ScenarioSource | None, devices: int, seed: int) -> Network | None:

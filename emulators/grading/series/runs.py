@@ -46,7 +46,7 @@ from emulators.grading.series.coverage import Coverage, explain_lack_of_checks
 from emulators.grading.series.idle_checks import explain_idle_checks, list_checks_of_end
 from emulators.grading.series.long_runs import LongRuns
 from emulators.grading.series.rules import list_violation_names
-from emulators.grading.series.run_batches import BatchRunner
+from emulators.grading.series.run_batches import run_batch
 from emulators.grading.series.run_limits import Budget, build_limit_options
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
@@ -122,7 +122,7 @@ class Runs:
 
     def _iter_passing_runs(self) -> Iterator[GradedRun]:
         perform_run = partial(self.run_with_adversary, judgements=tuple(self.always))
-        for run in BatchRunner(perform_run, self.coverage).iter_runs(self.configs):
+        for run in run_batch(self.configs, perform_run, self.coverage):
             if run.violations:
                 raise self.blame(run)
             yield run
@@ -386,11 +386,21 @@ class Runs:
         """Do the work of `satisfy` for one set of checks, without regard to rules."""
         # Raise for an unknown name here, where it counts as a suite error.
         self.configs[0].chosen_properties(name for name in judgements if isinstance(name, str))
-        tally = _SeriesTally(self._has_scenario, judged=self._find_credited_checks(judgements))
+
+        tally = _SeriesTally(self._has_scenario)
+        if self.case is not None and self.case.given:
+            # Provided code may be stuck by design in some series. It is then enough that an earlier
+            # series of the case has given a check something to examine.
+            for judgement in judgements:
+                name = judgement if isinstance(judgement, str) else getattr(judgement, "name", "")
+                if name in self.coverage.judged:
+                    tally.judged.add(name)
+
         perform_run = partial(self.run_with_adversary, judgements=(*judgements, *self.always))
-        runner = BatchRunner(perform_run, self.coverage, LongRuns(len(self)))
+        long_runs = LongRuns(len(self))
         for batch in self._iter_batches(tally.situations):
-            failed_run = self._find_best_failure(runner.iter_runs(batch), tally)
+            runs = run_batch(batch, perform_run, self.coverage, long_runs)
+            failed_run = self._find_best_failure(runs, tally)
             if failed_run is not None:
                 raise self._blame_in_comparison(failed_run, tally, judgements)
 
@@ -401,20 +411,6 @@ class Runs:
         if idle_reason is not None:
             raise NothingToCheck(idle_reason)
         self._get_passed_runs(judgements).extend(tally.runs)
-
-    def _find_credited_checks(self, judgements: Sequence[Judgement]) -> set[str]:
-        """Return the names of the `judgements` that need not find anything to check in this series.
-
-        This applies only to provided code, which may be stuck by design in some series. It is then
-        enough that an earlier series of the case has given the check something to examine.
-        """
-        if self.case is None or not self.case.given:
-            return set()
-        names = {
-            judgement if isinstance(judgement, str) else getattr(judgement, "name", "")
-            for judgement in judgements
-        }
-        return names & self.coverage.judged
 
     def _iter_batches(self, situations: Situations) -> Iterator[list[RunConfig]]:
         """Yield the runs of each size together, and then extra runs while a situation is missed."""
@@ -427,6 +423,12 @@ class Runs:
         self, runs: Iterator[GradedRun], tally: _SeriesTally
     ) -> GradedRun | None:
         """Add the runs to `tally`, and return the failing one that is best to report, if any."""
+
+        def rank(run: GradedRun) -> tuple[FailureKind, int]:
+            # The kind counts even if no run is shown, because a case may award points by it.
+            length = estimate_shown_length(run) if self.shown else run.length
+            return classify_failed_run(run), length
+
         best_run = None
         for run in runs:
             tally.add(run)
@@ -434,17 +436,9 @@ class Runs:
                 continue
             if self.until_failure:
                 return run
-            if best_run is None or self._rank_failure(run) < self._rank_failure(best_run):
+            if best_run is None or rank(run) < rank(best_run):
                 best_run = run
         return best_run
-
-    def _rank_failure(self, run: GradedRun) -> tuple[FailureKind, int]:
-        """Return a key by which to choose the failing run that is blamed: the lower, the better.
-
-        The kind counts even if no run is shown, because a case may award points by what has failed.
-        """
-        length = estimate_shown_length(run) if self.shown else run.length
-        return classify_failed_run(run), length
 
     def _get_passed_runs(self, judgements: Sequence[Judgement]) -> list[TriedRun]:
         """Return the list of the case's passed runs that can be compared with this series."""
@@ -485,7 +479,18 @@ class Runs:
         is_silent = self._must_send and not tally.has_sent and not is_error
         silence = explain_silence(run) if is_silent else None
 
-        tried = self._collect_comparable_runs(run, tally, judgements)
+        # Compare with this series, with similar earlier ones, and with a few runs tried now.
+        if run.story:  # Each story checks something else.
+            tried = list(tally.runs)
+        else:
+            tried = self._get_passed_runs(judgements) + tally.runs
+            if self._needs_evidence:
+                checks = (*judgements, *self.always)
+                perform_run = partial(self.run_with_adversary, judgements=checks)
+                tried += FurtherRuns(run, perform_run).try_variants(
+                    self.configs, tried, has_adversary=self.adversary is not None
+                )
+
         shown_run = run
         shortening_note = ""
         if not is_silent:
@@ -506,20 +511,6 @@ class Runs:
         if self.case is not None and is_network_to_blame and needs_hint:
             failure.hint = self.case.hint
         return failure
-
-    def _collect_comparable_runs(
-        self, failed_run: GradedRun, tally: _SeriesTally, judgements: Sequence[Judgement]
-    ) -> list[TriedRun]:
-        """Return the runs of this series, of similar earlier ones, and a few that are tried now."""
-        if failed_run.story:  # Each story checks something else.
-            return list(tally.runs)
-        tried = self._get_passed_runs(judgements) + tally.runs
-        if self._needs_evidence:
-            perform_run = partial(self.run_with_adversary, judgements=(*judgements, *self.always))
-            tried += FurtherRuns(failed_run, perform_run).try_variants(
-                self.configs, tried, has_adversary=self.adversary is not None
-            )
-        return tried
 
     def blame_silence(self, run: GradedRun) -> Failed:
         """Return the failure of a series in which no run sends a message, with `run` as an example.
@@ -558,7 +549,7 @@ class Runs:
     def _collect_evidence(
         self, run: GradedRun, context: str, share: tuple[int, int] | None
     ) -> Evidence | None:
-        """Return as much evidence for a failed run as the report will use."""
+        """Return only as much evidence as the report will use."""
         if not self.shown:
             return None
         trace = prepare_tracing(run, self.repair)
@@ -579,7 +570,7 @@ class _SeriesTally:
     """What the runs of one call of `satisfy` have shown so far."""
 
     has_scenario: bool
-    judged: set[str]
+    judged: set[str] = field(default_factory=set)
     """The names of the checks that have had something to check."""
     unjudged: dict[str, str] = field(default_factory=dict)
     """For each check that had nothing to check in some run, the latest reason."""

@@ -13,12 +13,11 @@ from emulators.base.errors import UsageError
 from emulators.base.phrases import plural
 from emulators.course.unfinished import has_unfinished_parts
 from emulators.Device import Device
-from emulators.explanation.answer import Why
 from emulators.explore.answer import BOUNDED, HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
 from emulators.explore.device.process_automaton import DRAWS_IN_VAIN, TOO_MANY_DRAWS
 from emulators.explore.explorer import Explorer
-from emulators.explore.goals import GoalAnswer, search_for_goal
+from emulators.explore.goals import search_for_goal
 from emulators.explore.monitors.conditions import DOES_NOT_HOLD, ConditionError
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.report import format_state_count
@@ -55,8 +54,6 @@ _SUBSTITUTE_RUNS = 10
 _SAMPLED_SCHEDULES = 100
 _SAMPLED_OUTCOMES = 2**53
 """How many outcomes one draw can have in those schedules: as many as `random.random` has."""
-_PROBE_LIMITS: dict[str, Any] = {"max_time": 10, "max_messages": 200}
-"""The limits of the ordinary run that shows which variables the devices share."""
 
 
 class _StoryEnding(NamedTuple):
@@ -110,7 +107,9 @@ class Schedules:
             self._check_ordinary_runs(properties)
         else:
             self._search(checks, ending=None)
-            self._probe_shared_variables()
+            # Only an ordinary run detects variables that the devices share, so add a short one.
+            with contextlib.suppress(UsageError):
+                graded_run(replace(self.config, max_time=10, max_messages=200))
 
     def _search_after_story(
         self, story: Runs, checks: tuple[str, ...], properties: Sequence[str]
@@ -141,11 +140,6 @@ class Schedules:
     def _build_ordinary_runs(self) -> Runs:
         configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]
         return Runs(configs, self.recording, self.case, coverage=self.coverage)
-
-    def _probe_shared_variables(self) -> None:
-        """Perform a short ordinary run, since only in such a run are shared variables detected."""
-        with contextlib.suppress(UsageError):
-            graded_run(replace(self.config, **_PROBE_LIMITS))
 
     def _search(self, checks: tuple[str, ...], ending: _StoryEnding | None) -> None:
         """Search from the start or from the end of a story: for violations, and then for goals."""
@@ -191,17 +185,7 @@ class Schedules:
     def _require_success(
         self, answer: ExploreAnswer, options: SearchOptions, ending: _StoryEnding | None
     ) -> None:
-        self._require_work(answer, options)
-        if answer.counterexample is not None:
-            raise _build_failure(answer.counterexample, options, ending)
-
-    @property
-    def _awaits_message(self) -> bool:
-        """Whether the program has to send, but has not done so in any ordinary run of the case."""
-        return self.case is not None and not self.case.given and not self.coverage.activity.has_sent
-
-    def _require_work(self, answer: ExploreAnswer, options: SearchOptions) -> None:
-        """End the case as `Runs.satisfy` would, if the program is unfinished or sends nothing."""
+        """End the case as `Runs.satisfy` would, if the program is unfinished, wrong or silent."""
         self._raise_for_todos(answer.todos)
         example = answer.counterexample
         if example is not None:
@@ -211,12 +195,19 @@ class Schedules:
             ):
                 # This raises `NotYetImplemented` if the failing run needs the missing part.
                 self._build_ordinary_runs().run_without_adversary(example.config, ())
-        elif self._awaits_message:
+            raise _build_failure(example, options, ending)
+
+        if self._awaits_message:
             with _guard_search():
                 runs = Explorer(options).random_runs(_SUBSTITUTE_RUNS, record=False)
                 has_sent = any(run.message_event_count for run in runs)
             if not has_sent:
                 (self.story or self._build_ordinary_runs()).satisfy(NO_CHECKS)
+
+    @property
+    def _awaits_message(self) -> bool:
+        """Whether the program has to send, but has not done so in any ordinary run of the case."""
+        return self.case is not None and not self.case.given and not self.coverage.activity.has_sent
 
     def _raise_for_todos(self, reached_todos: Sequence[str]) -> None:
         todos = [text for text in reached_todos if is_todo_of_case(text, self.case)]
@@ -236,8 +227,12 @@ class Schedules:
             self._report_unevaluated(answer.unevaluated, answer.is_complete)
         if answer.is_reached:
             self.coverage.note(f"some schedule reaches the goal: {answer.goal}")
+        elif answer.stop_reason in STATE_LIMITS:
+            self.coverage.add_caveat(
+                f"the search ran out of states before it reached the goal: {answer.goal}"
+            )
         else:
-            self.coverage.add_caveat(_describe_open_goal(answer))
+            self.coverage.add_caveat(f"an incomplete search did not reach the goal: {answer.goal}")
 
     def _report_unevaluated(self, condition: UnevaluatedCondition, is_complete: bool) -> None:
         """Handle a goal or an invariant that could not be evaluated in any state of a search.
@@ -341,38 +336,25 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
     states = format_state_count(answer.states)
     if answer.stop_reason == "work":
         return f"some {schedules} (the search ran out of steps after {states})"
-    if not _has_covered_all_schedules(answer, options):
-        return f"some {schedules} ({states})"
-    return f"all {schedules}{_describe_timer_limit(options.timers)}"
 
-
-def _describe_timer_limit(timers: int | None) -> str:
-    """Return a phrase to append, with its leading space, or an empty string without a limit."""
-    if timers is None:
-        return ""
-    if timers == 0:
-        return " without timeouts"
-    return f" with at most {plural(timers, 'timeout')} per device"
-
-
-def _has_covered_all_schedules(answer: ExploreAnswer, options: SearchOptions) -> bool:
     if options.situation is None:
-        return answer.verdict == HOLDS
-    # A search after a story always counts as bounded, so its verdict is of no use here.
-    return answer.is_complete and not options.prunes and not options.skipped_properties
-
-
-def _describe_open_goal(answer: GoalAnswer) -> str:
-    """Return why a search could not tell whether a goal can be reached."""
-    if answer.stop_reason in STATE_LIMITS:
-        return f"the search ran out of states before it reached the goal: {answer.goal}"
-    return f"an incomplete search did not reach the goal: {answer.goal}"
+        has_covered_all = answer.verdict == HOLDS
+    else:  # A search after a story always counts as bounded, so its verdict is of no use here.
+        has_covered_all = (
+            answer.is_complete and not options.prunes and not options.skipped_properties
+        )
+    if not has_covered_all:
+        return f"some {schedules} ({states})"
+    if options.timers is None:
+        return f"all {schedules}"
+    if options.timers == 0:
+        return f"all {schedules} without timeouts"
+    return f"all {schedules} with at most {plural(options.timers, 'timeout')} per device"
 
 
 def _build_failure(
     counterexample: Counterexample, options: SearchOptions, ending: _StoryEnding | None
 ) -> Failed:
-    """Return the exception that ends a case whose search has found a counterexample."""
     violation = counterexample.violation
     invariant_names = [condition.name for condition in options.conditions()]
     if violation.property in invariant_names:
@@ -382,32 +364,25 @@ def _build_failure(
         violation = replace(violation, reason=reason)
         counterexample = replace(counterexample, violation=violation)
 
-    failure = Failed(
-        violation.reason,
-        expected=NO_FAILURE if violation.property == NO_FAILURE_CHECK else violation.sentence,
-        hint=violation.hint,
-        evidence=_build_evidence(counterexample, ending),
-        check=violation.property,
-    )
-    failure.failure_kind = classify_property(violation.property)
-    return failure
-
-
-def _build_evidence(counterexample: Counterexample, ending: _StoryEnding | None) -> Evidence:
-    """Return the evidence for a counterexample, which the search has already recorded."""
     config = counterexample.config
-    recording = counterexample.recording
+    recording = counterexample.recording  # The search has already written it.
     replay = format_recording_command(recording, config) if recording is not None else ""
     story = [] if ending is None else ending.lines
-
-    def trace() -> Why:
-        return add_story_note(counterexample.trace_causes(), story)
-
-    return Evidence(
+    evidence = Evidence(
         run=f"{config.algorithm}, {config.devices} devices, in an order of events found by search",
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",
         checks=config.checks,
-        trace=trace,
+        trace=lambda: add_story_note(counterexample.trace_causes(), story),
     )
+
+    failure = Failed(
+        violation.reason,
+        expected=NO_FAILURE if violation.property == NO_FAILURE_CHECK else violation.sentence,
+        hint=violation.hint,
+        evidence=evidence,
+        check=violation.property,
+    )
+    failure.failure_kind = classify_property(violation.property)
+    return failure

@@ -8,7 +8,7 @@ from functools import partial
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import listed
-from emulators.grading.execution.graded_run import GradedRun, Judgement
+from emulators.grading.execution.graded_run import Judgement
 from emulators.grading.failures.closeness import FurtherRuns
 from emulators.grading.failures.short_runs import MAX_SHRINKABLE_MESSAGES
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
@@ -81,7 +81,6 @@ class Stress:
             raise CouldNotRun(str(error)) from None
 
     def _build_models(self, checks: tuple[str, ...]) -> list[FailureModel]:
-        """Return the failure models, with runs that check exactly these properties."""
         return [
             replace(model, config=replace(model.config, checks=checks)) for model in self.models
         ]
@@ -137,7 +136,17 @@ class Stress:
             replace(self.plain, configs=[calm_config]).satisfy(*properties, each=each)
         if tally.todos:
             raise NotYetImplemented("; ".join(tally.todos))
-        self._add_to_coverage(tally)
+
+        coverage = self.plain.coverage
+        coverage.note(
+            f"{format_run_count(tally.runs)} of {format_size_range(tally.sizes)} devices "
+            f"{self._describe_adversary()}"
+        )
+        if tally.eased:
+            coverage.note(
+                f"in {tally.eased} of them it eased off so that there was something to judge"
+            )
+        coverage.add_judgements(tally.judged, tally.unjudged)
         return True
 
     def _perform_remaining_runs(
@@ -183,18 +192,6 @@ class Stress:
             tally.add(result.tally)
             self.plain.coverage.note(LOWER_LIMITS_NOTE)
 
-    def _add_to_coverage(self, tally: StressTally) -> None:
-        coverage = self.plain.coverage
-        coverage.note(
-            f"{format_run_count(tally.runs)} of {format_size_range(tally.sizes)} devices "
-            f"{self._describe_adversary()}"
-        )
-        if tally.eased:
-            coverage.note(
-                f"in {tally.eased} of them it eased off so that there was something to judge"
-            )
-        coverage.add_judgements(tally.judged, tally.unjudged)
-
     def _describe_adversary(self) -> str:
         faults = sorted(self.models[0].faults)
         fault_list = listed(faults) if faults else "no faults"
@@ -219,24 +216,20 @@ class Stress:
 
         checks = checks_that_detect(config.checks, defect)
         run = self.plain.run_without_adversary(replace(config, checks=()), checks)
+
+        context = f"fails in run {failure.run_number} against an adversary"
+        if self.plain.shown:
+            perform_run = partial(self.plain.run_without_adversary, judgements=run.judgements)
+            calm_config = replace(failure.model.config, checks=())
+            calm_runs = FurtherRuns(run, perform_run).try_without_scenario(calm_config)
+            if any(calm_run.has_failed for calm_run in calm_runs):
+                context += ", and also without one"
+            elif calm_runs:
+                context += f", passes {len(calm_runs)} runs without one"
         return self.plain.blame(
             run,
-            context=self._describe_closeness(failure, run),
+            context,
             violation=None if run.violations else defect.violation,
             share=(1, failure.run_number),
             shrink=partial(shrink_failure, failure, runner),
         )
-
-    def _describe_closeness(self, failure: FoundFailure, failed_run: GradedRun) -> str:
-        """Say in which run the program has failed, and whether it also fails with no adversary."""
-        text = f"fails in run {failure.run_number} against an adversary"
-        if not self.plain.shown:
-            return text
-        perform_run = partial(self.plain.run_without_adversary, judgements=failed_run.judgements)
-        calm_config = replace(failure.model.config, checks=())
-        calm_runs = FurtherRuns(failed_run, perform_run).try_without_scenario(calm_config)
-        if not calm_runs:
-            return text
-        if any(run.has_failed for run in calm_runs):
-            return f"{text}, and also without one"
-        return f"{text}, passes {len(calm_runs)} runs without one"
