@@ -35,7 +35,6 @@ from emulators.grading.verdicts.report import Report
 _MAX_BARS = 21
 _MAX_BAR_HEIGHT_REM = 8
 _MAX_UNFOLDED_NAMES = 12
-_LISTED_STATUSES = (Status.NEEDS_A_LOOK, Status.NOT_GRADED, Status.NO_PROGRAM)
 _TABLE_OUTCOMES = (
     Outcome.FAILED,
     Outcome.COULD_NOT_RUN,
@@ -90,8 +89,17 @@ class ClassOverview:
         """
         student = grade.student
         member = ClassMember(student.name or student.submission, student.submission, page)
-        self._add_grade(member, grade)
-        if grade.status is not Status.GRADED or grade.points is None:
+        self._name_counts[member.name] += 1
+        self._status_counts[grade.status] += 1
+        if grade.total is not None:
+            self._totals.append(grade.total)
+        for concern, reason in grade.concerns.items():
+            self._notes_by_concern[concern].append(_StudentNote(member, reason))
+        if grade.status is not Status.GRADED:
+            reason = grade.note.removeprefix(f"{grade.status}: ")
+            self._notes_by_status[grade.status].append(_StudentNote(member, reason))
+            return
+        if grade.points is None:  # No case has run, but the instructor has set a total.
             return
 
         if notes := [note for note in (report.note, *report.notes) if note]:
@@ -103,19 +111,19 @@ class ClassOverview:
         if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
             self._equal_files.add(member, program, team=student.group)
 
-    def _add_grade(self, member: ClassMember, grade: Grade) -> None:
-        self._name_counts[member.name] += 1
-        self._status_counts[grade.status] += 1
-        if grade.total is not None:
-            self._totals.append(grade.total)
-        if grade.status is not Status.GRADED:
-            note = grade.note.removeprefix(f"{grade.status}: ")
-            self._notes_by_status[grade.status].append(_StudentNote(member, note))
-        for concern, reason in grade.concerns.items():
-            self._notes_by_concern[concern].append(_StudentNote(member, reason))
-
     def render(self) -> str:
         """Return the page as HTML."""
+        counts = self._status_counts
+        statuses = [f"{counts[status]} {status}" for status in Status if counts[status]]
+        header = [f"<p><strong>{' · '.join(statuses)}</strong></p>"]
+        concerns = [
+            f"{concern.value.lower()}: {len(self._notes_by_concern[concern])}"
+            for concern in Concern
+            if self._notes_by_concern[concern]
+        ]
+        if concerns:
+            header.append(f"<p>Check before you publish the grades — {' · '.join(concerns)}</p>")
+
         body = [
             *self._render_student_lists(),
             *self._render_points(),
@@ -124,29 +132,14 @@ class ClassOverview:
             *self._render_equal_files(),
             _COPY_SCRIPT,
         ]
-        subtitle = format_quantity(self._status_counts.total(), "submission")
-        return render_page(self._lecture, subtitle, self._render_header(), body)
-
-    def _render_header(self) -> Iterator[str]:
-        """Yield how many students have each status, and how many grades should be checked."""
-        counts = self._status_counts
-        statuses = [f"{counts[status]} {status}" for status in Status if counts[status]]
-        yield f"<p><strong>{' · '.join(statuses)}</strong></p>"
-
-        concern_counts = {concern: len(self._notes_by_concern[concern]) for concern in Concern}
-        concerns = [
-            f"{concern.value.lower()}: {count}"
-            for concern, count in concern_counts.items()
-            if count
-        ]
-        if concerns:
-            yield f"<p>Check before you publish the grades — {' · '.join(concerns)}</p>"
+        subtitle = format_quantity(counts.total(), "submission")
+        return render_page(self._lecture, subtitle, header, body)
 
     # -- students who need attention
 
     def _render_student_lists(self) -> Iterator[str]:
         """Yield the students who have no grade, and then those whose grade should be checked."""
-        for status in _LISTED_STATUSES:
+        for status in (Status.NEEDS_A_LOOK, Status.NOT_GRADED, Status.NO_PROGRAM):
             title = str(status).capitalize()
             is_urgent = status is Status.NEEDS_A_LOOK
             yield from self._render_student_list(title, self._notes_by_status[status], is_urgent)
@@ -157,7 +150,6 @@ class ClassOverview:
     def _render_student_list(
         self, title: str, notes: list[_StudentNote], is_urgent: bool = False
     ) -> Iterator[str]:
-        """Yield a list of students under a title. A long list is folded, unless it is urgent."""
         if not notes:
             return
         is_open = is_urgent or len(notes) <= _MAX_UNFOLDED_NAMES
@@ -170,23 +162,39 @@ class ClassOverview:
     # -- points and cases
 
     def _render_points(self) -> Iterator[str]:
-        """Yield the statistics of the students' totals, and their histogram."""
         totals = self._totals
         if not totals:
             return
+        median = statistics.median(totals)
         max_points = sum(case.points for case in self._cases if not case.bonus)
         yield '<h2>Points</h2><div class="card">'
-        yield f"<p><strong>Median {statistics.median(totals):g}</strong>, mean "
+        yield f"<p><strong>Median {median:g}</strong>, mean "
         yield f"{statistics.fmean(totals):.1f}, from {min(totals):g} to {max(totals):g}; "
         yield f"{format_quantity(len(totals), 'student')}, with bonus points and decisions. "
         yield f"The maximum without bonus is {max_points:g}.</p>"
+
+        # The histogram reaches at least from 0 to the maximum.
+        lowest = min(0, *totals)
+        highest = max(max_points, *totals)
+        bar_width = _choose_bar_width(highest - lowest)
+        counts_by_bar = Counter(total // bar_width for total in totals)
+        max_count = max(counts_by_bar.values())
         yield '<ol class="histogram">'
-        yield from _render_histogram_bars(totals, max_points)
+        for bar in range(int(lowest // bar_width), int(highest // bar_width) + 1):
+            count = counts_by_bar[bar]
+            start = bar * bar_width
+            students = format_quantity(count, "student")
+            tooltip = f"{students} with {start} to below {start + bar_width} points"
+            class_attribute = ' class="median"' if bar == median // bar_width else ""
+            height = _MAX_BAR_HEIGHT_REM * count / max_count
+            yield (
+                f'<li{class_attribute} title="{tooltip}"><span>{count or ""}</span>'
+                f'<i style="height: {height:.2f}rem"></i><small>{start}</small></li>'
+            )
         yield "</ol><small>Each bar counts from its number up to the next. "
         yield "The colored bar contains the median.</small></div>"
 
     def _render_case_table(self) -> Iterator[str]:
-        """Yield a table of the outcomes of each case, with the most often failed case first."""
         cases = [case for case in self._cases if self._outcome_counts[case.name]]
         if not cases:
             return
@@ -195,70 +203,63 @@ class ClassOverview:
             for outcome in _TABLE_OUTCOMES
         )
         yield (
-            "<h2>The cases that fail most often</h2><table "
-            f'class="card"><tr><th>case</th>{headers}</tr>'
+            "<h2>The cases that fail most often</h2>"
+            f'<table class="card"><tr><th>case</th>{headers}</tr>'
         )
-        for case in sorted(cases, key=self._list_table_counts, reverse=True):
-            yield self._render_case_row(case)
+
+        def list_column_counts(case: Case) -> list[int]:
+            return [self._outcome_counts[case.name][outcome] for outcome in _TABLE_OUTCOMES]
+
+        for case in sorted(cases, key=list_column_counts, reverse=True):
+            counts = self._outcome_counts[case.name]
+            caption = f" {escape_text(case.name)}, {format_quantity(case.points, 'point')}"
+            if case.bonus:
+                caption += " (bonus)"
+            if case.hidden:
+                caption += " (hidden)"
+            if not_asked_count := counts[Outcome.NOT_ASKED]:
+                caption += f" ({not_asked_count} {Outcome.NOT_ASKED})"
+
+            sentence = escape_text(case.sentence)
+            bar_outcomes = (*_TABLE_OUTCOMES, Outcome.NOT_ASKED)
+            bar = render_bar({outcome: counts[outcome] for outcome in bar_outcomes})
+            cells = "".join(f"<td>{count or ''}</td>" for count in list_column_counts(case))
+            yield f"<tr><td>{sentence}<small>{caption}</small>{bar}</td>{cells}</tr>"
         yield "</table>"
-
-    def _list_table_counts(self, case: Case) -> list[int]:
-        """Return the number of students for each column of a case's row in the table."""
-        return [self._outcome_counts[case.name][outcome] for outcome in _TABLE_OUTCOMES]
-
-    def _render_case_row(self, case: Case) -> str:
-        counts = self._outcome_counts[case.name]
-        caption = f" {escape_text(case.name)}, {format_quantity(case.points, 'point')}"
-        if case.bonus:
-            caption += " (bonus)"
-        if case.hidden:
-            caption += " (hidden)"
-        if not_asked_count := counts[Outcome.NOT_ASKED]:
-            caption += f" ({not_asked_count} {Outcome.NOT_ASKED})"
-
-        bar_outcomes = (*_TABLE_OUTCOMES, Outcome.NOT_ASKED)
-        bar = render_bar({outcome: counts[outcome] for outcome in bar_outcomes})
-        cells = "".join(f"<td>{count or ''}</td>" for count in self._list_table_counts(case))
-        return f"<tr><td>{escape_text(case.sentence)}<small>{caption}</small>{bar}</td>{cells}</tr>"
 
     # -- submissions that are alike
 
     def _render_failure_groups(self) -> Iterator[str]:
-        """Yield the groups of students with the same mistake, and then with the same omission."""
-        mistakes = []
+        shared_mistakes = []
+        single_mistakes = []
         omissions = []
         for group in self._failure_groups.list_groups():
             if group.outcome is Outcome.NOT_YET_IMPLEMENTED:
                 omissions.append(group)
+            elif len(group.members) > 1:
+                shared_mistakes.append(group)
             else:
-                mistakes.append(group)
+                single_mistakes.append(group)
 
-        if mistakes:
-            yield from self._render_mistakes(mistakes)
+        if shared_mistakes or single_mistakes:
+            yield "<h2>Submissions with the same symptom</h2>"
+            yield "<p>Grouped by the case that fails and the wording of its failure, or by the "
+            yield "exception, ignoring numbers. <strong>The mistakes behind one symptom may "
+            yield "differ.</strong> A student can be in several groups.</p>"
+        for index, group in enumerate(shared_mistakes):
+            yield from self._render_group(group, is_open=index == 0)
+        if single_mistakes:
+            symptoms = format_quantity(len(single_mistakes), "symptom")
+            yield render_details_tag("fold", is_open=not shared_mistakes)
+            yield f"<summary>{symptoms} that only one student has</summary>"
+            for group in single_mistakes:
+                yield from self._render_group(group)
+            yield "</details>"
+
         if omissions:
             yield "<h2>Parts that were not implemented</h2>"
             for group in omissions:
                 yield from self._render_group(group)
-
-    def _render_mistakes(self, groups: list[FailureGroup]) -> Iterator[str]:
-        """Yield the symptoms that several students share, and fold away those of only one."""
-        yield "<h2>Submissions with the same symptom</h2>"
-        yield "<p>Grouped by the case that fails and the wording of its failure, or by the "
-        yield "exception, ignoring numbers. <strong>The mistakes behind one symptom may "
-        yield "differ.</strong> A student can be in several groups.</p>"
-
-        shared_groups = [group for group in groups if len(group.members) > 1]
-        for index, group in enumerate(shared_groups):
-            yield from self._render_group(group, is_open=index == 0)
-
-        single_groups = [group for group in groups if len(group.members) == 1]
-        if single_groups:
-            symptoms = format_quantity(len(single_groups), "symptom")
-            yield render_details_tag("fold", is_open=not shared_groups)
-            yield f"<summary>{symptoms} that only one student has</summary>"
-            for group in single_groups:
-                yield from self._render_group(group)
-            yield "</details>"
 
     def _render_group(self, group: FailureGroup, is_open: bool = False) -> Iterator[str]:
         """Yield a foldable section with a group's members, a comment to copy, and an example."""
@@ -268,8 +269,16 @@ class ClassOverview:
         yield render_details_tag(f"case {get_css_class(group.outcome)}", is_open)
         yield f'<summary>{row}</summary><div class="about">'
 
+        # Each name comes with what sets that student's failure apart, if anything does.
+        members = sorted(group.members)
+        notes = [_StudentNote(member, group.describe_member(member)) for member in members]
+        if any(note.text for note in notes):
+            who = _join_and_fold([self._render_student_note(note) for note in notes], "<br>")
+        else:
+            who = self._render_names(members)
+
         comment = f'<span>{escape_text(group.comment)}</span>\n<button class="copy">Copy</button>'
-        terms = {"who": self._render_members(group), "comment": comment}
+        terms = {"who": who, "comment": comment}
         example = group.example
         if example is not None:
             reason = escape_text(example.verdict.happened_with_names)
@@ -281,14 +290,6 @@ class ClassOverview:
             # A group that starts unfolded keeps its player folded, so that the page stays short.
             yield from render_run(example.evidence, is_open=not is_open)
         yield "</div></details>"
-
-    def _render_members(self, group: FailureGroup) -> str:
-        """Return the names in a group, each with what sets that student's failure apart."""
-        members = sorted(group.members)
-        notes = [_StudentNote(member, group.describe_member(member)) for member in members]
-        if not any(note.text for note in notes):
-            return self._render_names(members)
-        return _join_and_fold([self._render_student_note(note) for note in notes], "<br>")
 
     def _render_equal_files(self) -> Iterator[str]:
         yield "<h2>Files that are identical except for names and comments</h2>"
@@ -340,29 +341,6 @@ def _join_and_fold(items: list[str], separator: str) -> str:
         return visible_html
     summary = f"<summary>and {len(folded_items)} more</summary>"
     return f'{visible_html}<details class="fold">{summary}{separator.join(folded_items)}</details>'
-
-
-def _render_histogram_bars(totals: list[float], max_points: float) -> Iterator[str]:
-    """Yield the bars of a histogram of totals that reaches at least from 0 to `max_points`."""
-    lowest = min(0, *totals)
-    highest = max(max_points, *totals)
-    bar_width = _choose_bar_width(highest - lowest)
-    counts_by_bar = Counter(total // bar_width for total in totals)
-    max_count = max(counts_by_bar.values())
-    median_bar = statistics.median(totals) // bar_width
-
-    for bar in range(int(lowest // bar_width), int(highest // bar_width) + 1):
-        count = counts_by_bar[bar]
-        start = bar * bar_width
-        students = format_quantity(count, "student")
-        tooltip = f"{students} with {start} to below {start + bar_width} points"
-        class_attribute = ' class="median"' if bar == median_bar else ""
-        height = _MAX_BAR_HEIGHT_REM * count / max_count
-        yield (
-            f'<li{class_attribute} title="{tooltip}"><span>{count or ""}</span>'
-            f'<i style="height: {height:.2f}rem"></i>'
-            f"<small>{start}</small></li>"
-        )
 
 
 def _choose_bar_width(point_range: float) -> int:

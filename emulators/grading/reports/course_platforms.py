@@ -92,10 +92,22 @@ def format_gradescope(report: Report) -> str:
 
 def build_gradescope_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Gradescope."""
+    # Students see the summary at once, so it must not reveal hidden results.
+    hidden = HiddenCases.from_cases(verdict.case for verdict in report.verdicts)
+    visible_verdicts = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
+    summary = []
+    if visible_verdicts or not hidden.cases:
+        summary.append(format_summary(replace(report, verdicts=visible_verdicts)))
+    if hidden.cases:
+        summary.append(f"{hidden} until the grades are published")
+    else:
+        summary.append(describe_hidden_cases(report))
+    summary += [describe_template(report.template), report.note]
+
     return {
         "score": report.points,
         "execution_time": round(sum(verdict.seconds for verdict in report.verdicts)),
-        "output": _format_gradescope_summary(report),
+        "output": "\n".join(line for line in summary if line),
         "output_format": "text",
         "test_output_format": "text",
         "test_name_format": "text",
@@ -103,22 +115,6 @@ def build_gradescope_result(report: Report) -> dict[str, Any]:
         "tests": [_build_gradescope_test(verdict) for verdict in report.verdicts],
         "extra_data": {"lecture": report.submission.lecture},
     }
-
-
-def _format_gradescope_summary(report: Report) -> str:
-    """Return the summary that students see at once, which must not reveal hidden results."""
-    hidden = HiddenCases.from_cases(verdict.case for verdict in report.verdicts)
-    visible_verdicts = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
-    lines = []
-    if visible_verdicts or not hidden.cases:
-        lines.append(format_summary(replace(report, verdicts=visible_verdicts)))
-    if hidden.cases:
-        lines.append(f"{hidden} until the grades are published")
-    else:
-        lines.append(describe_hidden_cases(report))
-    lines.append(describe_template(report.template))
-    lines.append(report.note)
-    return "\n".join(line for line in lines if line)
 
 
 def _build_gradescope_test(verdict: Verdict) -> dict[str, Any]:
@@ -144,13 +140,36 @@ def _build_gradescope_test(verdict: Verdict) -> dict[str, Any]:
 
 def format_junit(report: Report) -> str:
     """Return a report as JUnit XML."""
-    tag_counts = Counter(_choose_junit_tag(verdict, report) for verdict in report.verdicts)
+    lecture = report.submission.lecture
+    case_elements = []
+    tag_counts: Counter[str] = Counter()
+    for verdict in report.verdicts:
+        case_element = ET.Element(
+            "testcase",
+            classname=f"lecture{lecture}.{verdict.case.algorithm}",
+            name=verdict.case.sentence,
+            time=f"{verdict.seconds:.3f}",
+        )
+        case_elements.append(case_element)
+        if verdict.outcome is Outcome.PASSED:
+            continue
+
+        tag = _JUNIT_TAGS[verdict.outcome]
+        if tag == "skipped" and verdict.is_failure(report.require_all):
+            tag = "failure"
+        tag_counts[tag] += 1
+        message = f"{verdict.outcome.label}: {verdict.happened_with_names}"
+        outcome_element = ET.SubElement(case_element, tag, message=message)
+        if tag != "skipped":
+            outcome_element.set("type", str(verdict.outcome).replace(" ", "_"))
+            outcome_element.text = format_verdict(verdict)
+
     seconds = sum(verdict.seconds for verdict in report.verdicts)
     root = ET.Element("testsuites")
     suite = ET.SubElement(
         root,
         "testsuite",
-        name=f"lecture {report.submission.lecture}",
+        name=f"lecture {lecture}",
         tests=str(len(report.verdicts)),
         failures=str(tag_counts["failure"]),
         errors=str(tag_counts["error"]),
@@ -159,35 +178,9 @@ def format_junit(report: Report) -> str:
     )
     properties = ET.SubElement(suite, "properties")
     ET.SubElement(properties, "property", name="points", value=format_total(report))
-    for verdict in report.verdicts:
-        suite.append(_build_junit_case(verdict, report))
+    suite.extend(case_elements)
     ET.indent(root)
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + ET.tostring(root, "unicode") + "\n"
-
-
-def _choose_junit_tag(verdict: Verdict, report: Report) -> str | None:
-    """Return the tag of the element that states a case's outcome, or None if the case passed."""
-    tag = _JUNIT_TAGS.get(verdict.outcome)
-    if tag == "skipped" and verdict.is_failure(report.require_all):
-        return "failure"
-    return tag
-
-
-def _build_junit_case(verdict: Verdict, report: Report) -> ET.Element:
-    case_element = ET.Element(
-        "testcase",
-        classname=f"lecture{report.submission.lecture}.{verdict.case.algorithm}",
-        name=verdict.case.sentence,
-        time=f"{verdict.seconds:.3f}",
-    )
-    tag = _choose_junit_tag(verdict, report)
-    if tag is not None:
-        message = f"{verdict.outcome.label}: {verdict.happened_with_names}"
-        outcome_element = ET.SubElement(case_element, tag, message=message)
-        if tag != "skipped":
-            outcome_element.set("type", str(verdict.outcome).replace(" ", "_"))
-            outcome_element.text = format_verdict(verdict)
-    return case_element
 
 
 # -- GitHub Classroom
@@ -249,8 +242,22 @@ def format_classroom50(report: Report) -> str:
 
 def build_classroom50_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Classroom 50."""
-    factor = _find_whole_number_factor(report)
-    tests = [_build_classroom50_test(verdict, factor) for verdict in _mask_hidden_cases(report)]
+    # Find the smallest factor that makes all possible and earned points whole numbers.
+    factor = 1
+    for verdict in report.verdicts:
+        for points in (verdict.case.points, verdict.points):
+            factor = math.lcm(factor, _to_fraction(points).denominator)
+
+    tests: list[dict[str, Any]] = [
+        {
+            "test-name": _format_test_name(verdict),
+            "passed": verdict.has_full_points,
+            "score": int(_to_fraction(verdict.points) * factor),
+            "max-score": int(_to_fraction(verdict.case.points) * factor),
+            "message": format_verdict(verdict),
+        }
+        for verdict in _mask_hidden_cases(report)
+    ]
     return {
         "schema": "classroom50/result/v1",
         "classroom": os.getenv("CLASSROOM", ""),
@@ -268,28 +275,9 @@ def build_classroom50_result(report: Report) -> dict[str, Any]:
     }
 
 
-def _find_whole_number_factor(report: Report) -> int:
-    """Return the smallest factor that makes all possible and earned points whole numbers."""
-    denominators = []
-    for verdict in report.verdicts:
-        denominators.append(_to_fraction(verdict.case.points).denominator)
-        denominators.append(_to_fraction(verdict.points).denominator)
-    return math.lcm(*denominators)
-
-
 def _to_fraction(points: float) -> Fraction:
     """Return the fraction that a rounded number stands for, such as a third for 0.3333."""
     return Fraction(points).limit_denominator(_MAX_POINTS_DENOMINATOR)
-
-
-def _build_classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
-    return {
-        "test-name": _format_test_name(verdict),
-        "passed": verdict.has_full_points,
-        "score": int(_to_fraction(verdict.points) * factor),
-        "max-score": int(_to_fraction(verdict.case.points) * factor),
-        "message": format_verdict(verdict),
-    }
 
 
 # -- all formats

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 from collections import defaultdict
-from dataclasses import dataclass
 from typing import Generic, TypeVar
 
 from emulators.course.catalog import current_course
@@ -24,14 +23,6 @@ _MAX_PROGRAM_BYTES = 200_000
 Author = TypeVar("Author")
 
 
-@dataclass(frozen=True)
-class _Authorship(Generic[Author]):
-    """The author of a file, and the name of their team if they have one."""
-
-    author: Author
-    team: str
-
-
 class EqualFiles(Generic[Author]):
     """Compares the files of a class one at a time, and stores only a fingerprint of each."""
 
@@ -39,8 +30,9 @@ class EqualFiles(Generic[Author]):
         self.skipped_count = 0
         """The number of files that do not parse, or are too large or too deeply nested."""
         self._lecture = lecture
-        self._authorships: dict[str, list[_Authorship[Author]]] = defaultdict(list)
-        """Who has handed in each program, by its fingerprint."""
+        self._authors_by_fingerprint: dict[str, list[Author]] = defaultdict(list)
+        self._teams_by_fingerprint: dict[str, set[str]] = defaultdict(set)
+        """The teams of those authors. An empty name stands for the authors without a team."""
         self._template_shapes: set[str] = set()
         for template in template_editions(current_course(), lecture):
             pieces = split_into_pieces(_parse_program(template))
@@ -56,12 +48,13 @@ class EqualFiles(Generic[Author]):
         except (SyntaxError, ValueError, RecursionError, MemoryError):
             self.skipped_count += 1
         else:
-            self._authorships[fingerprint].append(_Authorship(author, team))
+            self._authors_by_fingerprint[fingerprint].append(author)
+            self._teams_by_fingerprint[fingerprint].add(team)
 
     @property
     def compared_count(self) -> int:
         """The number of files that add enough to the template to be compared."""
-        return sum(len(authorships) for authorships in self._authorships.values())
+        return sum(len(authors) for authors in self._authors_by_fingerprint.values())
 
     def list_groups(self) -> list[list[Author]]:
         """Return the groups of authors who have the same program, the largest group first.
@@ -69,11 +62,11 @@ class EqualFiles(Generic[Author]):
         A group whose authors all belong to one team is left out.
         """
         groups = []
-        for authorships in self._authorships.values():
-            teams = {entry.team for entry in authorships}
+        for fingerprint, authors in self._authors_by_fingerprint.items():
+            teams = self._teams_by_fingerprint[fingerprint]
             is_one_team = len(teams) == 1 and "" not in teams
-            if len(authorships) > 1 and not is_one_team:
-                groups.append([entry.author for entry in authorships])
+            if len(authors) > 1 and not is_one_team:
+                groups.append(list(authors))
         return sorted(groups, key=len, reverse=True)
 
 

@@ -28,8 +28,6 @@ MAX_EXAMPLES = 40
 _MAX_REASON_LENGTH = 300
 _MAX_LISTED_LINES = 6
 """If a report shows more lines than this, their functions are named instead."""
-_MISSING_CLASS = re.compile(r"(?<=has no class )(\w+)[;.] .*")
-"""The name of a missing class, and the rest of the text, which depends on the student's classes."""
 
 
 class ClassMember(NamedTuple):
@@ -96,7 +94,19 @@ class FailureGroup:
     @property
     def comment(self) -> str:
         """A comment that the instructor can send to every member of the group."""
-        sentences = [self._compose_opening()]
+        exception_name, colon, _ = self.reason.partition(":")
+        if self.sentence:
+            opening = f"Your program fails the case “{self.sentence.rstrip('.')}”."
+        elif self.outcome is Outcome.NOT_YET_IMPLEMENTED:
+            opening = "A part of the exercise is not implemented."
+        elif self.outcome is not Outcome.FAILED:
+            opening = "Some cases could not be run on your program."
+        elif colon and exception_name.isidentifier():
+            opening = f"Your program raises {exception_name}."
+        else:
+            opening = "Your program fails while it runs."
+
+        sentences = [opening]
         is_reason_complete = len(self.reason) < _MAX_REASON_LENGTH
         if self.is_uniform and is_reason_complete:
             sentences.append(_end_sentence(f"The grader reports: {self.reason}"))
@@ -106,22 +116,8 @@ class FailureGroup:
             sentences.append(_end_sentence(f"Hint: {self.hint}"))
         return "\n".join(sentences)
 
-    def _compose_opening(self) -> str:
-        """Return the first sentence of the comment, which names the kind of failure."""
-        if self.sentence:
-            return f"Your program fails the case “{self.sentence.rstrip('.')}”."
-        if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
-            return "A part of the exercise is not implemented."
-        if self.outcome is not Outcome.FAILED:
-            return "Some cases could not be run on your program."
-        exception_name, colon, _ = self.reason.partition(":")
-        if colon and exception_name.isidentifier():
-            return f"Your program raises {exception_name}."
-        return "Your program fails while it runs."
-
 
 def _end_sentence(text: str) -> str:
-    """Add a full stop to a text, unless it already ends like a sentence."""
     text = text.rstrip(" :;,")
     return text if text.endswith((".", "?", "!")) else f"{text}."
 
@@ -132,7 +128,7 @@ class FailureGroups:
     def __init__(self, lecture: int) -> None:
         # The comments go to students, so they must not mention the grader's folders.
         self._project = StudentProject(lecture, file="")
-        self._groups: dict[tuple[Outcome, str, str], FailureGroup] = {}
+        self._groups: dict[tuple[Outcome, str | None, str], FailureGroup] = {}
         """The groups by their outcome, the name of their case, and their normalized reason."""
         self._groups_with_example: list[FailureGroup] = []
 
@@ -144,7 +140,16 @@ class FailureGroups:
             hint = ""
             if verdict.outcome is Outcome.FAILED:
                 hint = self._project.rewrite_text(verdict.hint)
-            group = self._find_or_create_group(verdict, reason, hint)
+
+            # An exception or a missing part is the same symptom in whichever case it first shows.
+            is_tied_to_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
+            case_name = verdict.case.name if is_tied_to_case else None
+            key = (verdict.outcome, case_name, normalize_reason(reason))
+            if key not in self._groups:
+                sentence = verdict.case.sentence if is_tied_to_case else ""
+                self._groups[key] = FailureGroup(verdict.outcome, sentence, hint)
+            group = self._groups[key]
+
             symptom = Symptom(verdict.name_devices_in(reason), _describe_location(verdict))
             group.add(member, symptom, hint)
             if verdict.evidence is not None:
@@ -155,22 +160,8 @@ class FailureGroups:
         """Return all groups, the largest first."""
         return sorted(self._groups.values(), key=_count_members, reverse=True)
 
-    def _find_or_create_group(self, verdict: Verdict, reason: str, hint: str) -> FailureGroup:
-        # An exception or a missing part is the same symptom in whichever case it first shows.
-        is_tied_to_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
-        case_name = verdict.case.name if is_tied_to_case else ""
-        key = (verdict.outcome, case_name, normalize_reason(reason))
-        if key not in self._groups:
-            sentence = verdict.case.sentence if is_tied_to_case else ""
-            self._groups[key] = FailureGroup(verdict.outcome, sentence, hint)
-        return self._groups[key]
-
     def _offer_example(self, group: FailureGroup, example: FailureExample) -> None:
-        """Make `example` the group's example, if the group has none or the new example is better.
-
-        An example is better if its run can be played and that of the old example cannot. At most
-        `MAX_EXAMPLES` groups have an example. Beyond that, the smallest group loses its example.
-        """
+        """Give a group the first example that is offered, or the first whose run can be played."""
         if group.example is None:
             group.example = example
             self._groups_with_example.append(group)
@@ -192,7 +183,8 @@ def _generalize_reason(verdict: Verdict) -> str:
 
     That is the location, the list of the file's classes, and the student's name for the algorithm.
     """
-    reason = _MISSING_CLASS.sub(r"\1", strip_location(verdict.happened))
+    reason = strip_location(verdict.happened)
+    reason = re.sub(r"(?<=has no class )(\w+)[;.] .*", r"\1", reason)
     student_class = verdict.evidence.algorithm if verdict.evidence else ""
     if not student_class.isidentifier():
         return reason

@@ -14,7 +14,6 @@ from emulators.base.phrases import replace_unprintable
 from emulators.course.catalog import current_course
 from emulators.grading.outcome import Evidence, Outcome
 
-_STYLE_PATH = Path(__file__).with_name("page.css")
 _RUN_DATA_TAG = '<script type="application/json" class="run">'
 _PLAYER_SCRIPT = """
 const player = JSON.parse(document.getElementById("player").textContent);
@@ -43,7 +42,7 @@ def render_page(lecture: int, about: str, header: Iterable[str], body: Iterable[
     """
     title = escape_text(f"Lecture {lecture}: {current_course()[lecture].title}")
     subtitle = escape_text(about)
-    style = _STYLE_PATH.read_text(encoding="utf-8")
+    style = Path(__file__).with_name("page.css").read_text(encoding="utf-8")
     lines = [
         '<!DOCTYPE html>\n<html lang="en">\n<head>\n<meta charset="utf-8">',
         '<meta name="viewport" content="width=device-width, initial-scale=1">',
@@ -56,18 +55,14 @@ def render_page(lecture: int, about: str, header: Iterable[str], body: Iterable[
         "</main>",
     ]
     if any(line.startswith(_RUN_DATA_TAG) for line in lines):
-        lines.extend(_render_player())
+        # This module is slow to import, and seldom needed.
+        from emulators.export.html_page import PLAYER_PATH, encode_json_for_html
+
+        player = encode_json_for_html(PLAYER_PATH.read_text(encoding="utf-8"))
+        lines.append(f'<script type="application/json" id="player">{player}</script>')
+        lines.append(f"<script>{_PLAYER_SCRIPT}</script>")
     lines.append("</body>\n</html>\n")
     return "\n".join(lines)
-
-
-def _render_player() -> Iterator[str]:
-    # This module is slow to import, and seldom needed.
-    from emulators.export.html_page import PLAYER_PATH, encode_json_for_html
-
-    player = encode_json_for_html(PLAYER_PATH.read_text(encoding="utf-8"))
-    yield f'<script type="application/json" id="player">{player}</script>'
-    yield f"<script>{_PLAYER_SCRIPT}</script>"
 
 
 def escape_text(text: str) -> str:
@@ -122,15 +117,14 @@ def render_terms(parts: Mapping[str, str]) -> str:
 
 def render_chain(evidence: Evidence | None) -> Iterator[str]:
     """Yield the block of steps and source lines that lead to a failure, if there are any."""
-    if evidence is not None and evidence.lines:
-        chain = "\n".join(_render_chain_line(line) for line in evidence.lines)
-        yield f"<pre>{chain}</pre>"
-
-
-def _render_chain_line(line: str) -> str:
-    """Escape a line of an explanation, and make it bold if it is marked with an arrow."""
-    is_marked = line.startswith((" > ", ">"))  # earlier releases stored it without the space
-    return f"<b>{escape_text(line)}</b>" if is_marked else escape_text(line)
+    if evidence is None or not evidence.lines:
+        return
+    lines = []
+    for line in evidence.lines:
+        has_arrow = line.startswith((" > ", ">"))  # earlier releases stored it without the space
+        lines.append(f"<b>{escape_text(line)}</b>" if has_arrow else escape_text(line))
+    chain = "\n".join(lines)
+    yield f"<pre>{chain}</pre>"
 
 
 def render_run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[str]:

@@ -58,9 +58,8 @@ class _FileNames(NamedTuple):
 def fingerprint_program(tree: ast.Module, template_shapes: set[str]) -> str:
     """Return a hash that is equal for programs which differ only in names, layout and order.
 
-    Each statement of the module or of a class is a piece, and its shape is a hash that ignores the
-    author's names. Only pieces whose shape is not among the `template_shapes` count. The result
-    also covers which pieces use the same names, so that differently connected pieces differ.
+    Only pieces whose shape is not among the `template_shapes` count. The result also covers which
+    pieces use the same names, so that differently connected pieces differ.
     """
     pieces = split_into_pieces(tree)
     added_pieces = [piece for piece in pieces if piece.shape not in template_shapes]
@@ -129,21 +128,14 @@ def _collect_file_names(tree: ast.Module, statements: list[_Statement]) -> _File
         if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store):
             shared_names.add(node.attr)
         elif isinstance(node, ast.ClassDef):
-            shared_names |= _find_declared_fields(node)
+            for member in node.body:
+                if isinstance(member, ast.AnnAssign):  # a declared field, as in a dataclass
+                    shared_names |= _find_assigned_variables(member.target)
         elif isinstance(node, ast.arg):
             parameters.add(node.arg)
         elif isinstance(node, ast.alias):
             import_aliases[node.asname] = node.name
     return _FileNames(shared_names, parameters | shared_names, import_aliases)
-
-
-def _find_declared_fields(class_node: ast.ClassDef) -> set[str]:
-    """Return the attributes that a class declares with a type hint, as a dataclass does."""
-    fields: set[str] = set()
-    for statement in class_node.body:
-        if isinstance(statement, ast.AnnAssign):
-            fields |= _find_assigned_variables(statement.target)
-    return fields
 
 
 def _find_defined_names(statement: ast.stmt) -> set[str]:

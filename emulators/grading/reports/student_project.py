@@ -24,7 +24,6 @@ from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.visualization.packing import replace_texts
 
-_RUNNER_COMMAND = f"python3 {RUNNER_SCRIPT}"
 _SEPARATOR = r"[\\/]+"
 _PATH_PART = r"[^\s\\/'\",;:()]+"
 _GRADER_OPTIONS = re.compile(r""" --course (?:'[^']*'|"[^"]*"|\S+)| --exercises submission\b""")
@@ -109,10 +108,21 @@ class StudentProject:
         grade_command = ""
         window_command = ""
         if not case.hidden:  # the student's suite does not have the hidden cases
-            is_renamed = evidence.algorithm not in course_algorithms
-            algorithm_option = f"{case.algorithm}={evidence.algorithm}" if is_renamed else ""
-            grade_command = self._format_grade_command(algorithm_option)
-            window_command = self._format_window_command(evidence)
+            # The first command grades the program again, with the options that the class had.
+            arguments = ["grade", "--lecture", str(self.lecture)]
+            if evidence.algorithm not in course_algorithms:  # the student has renamed the class
+                arguments += ["--algorithm", f"{case.algorithm}={evidence.algorithm}"]
+            if self.seeds:
+                arguments += ["--seeds", str(self.seeds)]
+            if self.rests_on:
+                arguments += ["--template", self.rests_on]
+            grade_command = self._format_command(arguments)
+
+            # The second one opens the recording that the first has written.
+            if evidence.recording is not None:
+                recording = f"grading/{evidence.recording.name}"
+                arguments = ["--replay", recording, *evidence.options, "--gui"]
+                window_command = self._format_command(arguments)
 
         player_data = evidence.played
         if player_data:
@@ -127,37 +137,26 @@ class StudentProject:
             why=evidence.why,
         )
 
-    def _format_grade_command(self, algorithm_option: str) -> str:
-        """Return the command that grades the program again, with the options that the class had."""
-        arguments = ["grade", "--lecture", str(self.lecture)]
-        if algorithm_option:
-            arguments += ["--algorithm", algorithm_option]
-        if self.seeds:
-            arguments += ["--seeds", str(self.seeds)]
-        if self.rests_on:
-            arguments += ["--template", self.rests_on]
-        return self._format_command(arguments)
-
-    def _format_window_command(self, evidence: Evidence) -> str:
-        """Return the command that opens a run's recording, or an empty string if it has none."""
-        if evidence.recording is None:
-            return ""
-        recording = f"grading/{evidence.recording.name}"
-        return self._format_command(["--replay", recording, *evidence.options, "--gui"])
-
     def _format_command(self, arguments: list[str]) -> str:
         """Return the command line that starts the runner on the student's file."""
         if self._file_name != self._template_name:
             arguments = [*arguments, "--file", f"exercises/{self._file_name}"]
-        quoted_arguments = " ".join(_quote(argument) for argument in arguments)
-        return f"{_RUNNER_COMMAND} {quoted_arguments}"
+        # Double quotes work in sh, cmd and PowerShell alike.
+        words = [word if _UNQUOTED_ARGUMENT.fullmatch(word) else f'"{word}"' for word in arguments]
+        return f"python3 {RUNNER_SCRIPT} {' '.join(words)}"
 
     @cached_property
     def _path_replacements(self) -> list[tuple[re.Pattern[str], str]]:
         """Patterns for the grader's paths with their replacements, to be applied in this order."""
         project_roots = [PROVIDED_COURSE_DIR, os.path.dirname(PACKAGE_DIR), *current_course().roots]
         project_folder = _build_path_pattern(project_roots)
-        system_folder = _build_path_pattern(_list_system_folders())
+
+        # The text of an error might also reveal folders outside the project.
+        system_roots = [sys.prefix, sys.base_prefix]
+        system_roots += [path for path in sys.path if os.path.isabs(path)]
+        system_roots += [tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")]
+        system_folder = _build_path_pattern(system_roots)
+
         any_folder = rf"(?:{project_folder}|{system_folder})"
         child = rf"{_SEPARATOR}{_PATH_PART}"
         path_start = r"(?<![\w/\\.-])"
@@ -173,19 +172,6 @@ class StudentProject:
             (rf"{path_start}{re.escape(self._template_name)}\b", self._file_name),
         ]
         return [(re.compile(pattern), replacement) for pattern, replacement in replacements]
-
-
-def _quote(argument: str) -> str:
-    """Quote an argument if necessary. Double quotes work in sh, cmd and PowerShell alike."""
-    return argument if _UNQUOTED_ARGUMENT.fullmatch(argument) else f'"{argument}"'
-
-
-def _list_system_folders() -> list[str]:
-    """Return the folders outside the project that the text of an error might reveal."""
-    folders = [sys.prefix, sys.base_prefix]
-    folders += [path for path in sys.path if os.path.isabs(path)]
-    folders += [tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")]
-    return folders
 
 
 def _build_path_pattern(paths: Iterable[str]) -> str:

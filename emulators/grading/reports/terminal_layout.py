@@ -69,6 +69,7 @@ def format_failures_and_total(
     if report.findings:
         paragraphs += report.findings.format_paragraphs(WIDTH)
 
+    # The cases that no failure explains are listed by their outcome.
     explained_cases: set[str] = set()
     for cause in failures:
         explained_cases.update(verdict.case.name for verdict in cause.verdicts)
@@ -114,6 +115,8 @@ def _format_failures_by_task(failures: Sequence[Cause], stream: TextIO) -> Itera
         else:
             lines += format_failure(verdict, stream)
         lines += _count_more_cases(cause, repeated_count=len(same_failures) - 1)
+
+        # A consequence may show a second mistake, so each new symptom gets a headline.
         for group in sorted(other_groups, key=lambda group: group[0].failure_kind):
             symptom = compute_symptom(group[0])
             if symptom in symptoms:
@@ -142,19 +145,15 @@ def _format_outcome_sections(verdicts: Sequence[Verdict], stream: TextIO) -> Ite
 def _format_total(report: Report, stream: TextIO) -> Iterator[str]:
     """Yield the summary line, and what qualifies it."""
     yield colorize(format_summary(report), "bold", stream)
-    if missing_count := _count_unimplemented_required_cases(report):
+    failures = [verdict for verdict in report.verdicts if verdict.is_failure(report.require_all)]
+    missing_count = sum(verdict.outcome is Outcome.NOT_YET_IMPLEMENTED for verdict in failures)
+    if missing_count:
         cases = format_quantity(missing_count, "required case")
         verb = "is" if missing_count == 1 else "are"
         yield f"Failed, because of --require-all: {cases} {verb} {NOT_IMPLEMENTED}"
     if hidden_cases := describe_hidden_cases(report):
         yield hidden_cases
     yield from wrap_text(report.note, first="", others="  ")
-
-
-def _count_unimplemented_required_cases(report: Report) -> int:
-    """Return how many cases count as failures only because of ``--require-all``."""
-    failures = [verdict for verdict in report.verdicts if verdict.is_failure(report.require_all)]
-    return sum(1 for verdict in failures if not verdict.is_failure(require_all=False))
 
 
 def _count_more_cases(cause: Cause, repeated_count: int) -> list[str]:

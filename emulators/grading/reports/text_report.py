@@ -44,11 +44,6 @@ _RESULT_WIDTH = max(len(outcome.label) for outcome in Outcome) + len(" +0/10")
 _SENTENCE_INDENT = " " * (_RESULT_WIDTH + 4)
 """The indentation of a case's sentence: its result, with two spaces on either side."""
 
-_TEMPLATE_SENTENCES = {
-    CURRENT_TEMPLATE: "Graded as a file based on this course's template",
-    ORIGINAL: "Graded as a file based on the original course's template, by that course's tasks",
-}
-
 
 # -- helpers for wording
 
@@ -104,22 +99,17 @@ def format_case_line(verdict: Verdict, stream: TextIO, in_full: bool = False) ->
         if verdict.outcome is Outcome.PASSED and verdict.looked_at:
             lines += wrap_text(f"({verdict.looked_at})", _SENTENCE_INDENT, _SENTENCE_INDENT)
         text = "\n".join(lines)
+    elif stream.isatty():
+        indent = len(_SENTENCE_INDENT)
+        free_columns = shutil.get_terminal_size().columns - indent - 1
+        text = textwrap.shorten(sentence, max(free_columns, indent), placeholder=" …")
     else:
-        text = _shorten_for_terminal(sentence, stream)
+        text = sentence
 
     label = verdict.outcome.label
     colored_label = colorize(label, TERMINAL_COLORS[verdict.outcome.tone], stream)
     points = f" {format_case_points(verdict)}".rjust(_RESULT_WIDTH - len(label))
     return f"  {colored_label}{points}  {text.lstrip()}"
-
-
-def _shorten_for_terminal(sentence: str, stream: TextIO) -> str:
-    """Shorten a case's sentence to the rest of its line, if the stream is a terminal."""
-    if not stream.isatty():
-        return sentence
-    indent = len(_SENTENCE_INDENT)
-    free_columns = shutil.get_terminal_size().columns - indent - 1
-    return textwrap.shorten(sentence, max(free_columns, indent), placeholder=" …")
 
 
 def format_failure(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
@@ -165,7 +155,9 @@ def _format_explanation(verdict: Verdict) -> Iterator[str]:
     evidence = verdict.evidence
     if evidence is not None:
         yield from indent_chain(evidence.lines)
-    if not _is_expectation_evident(verdict):
+    # The case's sentence, or the steps to the failure, may already show what was expected.
+    has_steps = evidence is not None and has_chain(evidence.why)
+    if verdict.expected != verdict.case.sentence and not has_steps:
         yield from _format_field(EXPECTED_LABEL, verdict.expected)
     yield from _format_field(HINT_LABEL, verdict.name_devices_in(verdict.hint))
     if evidence is not None:
@@ -177,13 +169,6 @@ def _format_explanation(verdict: Verdict) -> Iterator[str]:
     for detail in verdict.details:
         for line in detail.splitlines():
             yield f"    {line}"
-
-
-def _is_expectation_evident(verdict: Verdict) -> bool:
-    """Return whether the case's sentence, or the steps to the failure, show what was expected."""
-    if verdict.expected == verdict.case.sentence:
-        return True
-    return verdict.evidence is not None and has_chain(verdict.evidence.why)
 
 
 def _format_field(label: str, text: str) -> list[str]:
@@ -219,7 +204,11 @@ def format_summary(report: Report) -> str:
 
 def describe_template(template: str) -> str:
     """Return the sentence that says which template a file is based on, or an empty string."""
-    return _TEMPLATE_SENTENCES.get(template, "")
+    if template == CURRENT_TEMPLATE:
+        return "Graded as a file based on this course's template"
+    if template == ORIGINAL:
+        return "Graded as a file based on the original course's template, by that course's tasks"
+    return ""
 
 
 def describe_hidden_cases(report: Report) -> str:
