@@ -77,7 +77,6 @@ def build_error_verdict(
         return Verdict(case, Outcome.FAILED, problem, case.sentence)
     if isinstance(error, SuiteTooSlow):
         return _build_slow_suite_verdict(case, error, is_sound)
-
     if is_failed_check(error):
         problem = describe_course_error(error, _find_defining_file(case)) or describe(error)
         advice = "assert in a check, a story or `for run in submission.runs()`"
@@ -85,7 +84,13 @@ def build_error_verdict(
             case, Outcome.SUITE_ERROR, f"{problem}; this is about no single run: {advice}"
         )
 
-    cause = _unwrap_error(error)
+    # An exception from an observer or a property arrives wrapped in another one.
+    cause: BaseException = error
+    if isinstance(error, FrameworkFault) and error.is_in_observer:
+        cause = error.failure.error or error
+    elif isinstance(error, PropertyMistake):
+        cause = error.__cause__ or error
+
     # An exception in the student's own code fails the case.
     location = location_of_error(cause)
     if location is not None and _has_passed_through_submission(cause, submission):
@@ -99,7 +104,9 @@ def build_error_verdict(
     # Anything else is a bug in the suite or the framework, unless a value of the program has broken
     # a check that works on the reference solution.
     verdict = _blame_suite_or_framework(case, error)
-    is_in_check = verdict.outcome is Outcome.SUITE_ERROR or _has_passed_through_properties(cause)
+    properties = _PROPERTIES_FOLDER.resolve()
+    is_in_property = any(file.is_relative_to(properties) for file in _list_traceback_files(cause))
+    is_in_check = verdict.outcome is Outcome.SUITE_ERROR or is_in_property
     if is_in_check and _may_be_due_to_program(cause) and is_sound():
         return _build_unreadable_value_verdict(case, cause)
     return verdict
@@ -156,11 +163,8 @@ def _find_defining_file(case: Case) -> str:
 def _build_slow_suite_verdict(
     case: Case, error: SuiteTooSlow, is_sound: Callable[[], bool]
 ) -> Verdict:
-    """Return the verdict on a case whose own code has taken too long.
-
-    This is a suite error, unless the case works on the reference solution (`is_sound`) and is
-    merely slow. The program has then given the case too much to check.
-    """
+    # If the case is merely slow, and works on the reference solution, the program has given it too
+    # much to check.
     if not error.is_stuck and is_sound():
         problem = (
             "checking your program takes far longer than checking the reference solution: does a "
@@ -171,15 +175,6 @@ def _build_slow_suite_verdict(
     file_kind = course_file_kind(location.file) or "suite"
     problem = format_course_error(file_kind, location.file, location.line, str(error))
     return Verdict(case, Outcome.SUITE_ERROR, problem)
-
-
-def _unwrap_error(error: Exception) -> BaseException:
-    """Return the exception that a property or an observer has raised, or else the error itself."""
-    if isinstance(error, FrameworkFault) and error.is_in_observer:
-        return error.failure.error or error
-    if isinstance(error, PropertyMistake):
-        return error.__cause__ or error
-    return error
 
 
 def _blame_suite_or_framework(case: Case, error: Exception) -> Verdict:
@@ -241,7 +236,6 @@ def _may_be_due_to_program(error: BaseException) -> bool:
 
 
 def _belongs_to_program(value: object) -> bool:
-    """Return whether a value is a device, a message, or the module of an exercise file."""
     if isinstance(value, ModuleType):
         return value.__name__.startswith("exercises.")
     return isinstance(value, (Device, MessageStub))
@@ -268,11 +262,6 @@ def _has_passed_through_submission(error: BaseException, submission: Submission)
         if not course_file_kind(str(file)) and not is_engine_file(str(file)):
             return True
     return False
-
-
-def _has_passed_through_properties(error: BaseException) -> bool:
-    folder = _PROPERTIES_FOLDER.resolve()
-    return any(file.is_relative_to(folder) for file in _list_traceback_files(error))
 
 
 def _list_traceback_files(error: BaseException) -> list[Path]:

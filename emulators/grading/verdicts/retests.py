@@ -19,17 +19,8 @@ from emulators.grading.verdicts.verdict import Verdict
 CaseTest = Callable[[Submission], Verdict]
 """A function that tests a submission with one particular case."""
 
-_LOSING_OUTCOMES = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED)
-"""The outcomes of a second test that show that the program relies on shared memory."""
 _MAX_SUSPECTS = 4
 """Up to this many shared variables are tried one by one. If there are more, all are blamed."""
-_SHARED_MEMORY_HINT = (
-    "real devices share no memory: keep a device's state in self, and send what others need to "
-    "know in messages"
-)
-_CHANGED_HARNESS_HINT = (
-    "undo your changes to the provided code: your solution has to work with it as it is"
-)
 
 
 def retest_with_separate_memory(
@@ -63,7 +54,11 @@ def retest_with_separate_memory(
     if 1 < len(suspects) <= _MAX_SUSPECTS:
         culprits = [name for name in suspects if fails_when_separated([name])]
     shortcut = f"it works only because the devices share {listed(culprits or suspects)}"
-    return _blame_shortcut(retest, shortcut, "when each has its own copy", _SHARED_MEMORY_HINT)
+    hint = (
+        "real devices share no memory: keep a device's state in self, and send what others need to "
+        "know in messages"
+    )
+    return _blame_shortcut(retest, shortcut, "when each has its own copy", hint)
 
 
 def retest_with_provided_harness(
@@ -91,12 +86,18 @@ def retest_with_provided_harness(
     retest = test(replace(submission, run_options=run_options, sound_cases=[verdict.case.name]))
     if retest.has_full_points or (retest.only_rule and verdict.only_rule):
         return verdict
-    if not _is_proof_of_mistake(retest):
+
+    # A mistake is proved by a failed check, or by a call of code that is not written yet. An
+    # exception proves nothing: the student's code may need an attribute or a message format that
+    # the template's version of the harness lacks.
+    has_failed_check = retest.outcome is Outcome.FAILED and retest.expected != NO_FAILURE
+    if not has_failed_check and retest.outcome is not Outcome.NOT_YET_IMPLEMENTED:
         note = f"not tested with the template's {listed(parts)}: {retest.happened}"
         looked_at = f"{verdict.looked_at}; {note}" if verdict.looked_at else note
         return replace(verdict, looked_at=looked_at, harness_misfits=True)
+
     shortcut = f"it passes only because provided code was changed ({listed(parts)})"
-    hint = _CHANGED_HARNESS_HINT
+    hint = "undo your changes to the provided code: your solution has to work with it as it is"
     if submission.file.resolve() == current_course().solution_path(submission.lecture):
         hint = f"if the tasks allow this change, add editable={tuple(parts)} to your declaration"
     return _blame_shortcut(retest, shortcut, "with the template's version", hint)
@@ -115,18 +116,7 @@ def _is_worse(retest: Verdict, verdict: Verdict) -> bool:
     """Return whether a second test loses points that the first `verdict` has awarded."""
     if retest.only_rule:
         return not verdict.only_rule
-    return retest.outcome in _LOSING_OUTCOMES
-
-
-def _is_proof_of_mistake(retest: Verdict) -> bool:
-    """Return whether a check has failed, or the harness has called code that is not written yet.
-
-    An exception proves nothing: the student's code may need an attribute or a message format that
-    the template's version of the harness lacks.
-    """
-    if retest.outcome is Outcome.FAILED:
-        return retest.expected != NO_FAILURE
-    return retest.outcome is Outcome.NOT_YET_IMPLEMENTED
+    return retest.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED)
 
 
 def _blame_shortcut(retest: Verdict, shortcut: str, circumstance: str, hint: str) -> Verdict:

@@ -1,4 +1,13 @@
-"""Calls the function of one test case, and turns the way in which it ends into a verdict."""
+"""Calls the function of one test case, and turns the way in which it ends into a verdict.
+
+`_call_case` makes that call. Each layer around it may repeat the layers within. From the outside:
+
+- `grade_case` tests again with the template's harness, if the student has changed it.
+- `_test_in_any_folder` tests again with absolute paths, if the program has changed the folder.
+- `_test_without_shared_memory` tests again with separate memory, if the devices have shared some.
+
+Between these and the call, `_test_once` adds to the verdict what was checked.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +23,6 @@ from emulators.base.device_names import with_names
 from emulators.base.errors import Unresponsive
 from emulators.base.outcomes import NOTHING_TO_CHECK
 from emulators.base.phrases import mentions_devices
-from emulators.base.source_locations import SourceLocation
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
 from emulators.grading.cases.calling import call_case
@@ -51,11 +59,6 @@ from emulators.simulation.watchdog import SuiteWatchdog
 from emulators.stand_ins.debuggers import skipping_debuggers
 from emulators.stand_ins.open_files import tracking_library_files
 
-_HARMLESS_RULE_DETAIL = (
-    "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
-    "its points."
-)
-
 
 def grade_case(case: Case, submission: Submission, *, is_confined: bool = False) -> Verdict:
     """Test one case and return its verdict, without regard to the cases that it builds on.
@@ -73,8 +76,12 @@ def grade_case(case: Case, submission: Submission, *, is_confined: bool = False)
         stack.enter_context(tracking_library_files())
         debugger_calls = stack.enter_context(skipping_debuggers())
         verdict = retest_with_provided_harness(test(submission), submission, test)
+
     if sandbox_warnings or debugger_calls:
-        debugger_notes = map(_describe_debugger_call, debugger_calls)
+        debugger_notes = [
+            f"the call to a debugger in {Path(call.file).name}, line {call.line} was skipped"
+            for call in debugger_calls
+        ]
         verdict = replace(verdict, notes=(*sandbox_warnings, *verdict.notes, *debugger_notes))
 
     evidence = verdict.evidence
@@ -82,10 +89,6 @@ def grade_case(case: Case, submission: Submission, *, is_confined: bool = False)
         with _restoring_working_folder():
             verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
     return verdict
-
-
-def _describe_debugger_call(location: SourceLocation) -> str:
-    return f"the call to a debugger in {Path(location.file).name}, line {location.line} was skipped"
 
 
 def _test_in_any_folder(test: Callable[[Submission], Verdict], submission: Submission) -> Verdict:
@@ -110,7 +113,6 @@ def _restoring_working_folder() -> Iterator[str]:
 
 
 def _test_without_shared_memory(case: Case, submission: Submission) -> Verdict:
-    """Test a case, and test it again with separate memory if its devices have shared variables."""
     test = partial(_test_once, case)
     with watch_shared_variables(submission.lecture) as shared_variables:
         verdict = test(submission)
@@ -121,24 +123,29 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
     """Test a case once, and add to its verdict what was checked and what was left undecided."""
     submission = submission.for_case(case)
     verdict = _call_case(case, submission)
-    slips = submission.coverage.activity.possible_slips
+    coverage = submission.coverage
+
+    # A check that has asked for something in vain may be misspelled. That is the suite's error,
+    # unless the case works on the reference solution.
+    slips = coverage.activity.possible_slips
     is_sound = _is_passed_by_reference if verdict.has_full_points else _is_sound
     errors = [slip for slip in slips if not isinstance(slip, Warning)]
     if errors and not is_sound(case, submission):
         return build_error_verdict(case, submission, errors[0], is_sound=lambda: False)
     for slip in slips:
         if isinstance(slip, Warning):
-            submission.coverage.add_caveat(str(slip))
+            coverage.add_caveat(str(slip))
+
     if verdict.outcome is Outcome.PASSED:
         sentence = verdict.case.sentence.strip().rstrip(".")
-        notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]
-        for warning in submission.coverage.activity.stored_methods:
+        notes = [f"“{sentence}” passed, but {caveat}" for caveat in coverage.caveats]
+        for warning in coverage.activity.stored_methods:
             assert warning.place is not None
             file_name = Path(warning.place.file).name
             notes.append(f"in line {warning.place.line} of {file_name}, {warning.problem}")
         verdict = replace(verdict, notes=tuple(notes))
     if verdict.outcome in (Outcome.PASSED, Outcome.FAILED):
-        verdict = replace(verdict, looked_at=str(submission.coverage))
+        verdict = replace(verdict, looked_at=str(coverage))
     return verdict
 
 
@@ -164,9 +171,20 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
         # A verdict has a `place` only if the exception was raised in the student's program.
         return replace(verdict, failure_kind=FailureKind.ERROR) if verdict.place else verdict
 
-    if broken_rule := submission.coverage.rules.broken:
-        return _build_harmless_rule_verdict(case, broken_rule)
-    return Verdict(case, Outcome.PASSED)
+    broken_rule = submission.coverage.rules.broken
+    if broken_rule is None:
+        return Verdict(case, Outcome.PASSED)
+    verdict = _build_verdict(case, broken_rule)
+    detail = (
+        "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
+        "its points."
+    )
+    return replace(
+        verdict,
+        happened=f"only a rule of the text is broken: {verdict.happened}",
+        details=(*verdict.details, detail),
+        only_rule=True,
+    )
 
 
 def _adapt_to_template(case: Case, submission: Submission) -> Case:
@@ -188,7 +206,12 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
     happened = error.happened
     if isinstance(error, NothingToCheck):
         happened = f"{NOTHING_TO_CHECK}: {error.reason}"
-    default_hint = case.hint if _is_case_hint_relevant(error) else ""
+    is_case_hint_relevant = (
+        error.outcome not in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
+        and not error.evidence  # A run that shows the failure says more than a general hint.
+        and error.expected not in GENERAL_EXPECTATIONS
+    )
+    default_hint = case.hint if is_case_hint_relevant else ""
     return Verdict(
         case,
         error.outcome,
@@ -201,26 +224,6 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
         place=error.place,
         failure_kind=error.failure_kind,
         check=error.check if isinstance(error, Failed) else None,
-    )
-
-
-def _is_case_hint_relevant(error: NotPassed) -> bool:
-    """Return whether the hint that the suite's author wrote for a case helps with this outcome."""
-    if error.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
-        return False
-    if error.evidence:  # A run that shows the failure says more than a general hint.
-        return False
-    return error.expected not in GENERAL_EXPECTATIONS
-
-
-def _build_harmless_rule_verdict(case: Case, broken_rule: Failed) -> Verdict:
-    """Return the verdict on a case in which a rule is broken, but all guarantees have held."""
-    verdict = _build_verdict(case, broken_rule)
-    return replace(
-        verdict,
-        happened=f"only a rule of the text is broken: {verdict.happened}",
-        details=(*verdict.details, _HARMLESS_RULE_DETAIL),
-        only_rule=True,
     )
 
 
@@ -238,7 +241,6 @@ def _build_harmful_rule_verdict(
 
 
 def _describe_consequence(broken_rule: Failed, error: NotPassed, submission: Submission) -> str:
-    """Return a sentence about the `error` with which a case has ended after a broken rule."""
     reason, _, _ = error.happened.partition("\n")
     rule_reason, _, _ = broken_rule.happened.partition("\n")
     if isinstance(error, Failed) and reason == rule_reason:

@@ -92,11 +92,15 @@ class Verdict:
         return self.outcome not in (Outcome.PASSED, Outcome.NOT_ASKED)
 
     def blocks(self, later: Case) -> bool:
-        """Return whether this verdict keeps a case that builds on it from being tested."""
+        """Return whether `later`, a case that builds on this one, has to stay untested."""
+        # The program works, even if it breaks a rule of the text.
         if self.has_full_points or self.only_rule:
             return False
-        is_undone = self.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.NOT_ASKED)
-        return is_undone or later.requires(self.case.name)
+        # There is no code to build on: it is not written yet, or is a bonus that was not asked.
+        if self.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.NOT_ASKED):
+            return True
+        # The code is there, but has not passed. The suite says whether `later` is tested anyway.
+        return later.requires(self.case.name)
 
     @property
     def why(self) -> Why | None:
