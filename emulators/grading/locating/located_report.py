@@ -7,10 +7,10 @@ from dataclasses import replace
 
 from emulators.explanation.report_helpers import list_shown_lines
 from emulators.grading.grader import Grader
-from emulators.grading.locating.findings import LocatedLine, mark_line
 from emulators.grading.locating.search import locate
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import group_by_cause
+from emulators.grading.verdicts.findings import LocatedLine, mark_line
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 

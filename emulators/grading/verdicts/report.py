@@ -11,7 +11,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
 
 if TYPE_CHECKING:
-    from emulators.grading.locating.findings import Findings
+    from emulators.grading.verdicts.findings import Findings
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from emulators.base.outcomes import BAD, GOOD, NEUTRAL, NOT_IMPLEMENTED, OPEN
 from emulators.checklists.job import Explanation
 from emulators.checklists.results import CaseResult
 from emulators.explanation.report_helpers import get_device_names
-from emulators.grading.locating.findings import mark_line
+from emulators.grading.verdicts.findings import mark_line
 from emulators.window.start.checker import Checker
 from emulators.window.start.locator import Locator
 from emulators.window.start.markdown_html import strip_markdown
