@@ -36,7 +36,6 @@ from emulators.grading.locating.candidates import (
     find_student_lines,
     list_harmful_edits,
 )
-from emulators.grading.locating.edited_program import EditableProgram, RunMeter
 from emulators.grading.locating.edits import Edit
 from emulators.grading.locating.scratch_folder import ScratchFolder, confining_edits
 from emulators.grading.locating.trials import SearchOver, TrialRunner
@@ -166,9 +165,9 @@ def _format_case(case: Case) -> str:
 
 def _try_edits(probes: list[_CaseProbe], grader: Grader, scratch: ScratchFolder) -> None:
     """Try edits until all probes are done or the time is over. Open ones get equal time."""
-    meter = RunMeter(deadline=running_time() + BUDGET)
-    program = EditableProgram(grader.submission.file, meter)
-    runner = TrialRunner(grader, program, meter, scratch)
+    runner = TrialRunner(grader, scratch, BUDGET)
+    meter = runner.meter
+    program = runner.program
     edits = list_harmful_edits(program.tree, find_student_lines(program.tree, grader.submission))
 
     def interrupt(_signal_number: int, _frame: object) -> None:
