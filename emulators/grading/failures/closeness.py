@@ -86,7 +86,10 @@ class FurtherRuns:
             # If the case uses several sizes, its checks should also work for sizes that it omits.
             has_several_sizes = len({config.devices for config in configs}) > 1
             if has_several_sizes and not has_scenario and not model.decisions:
-                larger_runs += _fill_in_sizes(model, larger_runs)
+                covered_sizes = {config.devices for config in larger_runs}
+                for size in range(failed_size + 1, _LARGEST_ADDED_SIZE + 1):
+                    if size not in covered_sizes:
+                        larger_runs += _vary_seed(replace(model, devices=size))
             results += self._try_each_size(larger_runs, has_scenario)
         return results
 
@@ -152,16 +155,6 @@ class FurtherRuns:
         return run if has_checked_as_much and run.statistics.sent else None
 
 
-def _fill_in_sizes(model: RunConfig, larger_runs: Sequence[RunConfig]) -> list[RunConfig]:
-    """Return runs like `model` for each larger number of devices that `larger_runs` leave out."""
-    covered_sizes = {config.devices for config in larger_runs}
-    configs = []
-    for size in range(model.devices + 1, _LARGEST_ADDED_SIZE + 1):
-        if size not in covered_sizes:
-            configs += _vary_seed(replace(model, devices=size))
-    return configs
-
-
 def _vary_seed(config: RunConfig) -> list[RunConfig]:
     return [replace(config, seed=seed) for seed in range(1, _RUNS_PER_SIZE + 1)]
 
@@ -174,6 +167,9 @@ def _is_reliable_failure(tried: Sequence[TriedRun]) -> bool:
     failing = {(run.devices, run.type, run.has_scenario) for run in tried if run.has_failed}
     passing = {(run.devices, run.type, run.has_scenario) for run in tried if not run.has_failed}
     return failing.isdisjoint(passing)
+
+
+# -- comparing the runs that were tried
 
 
 def build_comparison_key(config: RunConfig) -> tuple[object, ...]:
@@ -291,12 +287,11 @@ def _split_sizes(runs: Sequence[TriedRun]) -> tuple[set[int], set[int]]:
 def _format_sizes(sizes: Iterable[int]) -> str:
     """Return a phrase such as ``2 and 3`` or ``4 to 8 and 11``."""
     stretches: list[list[int]] = []  # Each has consecutive sizes.
-    previous_size = None
     for size in sorted(sizes):
-        if previous_size != size - 1:
-            stretches.append([])
-        stretches[-1].append(size)
-        previous_size = size
+        if stretches and stretches[-1][-1] == size - 1:
+            stretches[-1].append(size)
+        else:
+            stretches.append([size])
 
     parts: list[object] = []
     for stretch in stretches:

@@ -52,7 +52,10 @@ def add_story_note(why: Why, story: Sequence[str]) -> Why:
 
 @dataclass(frozen=True)
 class _UntracedRun:
-    """What it takes to trace a failed run later, without keeping its devices and events alive."""
+    """What it takes to trace a failed run later, without keeping its devices and events alive.
+
+    This is no closure, because a verdict may be pickled before it is traced.
+    """
 
     config: RunConfig
     violation: Violation

@@ -184,11 +184,14 @@ def _search_smaller_runs(
 
     Return None unless one of them has fewer than `messages_to_beat` messages.
     """
+    signature = _build_signature(run.violations[0])
     best: _SmallerFailure | None = None
     work = 0
     for small_run, small_repeater in repeater.iter_smaller_runs(run.judgements):
         work += small_run.work
-        if _has_same_mistake(small_run, run) and not is_costly_to_repeat(small_run):
+        violations = small_run.violations
+        has_same_mistake = bool(violations) and _build_signature(violations[0]) == signature
+        if has_same_mistake and not is_costly_to_repeat(small_run):
             beginning = _find_failing_beginning(small_run, small_repeater)
             if beginning.messages < messages_to_beat:
                 best = _SmallerFailure(small_run, beginning, small_repeater)
@@ -345,7 +348,14 @@ def _find_shrunk_variant(
         shrink = _build_shrink_function(run, beginning, message_limit, confirm)
     if shrink is None:
         return None
-    counterexample = shrink(_choose_shrink_effort(beginning))
+
+    if beginning.statistics.received <= MAX_READABLE_MESSAGES:
+        effort = _READABLE_RUN_EFFORT
+    elif _is_safety_violation(beginning):
+        effort = min(BASE_SHRINK_EFFORT + _AFFORDABLE_VARIANTS * beginning.work, _MAX_SHRINK_EFFORT)
+    else:
+        effort = BASE_SHRINK_EFFORT  # If something never happens, little can be left out.
+    counterexample = shrink(effort)
     if counterexample is None or not counterexample.shrink_summary:
         return None
     return confirm(counterexample.run.config)
@@ -374,32 +384,16 @@ def _build_shrink_function(
 
     if not _is_safety_violation(run):
         return None
-    broken_promises = _find_broken_promises(beginning.config)
+    # Repeat the beginning with the promises as its checks, to see which one it breaks first.
+    promises_only = replace(beginning.config, checks=beginning.config.promises)
+    defect = Trial(promises_only, ProgramCode()).build().run()
+    if defect is None or not defect.is_safety:
+        return None
+    broken_promises = _select_by_name(beginning.config.promises, defect.signature[0])
     if not broken_promises:
         return None
     config = replace(beginning.config, checks=broken_promises, max_messages=message_limit)
     return partial(shrink_run, config, confirms=lambda variant: confirm(variant) is not None)
-
-
-def _choose_shrink_effort(run: GradedRun) -> int:
-    """Return how many scheduler steps may be spent on shrinking a failed run."""
-    if run.statistics.received <= MAX_READABLE_MESSAGES:
-        return _READABLE_RUN_EFFORT
-    if not _is_safety_violation(run):
-        return BASE_SHRINK_EFFORT  # If something never happens, little of the run can be left out.
-    return min(BASE_SHRINK_EFFORT + _AFFORDABLE_VARIANTS * run.work, _MAX_SHRINK_EFFORT)
-
-
-def _find_broken_promises(config: RunConfig) -> tuple[str, ...]:
-    """Perform a run, and return the promised safety property that it violates first, if any.
-
-    The result has each form in which that property is promised, such as ``fairness=2``.
-    """
-    defect = Trial(replace(config, checks=config.promises), ProgramCode()).build().run()
-    if defect is None or not defect.is_safety:
-        return ()
-    property_name, *_ = defect.signature
-    return _select_by_name(config.promises, property_name)
 
 
 def _select_by_name(checks: Iterable[str], property_name: str) -> tuple[str, ...]:
@@ -422,13 +416,6 @@ def _is_safety_violation(run: GradedRun) -> bool:
     # marked as being about something missing.
     is_about_omission = any(subject.kind == subjects.MISSING for subject in violation.about)
     return bool(violation.events) and not is_about_omission
-
-
-def _has_same_mistake(other: GradedRun, failed_run: GradedRun) -> bool:
-    """Return whether another run has failed too, and first of all by the same mistake."""
-    if not other.violations:
-        return False
-    return _build_signature(other.violations[0]) == _build_signature(failed_run.violations[0])
 
 
 def _build_signature(violation: Violation) -> tuple[str, str]:
