@@ -28,7 +28,6 @@ from emulators.explore.counterexample.delta_debugging import (
 )
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, Task
-from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 from emulators.runs.corner_cases import without_corner_case
 from emulators.runs.failure_model import FailureModel
@@ -46,7 +45,6 @@ from emulators.stress.causes import (
 )
 from emulators.stress.channels import UNLIMITED_TIME
 from emulators.stress.move_reductions import (
-    causal_past,
     drop_beginning,
     drop_heartbeats,
     drop_message_groups,
@@ -404,38 +402,6 @@ def checks_that_detect(checks: tuple[str, ...], flaw: Defect) -> tuple[str, ...]
         return checks
     # A check may have an argument, as in ``name=3``.
     return tuple(check for check in checks if property_name in (check, check.partition("=")[0]))
-
-
-def restrict_to_causal_past(
-    model: FailureModel, config: RunConfig, violation: Violation
-) -> RunConfig | None:
-    """Return the configuration of a run with only the steps that lead to a violation.
-
-    The result is None if the run has rounds. No device can distinguish the shorter run from the
-    beginning of the original run, so this is sound whatever bounds the `model` has.
-    """
-    if not _has_no_rounds(config):
-        return None
-    program = ProgramCode()
-    draws = _original_draws(config)
-    recorder = MoveRecorder(draws, cue_calls_of(config.attack))
-    attack = config.attack or Attack()
-    whole_trial = _build_trial(replace(config, attack=attack), program, draws, recorder)
-    whole_trial.run()
-    recorder.close(violation.changed)
-    recorder.mark_offending(violation.events)
-
-    offending_numbers = [move.number for move in recorder.moves if move.shows_violation]
-    moves = []
-    if offending_numbers:
-        moves_until_violation = recorder.moves[: max(offending_numbers) + 1]
-        moves = causal_past(moves_until_violation)
-    replayed_draws = ReplayableDraws.replaying(_setup_draws(draws.by_owner), config.seed or 0)
-    model = _allow_faults_of(model, whole_trial.size)
-    player = MovePlayer(moves, model, replayed_draws, longest_wait=0, loose=False)
-    short_trial = _build_trial(_with_own_clocks(config), program, replayed_draws, player=player)
-    short_trial.run()
-    return replace(short_trial.config, decisions=tuple(replayed_draws.sequence))
 
 
 # -- setting up a trial, and reading its results

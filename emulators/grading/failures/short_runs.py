@@ -2,8 +2,7 @@
 
 The short run must still prove that the program is wrong, so it is one of three things:
 
-- An excerpt of the failing run that fails with the very same message: its beginning, or the causal
-  past of its violation.
+- A beginning of the failing run that fails with the very same message.
 - One of the smaller runs that the case declares, all of which a correct program passes.
 - A shrunk variant that breaks a promise of the algorithm, or raises in the same line.
 
@@ -26,14 +25,13 @@ from emulators.properties import subjects
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.stand_ins.loader import ProgramCode
-from emulators.stress.counterexamples import StressCounterexample, model_of_run, shrink_run
+from emulators.stress.counterexamples import StressCounterexample, shrink_run
 from emulators.stress.repetition import (
     REPETITION_NOTE,
     find_repetitions,
     is_same_violation,
     truncate_config,
 )
-from emulators.stress.shrink import restrict_to_causal_past
 from emulators.stress.size import MAX_READABLE_MESSAGES
 from emulators.stress.trial import Trial
 
@@ -54,8 +52,6 @@ _SMALLER_RUNS_BUDGET = 6_000
 """The work of a case's smaller runs, counted in messages, after which no further one is tried."""
 _EXTRA_RECEIPTS = (4, 8, 16, 32, 64, 128, 256, 512)
 """How far a run is continued beyond its violation, if it does not fail when it is cut off there."""
-_MAX_CAUSAL_PAST_SHARE = 0.75
-"""The causal past of a violation is shown only if it has at most this share of the messages."""
 _SYNC_LENGTH_PENALTY = 3
 """A long synchronous run is chosen only if any other failing run is this many times as long."""
 
@@ -156,25 +152,18 @@ def _choose_shorter(preferred: _Candidate, other: _Candidate) -> _Candidate:
 def _reduce_run(
     run: GradedRun, beginning: _Candidate, repeater: RunRepeater, shrink: ShrinkFunction | None
 ) -> _Candidate:
-    """Return the shortest candidate that can be derived from the failing `beginning` of a run.
-
-    This first tries a shrunk variant. If the result is still too long to read, it keeps only the
-    steps that lead to the violation.
-    """
+    """Return the failing `beginning` of a run, or a shrunk variant unless that is longer."""
     if beginning.note == REPETITION_NOTE:
         # The variants of a run that repeats itself are long too, so little is to be gained.
         short_enough = 2 * MAX_READABLE_MESSAGES
     else:
         short_enough = _get_short_enough_length(run)
 
-    best = beginning
-    if best.messages > short_enough:
+    if beginning.messages > short_enough:
         with contextlib.suppress(Exception):
             if variant := _find_shrunk_variant(run, beginning.run, repeater, shrink):
-                best = _choose_shorter(_find_failing_beginning(variant, repeater), best)
-    if best.messages > MAX_READABLE_MESSAGES:
-        best = _restrict_to_causal_past(best, repeater)
-    return best
+                return _choose_shorter(_find_failing_beginning(variant, repeater), beginning)
+    return beginning
 
 
 def _search_smaller_runs(
@@ -240,7 +229,8 @@ def _cut_after_violation(run: GradedRun, repeater: RunRepeater) -> GradedRun | N
     halfway = len(later_receipts) / 2
     later_cuts = [later_receipts[count] for count in _EXTRA_RECEIPTS if count < halfway]
     for end_time in (violation_time, *later_cuts):
-        if excerpt := _try_excerpt(run, truncate_config(run.config, end_time), repeater):
+        excerpt = _try_variant(run, truncate_config(run.config, end_time), repeater)
+        if excerpt and _get_headline(excerpt) == _get_headline(run):
             return excerpt
     return None
 
@@ -272,34 +262,6 @@ def _retell_story_until(run: GradedRun, deadline: int, repeater: RunRepeater) ->
         is_shorter = excerpt.statistics.time < run.statistics.time
         if has_same_steps and is_shorter and _get_headline(excerpt) == _get_headline(run):
             return excerpt
-    return None
-
-
-def _restrict_to_causal_past(candidate: _Candidate, repeater: RunRepeater) -> _Candidate:
-    """Return only those steps of a run that lead to its violation, if they are clearly fewer."""
-    run = candidate.run
-    violation = run.violations[0]
-    is_at_known_step = bool(violation.events) or violation.changed is not None
-    is_affordable = run.statistics.sent <= MAX_SHRINKABLE_MESSAGES
-    if not (is_at_known_step and is_affordable and _is_safety_violation(run)):
-        return candidate
-
-    excerpt = None
-    with contextlib.suppress(Exception):
-        unchecked_config = replace(run.config, checks=(NO_CHECKS,))
-        config = restrict_to_causal_past(model_of_run(run.config), unchecked_config, violation)
-        if config:
-            excerpt = _try_excerpt(run, replace(config, checks=run.config.checks), repeater)
-    if excerpt and excerpt.statistics.received <= _MAX_CAUSAL_PAST_SHARE * candidate.messages:
-        return _Candidate(excerpt, ", those that lead to the violation")
-    return candidate
-
-
-def _try_excerpt(run: GradedRun, config: RunConfig, repeater: RunRepeater) -> GradedRun | None:
-    """Perform the run of `config`, and return it if it fails with the same message as `run`."""
-    excerpt = _try_variant(run, config, repeater)
-    if excerpt is not None and _get_headline(excerpt) == _get_headline(run):
-        return excerpt
     return None
 
 

@@ -89,13 +89,6 @@ def test_the_run_of_a_function_ends_at_its_last_event(tmp_path):
     assert replayed(found, tmp_path) == [found.happened] == ["it says 5"]
 
 
-def test_devices_that_have_no_part_in_a_violation_are_left_out(tmp_path):
-    found = verdict(tmp_path, never_counts_to(10), devices=8, max_time=3)
-    assert events(found)["receive"] <= 20
-    assert found.evidence.run.endswith("those that lead to the violation")
-    assert replayed(found, tmp_path) == ["it says 10"]
-
-
 @pytest.mark.parametrize("lack", [{"at_end": True}, {"about": about.missing(1, "Answer")}])
 def test_a_run_that_lacks_something_does_not_end_at_its_last_event(tmp_path, lack):
     found = verdict(tmp_path, never_counts_to(0, **lack), settings={"WORDS": 8})
