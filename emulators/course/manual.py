@@ -1,45 +1,74 @@
-"""The part of the manual that students get, and the pages that forward from earlier addresses."""
+"""Who gets which part of the manual, and the pages that forward from earlier addresses."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Container, Iterable
 from pathlib import Path
 
 from emulators.base.clutter import find_paths
 
 CONTENTS_PAGE = "docs/README.md"
 BROWSER_HELP_PAGE = "docs/how-to/browser.md"
+PROPERTIES_PAGE = "docs/reference/properties.md"
 
-_GUIDES = (
-    "install",
-    "devices",
-    "check-your-work",
-    "debug",
-    "browser",
-    "update",
-    "faults",
-    "properties",
-    "explore",
-    "stress",
-    "measure",
-    "real-networks",
-    "scripts",
-    "present",
-    "cluster",
-)
 _FOR_STUDENTS = (
     "tutorials/first-program.md",
-    *(f"how-to/{name}.md" for name in _GUIDES),
-    "reference/**/*.md",
+    "how-to/browser.md",
+    "how-to/check-your-work.md",
+    "how-to/cluster.md",
+    "how-to/debug.md",
+    "how-to/devices.md",
+    "how-to/explore.md",
+    "how-to/faults.md",
+    "how-to/install.md",
+    "how-to/measure.md",
+    "how-to/present.md",
+    "how-to/properties.md",
+    "how-to/real-networks.md",
+    "how-to/scripts.md",
+    "how-to/stress.md",
+    "how-to/update.md",
+    "reference/api/students.md",
+    "reference/glossary.md",
+    "reference/keys.md",
+    "reference/limits.md",
+    "reference/measures.md",
+    "reference/properties.md",
+    "reference/results.md",
+    "reference/sandbox.md",
+    "reference/scenarios.md",
+    "reference/stepping.md",
+    "reference/window.md",
     "examples/ballot.py",
     "examples/tickets.py",
     "examples/properties/*.py",
+    "device.md",
+    "experiments.md",
+    "grading.md",
+    "stress.md",
+)
+"""What a handout has of `docs`, besides its lectures and the pictures that the pages show."""
+_FOR_INSTRUCTORS = (
+    *_FOR_STUDENTS,
+    "tutorials/new-lecture.md",
+    "how-to/autograders.md",
+    "how-to/courses.md",
+    "how-to/grade-a-class.md",
+    "how-to/hand-out.md",
+    "how-to/suites.md",
+    "reference/**/*.md",
     "pictures/*.png",
     "lectures/pictures/experiment-04.svg",
+    "watching.md",
+    "web-site.md",
 )
-"""Patterns below `docs`. These pages link only to each other and to the list of lectures."""
+"""What `new` copies of `docs`. These pages link only to each other and to the lectures.
+
+Anyone can install the package, so it has no page that contains answers or needs the solutions.
+"""
 _CONTENTS_ENTRY = re.compile(r"- \[.*?\]\((?P<target>.*?)\)")
+_LECTURE_HEADING = re.compile(r"Lecture (?P<number>\d+)$", re.MULTILINE)
 
 FORMER_PAGES = {
     "course-systems": "reference/course-systems.md",
@@ -85,20 +114,34 @@ PERMANENT_FORWARDING_PAGES = tuple(
 """The forwarding pages that always exist, because released messages or files name them."""
 
 
-def files_for_students(root: Path) -> Iterator[tuple[str, Path]]:
-    """Yield the pages, examples and pictures that students get, each with its path in `root`."""
-    files = []
-    for pattern in _FOR_STUDENTS:
-        files += find_paths(root / "docs", pattern)
-    files += [root / page for page in PERMANENT_FORWARDING_PAGES]
-    for file in files:
-        if file.is_file():
-            yield file.relative_to(root).as_posix(), file
+def files_for_students(root: Path) -> dict[str, Path]:
+    """Return the pages and examples that a handout has, by their paths in `root`."""
+    return _find_files(root, _FOR_STUDENTS)
 
 
-def contents_for_students(root: Path) -> str:
-    """Return the manual's table of contents, reduced to the pages that students get."""
-    pages = {name for name, _ in files_for_students(root)} | {"docs/lectures/README.md"}
+def files_for_instructors(root: Path) -> dict[str, Path]:
+    """Return the pages, examples and pictures that `new` copies, by their paths in `root`."""
+    return _find_files(root, _FOR_INSTRUCTORS)
+
+
+def _find_files(root: Path, patterns: Iterable[str]) -> dict[str, Path]:
+    files = [file for pattern in patterns for file in find_paths(root / "docs", pattern)]
+    return {file.relative_to(root).as_posix(): file for file in files if file.is_file()}
+
+
+def reduce_to_lectures(page: str, numbers: Container[int]) -> str:
+    """Return a page without its sections "Lecture N" about lectures other than `numbers`."""
+    sections = []
+    for section in page.split("\n## "):
+        heading = _LECTURE_HEADING.match(section)
+        if heading is None or int(heading["number"]) in numbers:
+            sections.append(section)
+    return "\n## ".join(sections)
+
+
+def format_contents(root: Path, paths: Iterable[str]) -> str:
+    """Return the manual's table of contents, reduced to the lectures and the pages at `paths`."""
+    pages = {*paths, "docs/lectures/README.md"}
     introduction, *sections = (root / CONTENTS_PAGE).read_text("utf-8").split("\n## ")
     reduced_sections = []
     for section in sections:

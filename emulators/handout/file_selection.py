@@ -32,6 +32,7 @@ from emulators.handout.hidden_cases import remove_hidden_cases
 from emulators.inspection.imported_files import ImportedFile, imports_of
 
 _SUITES_FOLDER = "tests/lectures"
+_MANUAL_FOLDERS = ("docs/tutorials/", "docs/how-to/", "docs/reference/")
 _PROJECT_FILES = (
     RUNNER_SCRIPT,
     "exercise_runner_overlay.py",
@@ -96,9 +97,10 @@ class FileSelection:
         self._add_manual(provided_root)
 
     def _add_manual(self, provided_root: Path) -> None:
-        for name, file in manual.files_for_students(provided_root):
+        for name, file in manual.files_for_students(provided_root).items():
             self._add_file(name, file)
-        self.contents[manual.CONTENTS_PAGE] = manual.contents_for_students(provided_root).encode()
+        contents_page = manual.format_contents(provided_root, self.contents)
+        self.contents[manual.CONTENTS_PAGE] = contents_page.encode()
         # Our list of lectures also has the books that the texts of our lectures cite.
         index = provided_root / LECTURE_INDEX
         is_all_user_defined = all(self._course.is_user_defined(number) for number in self._numbers)
@@ -216,12 +218,15 @@ class FileSelection:
                 self._add_imported_module(module, importer=name)
         elif name.endswith(".md"):
             self._add_pictures(name, file)
-            self._add_forwarding_pages(name)
+            if not name.startswith(_MANUAL_FOLDERS):
+                self._add_linked_pages(name)
 
     def _read_for_students(self, name: str, file: Path) -> bytes:
         """Return the content that a file has in the handout."""
         if _is_suite(name) and not self._with_hidden:
             return remove_hidden_cases(file)
+        if name == manual.PROPERTIES_PAGE:
+            return manual.reduce_to_lectures(file.read_text("utf-8"), self._numbers).encode()
         if name.startswith("docs/lectures/") and name.endswith(".md"):
             # If the command `new` has written the text, its links need to be adapted.
             return with_links_to_modules(file.read_bytes())
@@ -272,12 +277,19 @@ class FileSelection:
             else:
                 self.warnings.append(f"{name} shows {path}, but there is no such file")
 
-    def _add_forwarding_pages(self, name: str) -> None:
-        """Add a forwarding page for each link in the text `name` to a moved page of the manual."""
+    def _add_linked_pages(self, name: str) -> None:
+        """Add the reference pages and the moved pages of the manual that a text links to."""
         for path, _ in links.find_link_targets(name, self.contents[name]):
-            page = manual.forwarding_page(path)
-            if page and not os.path.exists(self.locate(path)):
-                self.contents.setdefault(path, page.encode())
+            if path in self.contents:
+                continue
+            provided_page = Path(PROVIDED_COURSE_DIR, path)
+            if path.startswith("docs/reference/") and os.path.isfile(provided_page):
+                self._add_file(path, provided_page)
+            elif page := manual.forwarding_page(path):
+                is_user_defined = os.path.exists(self.locate(path)) and not provided_page.exists()
+                if not is_user_defined:
+                    self.contents[path] = page.encode()
+                    self._add_linked_pages(path)
 
     def _warn_if_from_other_lecture(self, name: str) -> None:
         """Add a warning if a file is the template or suite of a lecture that is not handed out."""

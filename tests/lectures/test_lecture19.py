@@ -9,8 +9,8 @@ The helpers are in the package `lecture19` beside this file. A case consists of 
 - `require_promises_under_stress` checks everything in runs with random faults.
 
 A story can also slow down a link, with `story.set_latency`. To add a case, copy a short one such as
-`test_a_crash_after_each_send`. docs/how-to/suites.md explains cases and stories. This command runs
-one case alone:
+`test_a_crash_after_each_send`. The instructors' guide "Write a grading suite" explains cases and
+stories. This command runs one case alone:
 
     pytest --lecture 19 --exercises=tests/solutions -k a_crash_after_each_send
 """

@@ -24,7 +24,7 @@ WITH_BLOCKS = [
     for page in PAGES
     if blocks_of(page) and page not in (*LECTURE_PAGES, *OWN_TESTS) and "/api/" not in page
 ]
-FOR_STUDENTS = [page for page in WITH_BLOCKS if page in dict(files_for_students(ROOT))]
+FOR_STUDENTS = [page for page in WITH_BLOCKS if page in files_for_students(ROOT)]
 FOR_INSTRUCTORS = [page for page in WITH_BLOCKS if page not in FOR_STUDENTS]
 SOLUTION = ROOT / "tests/solutions/exercise1.py"
 slow = pytest.mark.slow

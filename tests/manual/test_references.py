@@ -32,7 +32,8 @@ FILE = re.compile(r"`((?:emulators|tests|exercises|benchmarks|docs)/[\w/.-]*)`")
 PLACEHOLDER = re.compile(r"NAME|NN?(?=[./])")
 OF_THE_READER = re.compile(r"42|_build|^docs/lectures/provided/$")
 """In the names of files that a reader creates."""
-FOR_STUDENTS = dict(manual.files_for_students(ROOT))
+FOR_STUDENTS = manual.files_for_students(ROOT)
+FOR_INSTRUCTORS = manual.files_for_instructors(ROOT)
 
 
 @pytest.mark.sampled(every=16)
@@ -73,8 +74,6 @@ def test_the_pages_that_the_source_names_exist_and_are_not_forwarding_pages():
         "docs/grading.md#on-a-cluster",
         "docs/grading.md#ubuntu",
         "docs/stress.md#on-all-cores-or-a-cluster",
-        "docs/watching.md",
-        "docs/web-site.md",
     ],
 )
 def test_an_address_that_a_release_printed_leads_somewhere_for_students_too(address):
@@ -82,22 +81,41 @@ def test_an_address_that_a_release_printed_leads_somewhere_for_students_too(addr
     assert leads_somewhere(FOR_STUDENTS[page], anchor)
 
 
-@pytest.mark.slow
-def test_students_get_every_page_that_their_lectures_and_their_manual_link_to():
-    texts = [page for page in LECTURE_PAGES if not page.endswith(("teaching.md", "scenes.md"))]
-    pages = [*texts, *(name for name in FOR_STUDENTS if name.endswith(".md"))]
+@pytest.mark.parametrize("page", manual.PERMANENT_FORWARDING_PAGES)
+def test_instructors_get_every_forwarding_page(page):
+    assert page in FOR_INSTRUCTORS
+
+
+def linked_parts_of_the_manual(pages):
     targets = {
         path for page in pages for path, _ in links.find_link_targets(page, text_of(page).encode())
     }
-    of_the_manual = {path for path in targets if re.match(r"benchmarks|docs/(?!lectures/)", path)}
-    assert of_the_manual - FOR_STUDENTS.keys() == set()
+    return {path for path in targets if re.match(r"benchmarks|docs/(?!lectures/)", path)}
 
 
-def test_the_contents_for_students_list_their_pages_and_no_others():
-    listed = {f"docs/{file}" for file, _ in LINK.findall(manual.contents_for_students(ROOT))}
-    pages = {name for name in FOR_STUDENTS if name.endswith(".md")} - {
-        *manual.PERMANENT_FORWARDING_PAGES
-    }
+@pytest.mark.slow
+def test_students_get_every_page_that_their_lectures_link_to():
+    texts = [page for page in LECTURE_PAGES if not page.endswith(("teaching.md", "scenes.md"))]
+    assert linked_parts_of_the_manual(texts) - FOR_STUDENTS.keys() == set()
+
+
+@pytest.mark.slow
+def test_instructors_get_every_page_that_their_manual_links_to():
+    pages = [name for name in FOR_INSTRUCTORS if name.endswith(".md")]
+    assert linked_parts_of_the_manual(pages) - FOR_INSTRUCTORS.keys() == set()
+
+
+def test_students_get_every_page_that_a_template_or_a_suite_names():
+    files = [*ROOT.glob("exercises/*.py"), *ROOT.glob("tests/lectures/**/*.py")]
+    address = re.compile(r"docs/(?!lectures/)[\w/-]+\.md")
+    named = {page for file in files for page in address.findall(file.read_text("utf-8"))}
+    assert named - FOR_STUDENTS.keys() == set()
+
+
+@pytest.mark.parametrize("files", [FOR_STUDENTS, FOR_INSTRUCTORS], ids=["students", "instructors"])
+def test_the_contents_list_the_pages_of_their_reader_and_no_others(files):
+    listed = {f"docs/{file}" for file, _ in LINK.findall(manual.format_contents(ROOT, files))}
+    pages = {name for name in files if name.endswith(".md")} - {*manual.PERMANENT_FORWARDING_PAGES}
     assert listed == pages | {"docs/lectures/README.md"}
 
 

@@ -58,10 +58,10 @@ class UpdateSource(NamedTuple):
 
 
 def read_installed_package() -> UpdateSource:
-    """Return the files that a student of the installed framework works with."""
+    """Return the files that a user of the installed framework works with."""
     root = Path(os.path.realpath(BUILTIN_COURSE.folder))
     contents = {name: file.read_bytes() for name, file in _package_files(root) if file.is_file()}
-    contents[manual.CONTENTS_PAGE] = manual.contents_for_students(root).encode()
+    contents[manual.CONTENTS_PAGE] = manual.format_contents(root, contents).encode()
     contents[RUFF_FILE] = RUFF_SETTINGS
     _add_module_copies(root, contents)
     files = {name: make_manifest_entry(name, content) for name, content in contents.items()}
@@ -86,7 +86,7 @@ def _package_files(root: Path) -> Iterator[tuple[str, Path]]:
 
     Suites are left out, because they run from the package.
     """
-    yield from manual.files_for_students(root)
+    yield from manual.files_for_instructors(root).items()
     files = [file for pattern in _FOR_ALL_LECTURES for file in find_paths(root, pattern)]
     for number in BUILTIN_COURSE:
         files += _lecture_files(root, number)

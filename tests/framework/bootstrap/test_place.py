@@ -49,6 +49,7 @@ def test_new_gives_lectures_exercises_books_and_networks_but_no_answers(installe
     assert (home / "exercises" / "demo.py").read_text() == "from emulators import Device\n"
     assert {path.name for path in home.iterdir()} >= {"docs", "exercises", "ex9data", "networks"}
     assert not (home / "tests").exists()
+    assert (home / "docs/how-to/grade-a-class.md").exists()
     assert not (home / "docs/lectures/teaching.md").exists()
     assert not (home / "docs/lectures/scenes.md").exists()
     links = {

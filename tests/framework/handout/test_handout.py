@@ -7,6 +7,7 @@ import shutil
 import pytest
 
 from emulators.course.catalog import using_course
+from emulators.handout.folder import plan_changes, write_handout
 from emulators.handout.missing_files import find_missing_files
 from emulators.handout.student_files import collect_student_files
 from tests.framework.command_line import ROOT, command, refusal
@@ -46,6 +47,44 @@ def test_nothing_goes_out_that_nobody_has_named(course, out):
     assert [name for name in files if b"for my eyes" in files[name] or "solutions" in name] == []
     assert {"data/names.txt", "docs/lectures/pictures/ring.svg", "exercises/demo.py"} <= set(files)
     assert dead_links(out) == []
+
+
+def test_students_get_only_their_own_pages_about_their_own_lectures():
+    files = collect_student_files([0, 1]).contents
+    guides = ("hand-out", "grade-a-class", "autograders", "courses", "suites")
+    references = ("compatibility", "course-systems", "formats", "api/lectures", "api/suites")
+    for page in (*guides, *references):
+        assert [name for name in files if name.endswith(f"/{page}.md")] == []
+        assert f"/{page}.md".encode() not in files["docs/README.md"]
+    headings = re.findall(r"(?m)^## (.*)", files["docs/reference/properties.md"].decode())
+    assert headings == ["For any program", "Lecture 0", "Lecture 1"]
+
+
+@slow
+def test_a_reference_page_goes_out_if_a_lecture_links_to_it(course, out):
+    text = "[Scripts](../reference/api/scripts.md) and [options](../running.md)"
+    append(course / "docs/lectures/42.md", f"\n{text}\n")
+    hand_out(out, "--course", course, "--lectures", 42)
+    assert text in (out / "docs/lectures/42.md").read_text("utf-8")
+    assert "(reference/commands.md#run)" in (out / "docs/running.md").read_text("utf-8")
+    assert not (out / "docs/reference/api/suites.md").exists()
+    assert dead_links(out) == []
+
+
+@slow
+def test_an_update_withdraws_a_page_unless_the_student_has_written_in_it(out, tmp_path):
+    untouched, annotated = "docs/reference/compatibility.md", "docs/reference/formats.md"
+    files = collect_student_files([0]).contents | {untouched: b"# A\n", annotated: b"# B\n"}
+    earlier = tmp_path / "earlier"
+    write_handout(earlier, files, plan_changes(earlier, files))
+    append(earlier / annotated, "My notes\n")
+    append(earlier / "exercises/demo.py", "# My work\n")
+    hand_out(out, "--lectures", "0-1")
+    typed_in(earlier, RUNNER, "new", "--update", "--from", out)
+    assert not (earlier / untouched).exists()
+    assert (earlier / annotated).read_text("utf-8").endswith("My notes\n")
+    assert (earlier / "exercises/demo.py").read_text("utf-8").endswith("# My work\n")
+    assert "## Lecture 1\n" in (earlier / "docs/reference/properties.md").read_text("utf-8")
 
 
 @slow
