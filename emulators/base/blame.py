@@ -43,6 +43,7 @@ _VALIDATING_PATHS = (
     "todo.py",
     "bootstrap/",
     "grading/isolation/access_rules.py",
+    "grading/isolation/confinement.py",
     "grading/locating/scratch_folder.py",
     "inspection/legacy_syntax.py",
     "stand_ins/",

@@ -1,6 +1,6 @@
 """Grades many submissions, each isolated in a process of its own.
 
 Start with `isolated_process`, which starts a `worker` for each submission and reads the
-`worker_answer` into a `record`. `supervision` enforces the time limit. `sandbox`, `access_rules`,
+`worker_answer` into a `record`. `supervision` enforces the time limit. `sandbox`, `confinement`,
 `os_isolation` and `tamper_detection` protect the machine and the grader from student code.
 """

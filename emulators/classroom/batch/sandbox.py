@@ -1,6 +1,6 @@
 """The temporary folder and the resource limits of a process that grades a submission.
 
-They are one layer of the sandbox. Inside the process, `access_rules` restricts files, the network
+They are one layer of the sandbox. Inside the process, `confinement` restricts files, the network
 and other processes. Around it, `os_isolation` uses what the operating system offers.
 """
 

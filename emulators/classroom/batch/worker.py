@@ -40,7 +40,7 @@ from emulators.explanation.answer import Why
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
-from emulators.grading.isolation.access_rules import Confinement, disable_unaudited_functions
+from emulators.grading.isolation.confinement import Confinement, disable_unaudited_functions
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.json_report import serialize_verdict
 from emulators.grading.submission import Submission

@@ -181,7 +181,10 @@ def test_a_library_that_does_without_excuses_no_mistake(install):
 @pytest.mark.slow
 def test_ctypes_is_open_to_a_library_of_windows_only_while_it_is_imported(install):
     use = "ctypes.create_string_buffer(1)"
-    allow = "rules._ALLOWED_DURING_IMPORT = rules._ALLOWED_DURING_IMPORT or ('ctypes.',)"
+    allow = (
+        "import emulators.grading.isolation.confinement as hook\n"
+        "hook._ALLOWED_DURING_IMPORT = hook._ALLOWED_DURING_IMPORT or ('ctypes.',)"
+    )
     install(f"{LIBRARY}{use}", allow)
     record = judged(entry(at_load=f"import library, ctypes\ntry: {use}\nexcept OSError: pass"))
     assert outcomes(record) == {"passed"}, words(record)
