@@ -14,10 +14,9 @@ from pathlib import Path
 
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
-from emulators.grading.cases.case import get_cases
+from emulators.grading.cases.case import get_cases, get_definitions
 from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import load_suite
-from emulators.grading.cases.uncollected_cases import get_definitions
 from emulators.inspection.imported_files import imports_of
 
 _HIDDEN_CASE_TEXT = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)

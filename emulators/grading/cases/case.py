@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import inspect
+import sys
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from types import ModuleType
 from typing import Any
 
-from emulators.grading.cases.uncollected_cases import begin_definition
 from emulators.grading.submission import Submission
 
 CaseFunction = Callable[[Submission], Any]
@@ -17,6 +18,8 @@ FitFunction = Callable[[Submission], dict[str, int]]
 
 _CASES_ATTRIBUTE = "grading_cases"
 """The attribute in which a decorated function stores its cases."""
+_DEFINITIONS_VARIABLE = "__grading_cases__"
+"""The global variable of a module in which its `CaseDefinition`s are collected."""
 
 
 @dataclass(frozen=True)
@@ -54,6 +57,21 @@ class Case:
     def requires(self, earlier: str) -> bool:
         """Return whether the case with the name `earlier` must pass before this one is tested."""
         return earlier in self.needs and earlier not in self.after and not self.anyway
+
+
+@dataclass(frozen=True)
+class CaseDefinition:
+    """One use of ``@case`` while a module was loaded, from which `uncollected_cases` finds slips.
+
+    The call ``case(…)`` leaves a definition without a function and without cases. Applying its
+    result to a function leaves another one.
+    """
+
+    lines: list[int]
+    """The lines of the module that were on the stack, from the call itself to the top level."""
+    function: str = ""
+    """The name of the decorated function."""
+    cases: Sequence[Case] = ()
 
 
 def case(
@@ -128,12 +146,23 @@ def case(
     omitted_steps = tuple(without)
     if not all(map(is_shared_step, omitted_steps)):
         raise TypeError("without takes a list of functions that are decorated with @every_case")
-    finish_definition = begin_definition()
+    definitions, lines = _inspect_loading_module()
+    definitions.append(CaseDefinition(lines))
 
     def attach_cases(function: CaseFunction) -> CaseFunction:
-        sentence = _read_sentence(function)
-        if not hidden:
-            _reject_hidden_predecessors(function, predecessors)
+        docstring = inspect.getdoc(function)
+        if not docstring:
+            raise TypeError(
+                f"{function.__name__} has no docstring: write the sentence that it checks"
+            )
+        for predecessor in predecessors:
+            if not hidden and any(earlier.hidden for earlier in get_cases(predecessor)):
+                raise TypeError(
+                    f"{function.__name__} needs the hidden case {predecessor.__name__}, which "
+                    "students do not get: hide both, or take it out of needs"
+                )
+
+        sentence, _, _ = docstring.partition("\n\n")
         name = function.__name__.removeprefix("test_")
         cases = [
             Case(
@@ -158,7 +187,7 @@ def case(
             for algorithm in algorithms
         ]
         setattr(function, _CASES_ATTRIBUTE, cases)
-        finish_definition(function.__name__, cases)
+        definitions.append(CaseDefinition(lines, function.__name__, cases))
         return function
 
     return attach_cases
@@ -188,25 +217,23 @@ def get_cases(judge: object) -> list[Case]:
     return list(getattr(judge, _CASES_ATTRIBUTE, ()))
 
 
-def _read_sentence(function: CaseFunction) -> str:
-    """Return the first paragraph of a function's docstring. Raises `TypeError` if it has none."""
-    docstring = inspect.getdoc(function)
-    if not docstring:
-        raise TypeError(f"{function.__name__} has no docstring: write the sentence that it checks")
-    first_paragraph, _, _ = docstring.partition("\n\n")
-    return first_paragraph
+def get_definitions(module: ModuleType) -> list[CaseDefinition]:
+    """Return the uses of ``@case`` that were executed while a module was loaded."""
+    return list(vars(module).get(_DEFINITIONS_VARIABLE, ()))
 
 
-def _reject_hidden_predecessors(
-    function: CaseFunction, predecessors: Iterable[CaseFunction]
-) -> None:
-    """Raise `TypeError` if a case that students get builds on one that they do not get."""
-    for predecessor in predecessors:
-        if any(earlier.hidden for earlier in get_cases(predecessor)):
-            raise TypeError(
-                f"{function.__name__} needs the hidden case {predecessor.__name__}, which students "
-                "do not get: hide both, or take it out of needs"
-            )
+def _inspect_loading_module() -> tuple[list[CaseDefinition], list[int]]:
+    """Return the definitions of the module that is being loaded, and its lines on the stack."""
+    frame = sys._getframe(1)
+    frames = [frame]
+    while frame.f_code.co_name != "<module>":
+        if frame.f_back is None:
+            return [], []  # No module is being loaded, so nothing is recorded.
+        frame = frame.f_back
+        frames.append(frame)
+    module_globals = frame.f_globals
+    lines = [caller.f_lineno for caller in frames if caller.f_globals is module_globals]
+    return module_globals.setdefault(_DEFINITIONS_VARIABLE, []), lines
 
 
 def _list_case_names(functions: Iterable[CaseFunction], algorithm: str) -> tuple[str, ...]:

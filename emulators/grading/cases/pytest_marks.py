@@ -14,19 +14,20 @@ from typing import Any
 from emulators.base.errors import UsageError, describe
 from emulators.base.source_locations import display_path
 
-_SKIP_MARKS = ("skip", "skipif", "xfail")
-"""The marks that take a case out of the grade."""
 
+def describe_skip_mark(function: object, suite: ModuleType) -> str | None:
+    """Return the mark that takes a test function out of the grade, if there is one.
 
-def describe_skip_mark(function: object, suite: ModuleType) -> str:
-    """Return the mark that takes a test function out of the grade, as text, or an empty string.
-
-    The mark may be on the function or on its whole suite.
+    It may be on the function or on its whole suite. The text is like ``pytest.mark.skip (slow)``.
     """
     for mark in _list_marks(function) + _list_marks(suite):
-        if mark.name in _SKIP_MARKS and _is_active(mark, suite):
-            return _format_mark(mark)
-    return ""
+        if mark.name not in ("skip", "skipif", "xfail") or not _is_active(mark, suite):
+            continue
+        reason = mark.kwargs.get("reason")
+        if not reason and mark.name == "skip" and mark.args:
+            reason = mark.args[0]  # The arguments of the other marks are conditions.
+        return f"pytest.mark.{mark.name} ({reason})" if reason else f"pytest.mark.{mark.name}"
+    return None
 
 
 def get_pytest_exceptions() -> tuple[type[BaseException], ...]:
@@ -40,23 +41,12 @@ def get_pytest_exceptions() -> tuple[type[BaseException], ...]:
     return pytest.skip.Exception, pytest.fail.Exception
 
 
-def _list_marks(owner: object) -> list[Any]:
-    """Return the pytest marks of a function or a module."""
-    marks = getattr(owner, "pytestmark", [])
+def _list_marks(function_or_module: object) -> list[Any]:
+    marks = getattr(function_or_module, "pytestmark", [])
     if not isinstance(marks, (list, tuple)):
         marks = [marks]
     # A module has decorators instead of marks, and each of them wraps its mark.
     return [getattr(mark, "mark", mark) for mark in marks]
-
-
-def _format_mark(mark: Any) -> str:
-    """Return a text such as ``pytest.mark.skip (too slow)``."""
-    reason = mark.kwargs.get("reason")
-    if not reason and mark.name == "skip" and mark.args:
-        reason = mark.args[0]  # The arguments of the other marks are conditions.
-    if reason:
-        return f"pytest.mark.{mark.name} ({reason})"
-    return f"pytest.mark.{mark.name}"
 
 
 def _is_active(mark: Any, suite: ModuleType) -> bool:

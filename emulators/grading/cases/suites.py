@@ -21,7 +21,6 @@ from emulators.course.course_errors import describe_course_error, format_course_
 from emulators.course.declared_names import check_declared_names
 from emulators.course.importing import prepare_suite_imports
 from emulators.grading.cases.case import Case, CaseFunction, get_cases, is_shared_step
-from emulators.grading.cases.case import case as case_decorator
 from emulators.grading.cases.course_points import apply_course_points
 from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.cases.pytest_marks import describe_skip_mark
@@ -52,7 +51,7 @@ def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False)
     cases = collect_cases(suite, None if folder else lecture)
     if warns:
         warn_of_outdated_copy(lecture)
-        _warn_of_skipped_cases(suite)
+        _warn_of_ungraded_tests(suite)
         for warning in check_declared_names(lecture):
             warn(warning)
     if cases:
@@ -80,11 +79,9 @@ def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
             raise
         raise UsageError(mistake) from None
 
-    cases = []
-    for function in _list_case_functions(suite):
-        cases.extend(get_cases(function))
+    cases = [case for function in _list_case_functions(suite) for case in get_cases(function)]
     text = path.read_bytes() if source is None else source
-    lost_cases = list(find_uncollected_cases(suite, text, cases, case_decorator))
+    lost_cases = list(find_uncollected_cases(suite, text, cases))
     if lost_cases:
         line, problem = min(lost_cases)
         raise UsageError(format_course_error("suite", str(path), line, problem))
@@ -101,7 +98,7 @@ def collect_cases(suite: ModuleType, lecture: int | None = None) -> list[Case]:
     cases = []
     skipped_cases: dict[str, Case] = {}
     for function in _list_case_functions(suite):
-        is_skipped = bool(describe_skip_mark(function, suite))
+        is_skipped = describe_skip_mark(function, suite) is not None
         for declared_case in get_cases(function):
             case = _bypass_skipped_cases(declared_case, skipped_cases)
             if is_skipped:
@@ -138,7 +135,7 @@ def _bypass_skipped_cases(case: Case, skipped_cases: Mapping[str, Case]) -> Case
     return replace(case, needs=tuple(needs), after=after)
 
 
-def _warn_of_skipped_cases(suite: ModuleType) -> None:
+def _warn_of_ungraded_tests(suite: ModuleType) -> None:
     for function in _list_case_functions(suite):
         if mark := describe_skip_mark(function, suite):
             warn(f"{function.__name__} is not graded and has no points, because of {mark}")
@@ -174,9 +171,8 @@ def _execute_suite(path: Path, source: str | bytes | None) -> ModuleType:
     previous_module = sys.modules.get(name)
     sys.modules[name] = module  # `dataclass` looks up the module of the class that it decorates.
     try:
-        exec(
-            _compile_suite(path.read_bytes() if source is None else source, str(path)), vars(module)
-        )
+        text = path.read_bytes() if source is None else source
+        exec(_compile_suite(text, str(path)), vars(module))
     finally:
         if previous_module is not None:
             sys.modules[name] = previous_module

@@ -8,43 +8,16 @@ being loaded. These are then compared with the source text and with the cases th
 from __future__ import annotations
 
 import ast
-import sys
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
 from functools import lru_cache
-from types import FrameType, ModuleType
-from typing import Any, NamedTuple, Protocol
+from types import ModuleType
+from typing import Any, NamedTuple
 
+from emulators.grading.cases.case import Case, get_definitions
+from emulators.grading.cases.case import case as case_decorator
 from emulators.inspection.source import parse_source
 
-_DEFINITIONS_VARIABLE = "__grading_cases__"
-"""The global variable of a module in which its definitions are collected."""
 _TOP_LEVEL_ADVICE = "put it at the top level of the file, or leave it out with @pytest.mark.skip"
-
-
-class _DefinedCase(Protocol):
-    """The part of a `Case` that is needed here. The module of that class imports this one."""
-
-    @property
-    def name(self) -> str: ...
-
-    @property
-    def hidden(self) -> bool: ...
-
-
-@dataclass(frozen=True)
-class CaseDefinition:
-    """One use of ``@case`` while a module was loaded.
-
-    The call ``case(…)`` leaves a definition without a function and without cases. Applying its
-    result to a function leaves another one.
-    """
-
-    lines: list[int]
-    """The lines of the module that were on the stack, from the call itself to the top level."""
-    function: str = ""
-    """The name of the decorated function."""
-    cases: Sequence[_DefinedCase] = ()
 
 
 class UncollectedCase(NamedTuple):
@@ -54,40 +27,14 @@ class UncollectedCase(NamedTuple):
     problem: str
 
 
-def begin_definition() -> Callable[[str, Sequence[_DefinedCase]], None]:
-    """Record that the module which is being loaded has called `case`.
-
-    Return a function that takes the name of the decorated function and its cases, and records them
-    too. If no module is being loaded, nothing is recorded.
-    """
-    frames = _list_frames_up_to_module(sys._getframe(1))
-    outermost = frames[-1]
-    lines = [frame.f_lineno for frame in frames if frame.f_globals is outermost.f_globals]
-    definitions: list[CaseDefinition] = []
-    if _is_module_frame(outermost):
-        definitions = outermost.f_globals.setdefault(_DEFINITIONS_VARIABLE, [])
-    definitions.append(CaseDefinition(lines))
-
-    def finish_definition(function_name: str, cases: Sequence[_DefinedCase]) -> None:
-        definitions.append(CaseDefinition(lines, function_name, cases))
-
-    return finish_definition
-
-
-def get_definitions(module: ModuleType) -> list[CaseDefinition]:
-    """Return the uses of ``@case`` that were executed while a module was loaded."""
-    return list(vars(module).get(_DEFINITIONS_VARIABLE, ()))
-
-
 def find_uncollected_cases(
-    suite: ModuleType, source: str | bytes, collected: Sequence[_DefinedCase], decorator: object
+    suite: ModuleType, source: str | bytes, collected: Sequence[Case]
 ) -> Iterator[UncollectedCase]:
     """Yield the cases of a loaded suite that would not be graded.
 
-    `source` is the text of the suite, `collected` are the cases that its test functions have, and
-    `decorator` is the function `case`.
+    `source` is the text of the suite, and `collected` are the cases that its test functions have.
     """
-    first_case_by_name: dict[str, _DefinedCase] = {}
+    first_case_by_name: dict[str, Case] = {}
     for case in collected:
         first_case_by_name.setdefault(case.name, case)
 
@@ -102,42 +49,29 @@ def find_uncollected_cases(
 
     # Then find the calls of `case` in the source that have never decorated a function.
     for function_name, call in _find_decorator_candidates(source):
-        if _resolve_name(call.func, suite) is not decorator:
+        if _resolve_name(call.func, suite) is not case_decorator:
             continue
         call_lines = range(call.lineno, (call.end_lineno or 0) + 1)
-        if not function_name:
+        if function_name is None:
             yield UncollectedCase(call.lineno, "this case is not graded: write @ before it")
         elif executed_lines.isdisjoint(call_lines):
             problem = f"{function_name} is not graded: its @case never runs; {_TOP_LEVEL_ADVICE}"
             yield UncollectedCase(call.lineno, problem)
 
 
-def _list_frames_up_to_module(frame: FrameType) -> list[FrameType]:
-    """Return a frame and its callers, up to the top level of a module or the end of the stack."""
-    frames = [frame]
-    while not _is_module_frame(frame) and frame.f_back is not None:
-        frame = frame.f_back
-        frames.append(frame)
-    return frames
-
-
-def _is_module_frame(frame: FrameType) -> bool:
-    return frame.f_code.co_name == "<module>"
-
-
 @lru_cache(maxsize=64)  # The cache also avoids parsing in two threads, which Python 3.11 cannot do.
-def _find_decorator_candidates(source: str | bytes) -> list[tuple[str, ast.Call]]:
+def _find_decorator_candidates(source: str | bytes) -> list[tuple[str | None, ast.Call]]:
     """Return `(name of the decorated function, call)` for each call that may be a decorator.
 
     A call that stands alone at the top level is included too, because its author may have forgotten
-    the ``@``. Such a call has an empty string as the name.
+    the ``@``. Such a call has None as the name.
     """
     tree = parse_source(source)
-    expressions: list[tuple[str, ast.expr]] = []
+    expressions: list[tuple[str | None, ast.expr]] = []
     for node in ast.walk(tree):
         if isinstance(node, ast.FunctionDef):
             expressions.extend((node.name, decorator) for decorator in node.decorator_list)
-    expressions.extend(("", node.value) for node in tree.body if isinstance(node, ast.Expr))
+    expressions.extend((None, node.value) for node in tree.body if isinstance(node, ast.Expr))
     return [(name, call) for name, call in expressions if isinstance(call, ast.Call)]
 
 
