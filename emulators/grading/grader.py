@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from typing import TypeVar
 
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
@@ -27,13 +28,9 @@ from emulators.grading.verdicts.provided_changes import add_misfit_note, describ
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
 
-_BRIEF_TEST_NOTE = "unchanged, so tested briefly"
 _STAND_IN_SEEDS = 2
 """The number of seeds with which a class is tried in place of a missing one."""
-_CONCLUSIVE_OUTCOMES = (Outcome.PASSED, Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED)
-"""The outcomes that say something about the program, whatever the earlier cases will say."""
-_INHERITED_OUTCOMES = (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
-"""The outcomes that a case passes on to those that it blocks."""
+_Answer = TypeVar("_Answer")
 
 
 def prepare_data(lecture: int) -> None:
@@ -120,7 +117,8 @@ class Grader:
         If they pass, `grade` reuses that verdict. A case that could not run is tested again.
         """
         verdict = self._test(case)
-        if verdict.outcome in _CONCLUSIVE_OUTCOMES:
+        # These outcomes say something about the program, whatever the earlier cases will say.
+        if verdict.outcome in (Outcome.PASSED, Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
             self._early_verdicts[case.name] = verdict
         return verdict
 
@@ -132,12 +130,22 @@ class Grader:
         """Return whether a case belongs in the report.
 
         If the user has named algorithms, only the cases about these do. Otherwise all do, except
-        for those about a provided class for which the student is not responsible.
+        for those about a provided class that the student has not changed, or may not be blamed for.
         """
         named_algorithms = dict(self.submission.names)
         if named_algorithms:
             return case.algorithm in named_algorithms
-        return not case.given or self._is_student_responsible(case.algorithm)
+        if not case.given:
+            return True
+        try:
+            file = self.submission.file
+            return (
+                self.submission.has(case.algorithm)
+                and not is_unchanged_class(file, case.algorithm)
+                and not has_provided_mistake(file, case.algorithm)
+            )
+        except NotPassed:
+            return True  # The verdict will say why the file cannot be read.
 
     def find_next_case(self, case: Case) -> Case:
         """Return the case that has to be graded next on the way to `case`, or `case` itself."""
@@ -157,18 +165,6 @@ class Grader:
                 predecessors.update(other.needs)
         graded_names = predecessors & self.known_verdicts.keys()
         return [self.known_verdicts[name] for name in self.cases if name in graded_names]
-
-    def _is_student_responsible(self, algorithm: str) -> bool:
-        """Return whether the student has changed a provided class, and may be blamed for it."""
-        try:
-            file = self.submission.file
-            return (
-                self.submission.has(algorithm)
-                and not is_unchanged_class(file, algorithm)
-                and not has_provided_mistake(file, algorithm)
-            )
-        except NotPassed:
-            return True  # The verdict will say why the file cannot be read.
 
     def _decide(self, case: Case) -> Verdict:
         """Return the verdict on a case whose predecessors have been graded.
@@ -196,8 +192,16 @@ class Grader:
                 verdict, self.submission, partial(self._passes_task, case)
             )
 
-        blocker = _find_cause_of_untested_case(verdict, losses)
-        return verdict if blocker is None else _build_blocked_verdict(case, blocker)
+        # If the case has tested nothing, an earlier loss may explain why.
+        for loss in losses:
+            if loss.only_rule:
+                continue
+            if verdict.outcome is Outcome.COULD_NOT_RUN:
+                return _build_blocked_verdict(case, loss)
+            # A case that was not asked gets its points for free, which must not offset a failure.
+            if verdict.outcome is Outcome.NOT_ASKED and loss.case.name in verdict.case.needs:
+                return _build_blocked_verdict(case, loss)
+        return verdict
 
     def _grade_case(self, case: Case, submission: Submission) -> Verdict:
         return self._judge(case, replace(submission, endless_pilots=self._endless_pilots))
@@ -210,7 +214,7 @@ class Grader:
             brief_test = BriefTest.from_submission(self.submission, self.unchanged_classes)
             verdict = self._grade_case(case, brief_test)
             if verdict.outcome is Outcome.PASSED:
-                looked_at = f"{_BRIEF_TEST_NOTE}: {verdict.looked_at}".strip(": ")
+                looked_at = f"unchanged, so tested briefly: {verdict.looked_at}".strip(": ")
                 return replace(verdict, looked_at=looked_at)
         return self._grade_case(case, self.submission)
 
@@ -224,23 +228,28 @@ class Grader:
         reported_failures = [failure for failure in failures if self.is_asked_for(failure.case)]
         # A lower `failure_kind` is nearer to the bug, as an exception is nearer than a timeout.
         cause = min(reported_failures or failures, key=lambda failure: failure.failure_kind)
-        verdict = self._test_without_evidence(case)
+
+        # At first, the case is tested only for its points, which is faster if it fails.
+        verdict = self._early_verdicts.get(case.name)
+        if verdict is None or verdict.outcome is Outcome.FAILED:
+            points_only = replace(self.submission, evidence=False, until_failure=True)
+            verdict = self._grade_case(case, points_only)
         if verdict.outcome is not Outcome.FAILED:
             return verdict
+
         is_first_in_report = not reported_failures and self.is_asked_for(case)
         is_nearer_to_bug = (
             case.task == cause.case.task and verdict.failure_kind < cause.failure_kind
         )
-        if is_first_in_report or is_nearer_to_bug:
-            return self._add_evidence(verdict)
-        return _mark_as_consequence(verdict, cause)
+        if not is_first_in_report and not is_nearer_to_bug:
+            return _mark_as_consequence(verdict, cause)
+        if not self.submission.evidence:
+            return verdict
 
-    def _test_without_evidence(self, case: Case) -> Verdict:
-        """Test a case only for its points, which is faster if it fails."""
-        early_verdict = self._early_verdicts.get(case.name)
-        if early_verdict is not None and early_verdict.outcome is not Outcome.FAILED:
-            return early_verdict
-        return self._grade_case(case, replace(self.submission, evidence=False, until_failure=True))
+        # A second test adds the evidence, but must never change the points.
+        retest = self._test(verdict.case)
+        is_same_grade = retest.outcome is verdict.outcome and retest.points == verdict.points
+        return retest if is_same_grade else verdict
 
     def _passes_task(self, case: Case) -> bool:
         """Return whether a case and the required cases of its task pass in a test of their own."""
@@ -256,15 +265,23 @@ class Grader:
                 return False
         return True
 
-    def _add_evidence(self, verdict: Verdict) -> Verdict:
-        """Test a case again that has failed without evidence. Its points never change."""
-        if not self.submission.evidence:
-            return verdict
-        retest = self._test(verdict.case)
-        is_same_grade = retest.outcome is verdict.outcome and retest.points == verdict.points
-        return retest if is_same_grade else verdict
-
     # -- finding out which class is which
+
+    def _ask_as_case(
+        self, question: Callable[[Submission], _Answer], case: Case, submission: Submission
+    ) -> _Answer | None:
+        """Call `question` in place of a case's function. Return its result, or None if it raises.
+
+        Whatever runs the student's code has to do so as a case, to be in the same sandbox.
+        """
+        answer = None
+
+        def store_answer(submission: Submission) -> None:  # A case cannot return a value.
+            nonlocal answer
+            answer = question(submission)
+
+        self._grade_case(replace(case, function=store_answer), submission)
+        return answer
 
     def _find_unchanged_classes(self) -> list[str]:
         """Return the provided classes that behave as they do in the template."""
@@ -274,17 +291,12 @@ class Grader:
         if not given_cases:
             return []
         algorithms = dict.fromkeys(case.algorithm for case in given_cases)
-        unchanged: list[str] = []
-
-        def compare_with_template(submission: Submission) -> None:
-            nonlocal unchanged
-            unchanged = find_unchanged_classes(submission, algorithms)
-
-        # The comparison loads the student's file, so it is run as a case, in the same sandbox. A
-        # case cannot return a value, so the function above stores the result in `unchanged`.
-        comparison = replace(given_cases[0], name="", function=compare_with_template)
-        self._grade_case(comparison, self.submission)
-        return unchanged
+        unchanged = self._ask_as_case(
+            lambda submission: find_unchanged_classes(submission, algorithms),
+            replace(given_cases[0], name=""),
+            self.submission,
+        )
+        return unchanged or []
 
     def _assign_stand_ins(self) -> None:
         """Choose the classes of the student that are graded in place of missing published ones."""
@@ -339,37 +351,18 @@ class Grader:
 
         The result is empty if that function raises an exception.
         """
-        ratings: dict[str, int] = {}
-
-        def rate(submission: Submission) -> None:
-            ratings.update(fits(submission))
-
         candidate = Submission(
             self.submission.lecture,
             self.submission.folder,
             evidence=False,
             rests_on=self.submission.rests_on,
         )
-        # `fits` runs the student's code, so it is run as a case, in the same sandbox. A case cannot
-        # return a value, so `rate` stores the result in `ratings`.
-        self._grade_case(replace(case, algorithm=class_name, function=rate), candidate)
-        return ratings
-
-
-def _find_cause_of_untested_case(verdict: Verdict, losses: Sequence[Verdict]) -> Verdict | None:
-    """Return the earlier verdict that explains why a case has tested nothing, if there is one.
-
-    `losses` are the verdicts on those of its predecessors that have lost points.
-    """
-    for loss in losses:
-        if loss.only_rule:
-            continue
-        if verdict.outcome is Outcome.COULD_NOT_RUN:
-            return loss
-        # A case that was not asked gets its points for free, which must not offset a failure.
-        if verdict.outcome is Outcome.NOT_ASKED and loss.case.name in verdict.case.needs:
-            return loss
-    return None
+        ratings = self._ask_as_case(
+            lambda submission: dict(fits(submission)),
+            replace(case, algorithm=class_name),
+            candidate,
+        )
+        return ratings or {}
 
 
 def _mark_as_consequence(verdict: Verdict, cause: Verdict) -> Verdict:
@@ -379,7 +372,7 @@ def _mark_as_consequence(verdict: Verdict, cause: Verdict) -> Verdict:
 
 def _build_blocked_verdict(case: Case, cause: Verdict) -> Verdict:
     """Return the verdict on a case that has nothing to check because of an earlier verdict."""
-    if cause.outcome in _INHERITED_OUTCOMES:
+    if cause.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
         verdict = Verdict(case, cause.outcome, cause.happened)
     else:
         verdict = Verdict(case, Outcome.COULD_NOT_RUN, f"“{cause.case.sentence}” has to pass first")

@@ -71,7 +71,10 @@ class CaseWorkerInitializer:
         """Install the grader in this process, and intercept all side effects from now on."""
         global _grader
         _grader = self._grader
-        _intercept_side_effects()
+        sys.stdout = sys.stderr = _InterceptedOutput()
+        builtins.input = _hand_case_back
+        sys.meta_path.insert(0, _InstallationInterceptor())
+        audit_hook.add_listener(_intercept_audit_event)
 
     def __reduce__(self) -> tuple[Any, ...]:
         """Pickle this for a new interpreter, which has to load the suite before the grader."""
@@ -85,7 +88,6 @@ class CaseWorkerInitializer:
 def _rebuild_initializer(
     import_path: list[str], scripts: dict[str, str], lecture: int, pickled_grader: bytes
 ) -> CaseWorkerInitializer:
-    """Unpickle a `CaseWorkerInitializer` in a new interpreter."""
     sys.path[:] = import_path
     SCRIPT_BY_TEMP_FILE.update(scripts)
     with capture_output():  # The main process has already shown what loading the suite prints.
@@ -130,11 +132,11 @@ def _copy_collections(value: Any, depth: int = 4) -> Any:
 
 
 # -- Pickling. A case holds a function of the suite, which each process has loaded by itself.
+# So only its name and its sentence are sent.
 
 
 class _CasePickler(pickle.Pickler):
     def persistent_id(self, value: object) -> tuple[str, str] | None:
-        """Represent a case by its name and its sentence, and pickle anything else as usual."""
         return (value.name, value.sentence) if isinstance(value, Case) else None
 
 
@@ -144,7 +146,6 @@ class _CaseUnpickler(pickle.Unpickler):
         self._cases = {case.name: case for case in cases}
 
     def persistent_load(self, key: tuple[str, str]) -> Case:
-        """Return this process's version of the case that `_CasePickler` has replaced with a key."""
         name, sentence = key
         return replace(self._cases[name], sentence=sentence)
 
@@ -161,15 +162,7 @@ def unpickle_with_cases(data: bytes, cases: Iterable[Case]) -> Any:
     return _CaseUnpickler(data, cases).load()
 
 
-# -- Side effects
-
-
-def _intercept_side_effects() -> None:
-    """Hand the case back before it prints, reads input, installs a package or changes a file."""
-    sys.stdout = sys.stderr = _InterceptedOutput()
-    builtins.input = _hand_case_back
-    sys.meta_path.insert(0, _InstallationInterceptor())
-    audit_hook.add_listener(_intercept_audit_event)
+# -- Side effects: printing, reading input, installing a package, changing a file
 
 
 def _hand_case_back(*_arguments: object) -> NoReturn:
@@ -178,8 +171,6 @@ def _hand_case_back(*_arguments: object) -> NoReturn:
 
 
 class _InterceptedOutput(io.TextIOBase):
-    """An output stream that hands the case back to the main process once anything is printed."""
-
     def write(self, text: str) -> int:
         if text:
             _hand_case_back()

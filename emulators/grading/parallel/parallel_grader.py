@@ -57,11 +57,13 @@ class ParallelGrader:
         requested_names = {case.name for case in self._requested_cases}
         while not requested_names.issubset(self._grader.known_verdicts):
             self._fill_pool(pool)
-            verdicts: Iterable[Verdict]
+            verdicts: Iterable[Verdict] = ()
             if self._cases_in_workers:
                 verdicts = self._collect_from_workers(pool)
-            else:
-                verdicts = self._grade_next_case_locally()
+            elif case := self._choose_next_case():
+                self._local_case = case
+                verdicts = [self._grader.grade(case)]
+                self._local_case = None
             # Other cases are graded only because a requested one depends on them.
             for verdict in verdicts:
                 if verdict.case.name in requested_names:
@@ -76,28 +78,14 @@ class ParallelGrader:
             case = self._choose_next_case()
             if case is None:
                 return
-            self._submit(pool, case)
-
-    def _submit(self, pool: Pool, case: Case) -> None:
-        """Send a case to a worker, together with the verdicts on which it depends."""
-        # The first use of `template` may create a temporary copy. That has to happen here, because
-        # a forked worker would never delete it.
-        _ = self._grader.submission.template
-        earlier_verdicts = {
-            verdict.case.name: verdict for verdict in self._grader.list_earlier_verdicts(case)
-        }
-        future = pool.submit(grade_in_worker, case.name, pickle_without_cases(earlier_verdicts))
-        self._cases_in_workers[future] = case
-
-    def _grade_next_case_locally(self) -> list[Verdict]:
-        """Grade the next case in this process. Return its verdict, or none if no case is left."""
-        case = self._choose_next_case()
-        if case is None:
-            return []
-        self._local_case = case
-        verdict = self._grader.grade(case)
-        self._local_case = None
-        return [verdict]
+            # The first use of `template` may create a temporary copy. That has to happen here,
+            # because a forked worker would never delete it.
+            _ = self._grader.submission.template
+            earlier_verdicts = {
+                verdict.case.name: verdict for verdict in self._grader.list_earlier_verdicts(case)
+            }
+            future = pool.submit(grade_in_worker, case.name, pickle_without_cases(earlier_verdicts))
+            self._cases_in_workers[future] = case
 
     def _collect_from_workers(self, pool: Pool) -> Iterator[Verdict]:
         """Wait briefly for the workers, then record and yield the verdicts that have arrived."""
@@ -116,20 +104,15 @@ class ParallelGrader:
 
 def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:
     """Return how many cases of a lecture may be tested at a time."""
-    if _shares_files(lecture_number):
+    lecture = current_course()[lecture_number]
+    all_assumptions = [algorithm.assumes for algorithm in lecture.algorithms.values()]
+    all_assumptions.append(lecture.assumes)
+    if any(assumptions and assumptions.shares_files for assumptions in all_assumptions):
         return 1
     if requested_jobs:
         return min(requested_jobs, available_cores())
     is_debugging = sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
     return 1 if is_debugging else available_cores()
-
-
-def _shares_files(lecture_number: int) -> bool:
-    """Return whether a lecture, or any of its algorithms, declares that its devices share files."""
-    lecture = current_course()[lecture_number]
-    all_assumptions = [algorithm.assumes for algorithm in lecture.algorithms.values()]
-    all_assumptions.append(lecture.assumes)
-    return any(assumptions and assumptions.shares_files for assumptions in all_assumptions)
 
 
 def _build_lost_worker_verdict(case: Case, loss: WorkerLost) -> Verdict:
@@ -162,18 +145,10 @@ def choose_next_case(
         return None
     if idle_cases[0] is next_cases[0]:
         return idle_cases[0]
-    chain_lengths = _measure_chains(judging.cases)
+
+    # A case comes after those that it needs, so one backward pass measures all chains.
+    chain_lengths = dict.fromkeys(judging.cases, 1)
+    for case in reversed(judging.cases.values()):
+        for needed in case.needs:
+            chain_lengths[needed] = max(chain_lengths[needed], chain_lengths[case.name] + 1)
     return max(reversed(idle_cases), key=lambda case: chain_lengths[case.name])
-
-
-def _measure_chains(cases: dict[str, Case]) -> dict[str, int]:
-    """Map each case's name to the length of the longest chain of cases that starts with it.
-
-    In a chain, each case needs the previous case.
-    """
-    lengths = dict.fromkeys(cases, 1)
-    # A case comes after those that it needs, so one backward pass is enough.
-    for case in reversed(cases.values()):
-        for needed_name in case.needs:
-            lengths[needed_name] = max(lengths[needed_name], lengths[case.name] + 1)
-    return lengths

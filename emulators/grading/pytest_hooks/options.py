@@ -82,23 +82,21 @@ def pytest_cmdline_main(config: pytest.Config) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Check the options, and switch to the course that ``--course`` names."""
+    """Check the options, and use the course that ``--course`` names for the whole session."""
     seeds = get_option(config, "--grading-seeds")
     if seeds is not None and seeds < 1:
         raise pytest.UsageError(f"--grading-seeds: {seeds} is not a positive number")
-    if folder := get_option(config, "--course"):
-        _switch_course(config, folder)
 
-
-def _switch_course(config: pytest.Config, folder: str) -> None:
-    """Use a course for the whole session, and collect from it unless the user has named paths."""
+    folder = get_option(config, "--course")
+    if not folder:
+        return
     exit_stack = ExitStack()
     config.add_cleanup(exit_stack.close)
     try:
         exit_stack.enter_context(using_course(folder))
     except UsageError as error:
         raise pytest.UsageError(str(error)) from None
-    if config.args_source is not pytest.Config.ArgsSource.ARGS:
+    if config.args_source is not pytest.Config.ArgsSource.ARGS:  # The user has named no paths.
         config.args = [current_course().folder]
 
 

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Generator
 from functools import partial
 from pathlib import Path
-from typing import NoReturn, TypedDict
+from typing import TypedDict
 
 import pytest
 
@@ -81,7 +81,18 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     collected_case = get_case(pyfuncitem)
     if collected_case is None:
         return None
-    grade = _create_empty_grade(pyfuncitem.path, collected_case)
+    grade = CaseGrade(
+        suite=str(pyfuncitem.path),
+        case=collected_case.name,
+        outcome="",
+        happened="",
+        cause="",
+        follows=False,
+        further_failures={},
+        locate_offer=None,
+        notes=[],
+        only_rule=False,
+    )
     pyfuncitem.stash[_GRADE_KEY] = grade
 
     report_stuck_code = partial(_print_stuck_code_uncaptured, pyfuncitem.config)
@@ -101,23 +112,37 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
             return True
         cause = _find_cause_or_skip(pyfuncitem, verdict, grader)
 
-    pyfuncitem.stash[_SUMMARY_KEY] = _summarize_failure(cause)
+    summary = get_headline(cause)
+    if cause.outcome is not Outcome.FAILED:
+        summary = f"{cause.outcome.label}: {summary}"
+    pyfuncitem.stash[_SUMMARY_KEY] = summary
     pytest.fail(format_verdict(cause), pytrace=False)
 
 
-def _create_empty_grade(suite_file: Path, case: Case) -> CaseGrade:
-    return CaseGrade(
-        suite=str(suite_file),
-        case=case.name,
-        outcome="",
-        happened="",
-        cause="",
-        follows=False,
-        further_failures={},
-        locate_offer=None,
-        notes=[],
-        only_rule=False,
+def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
+    """Return the grader that all tests of a suite share, and create it on first use."""
+    graders = config.stash.setdefault(_GRADERS_KEY, {})
+    if suite_file in graders:
+        return graders[suite_file]
+
+    lecture = get_lecture_number(suite_file)
+    submission = Submission(
+        lecture,
+        get_exercises_folder(config),
+        seeds=get_option(config, "--grading-seeds"),
+        out=Path(get_option(config, "--grading-out") or "grading"),
+        rests_on=get_option(config, "--template") or "",
+        pages=False,
     )
+    cases = load_cases(lecture)
+    class_names: dict[str, str] = {}
+    for value in get_option(config, "--algorithm") or ():
+        class_names |= parse_algorithm_option(value, cases, submission.list_classes())
+    prepare_data(lecture)
+    graders[suite_file] = Grader(
+        cases, submission.with_class_names(class_names), full=submission.is_user_defined_solution()
+    )
+    return graders[suite_file]
 
 
 def _grade_or_skip(item: pytest.Item, collected_case: Case, grader: Grader) -> Verdict:
@@ -167,43 +192,27 @@ def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> 
     test is skipped if `verdict` does not count as a failure, or if the blocking case fails in its
     own test. The cause is also stored in the test's `CaseGrade`, for the summary.
     """
-    if not verdict.is_failure(get_option(item.config, "--require-all")):
-        _skip_with_verdict(verdict)
+    require_all = get_option(item.config, "--require-all")
+    skip_reason = f"{verdict.outcome.label}: {verdict.happened_with_names}"
+    if not verdict.is_failure(require_all):
+        pytest.skip(skip_reason)
+
     cause = grader.known_verdicts[verdict.blocker] if verdict.blocker else verdict
     grade = item.stash[_GRADE_KEY]
     grade["cause"] = repr(compute_mistake_key(cause))
-    grade["follows"] = cause is not verdict and _fails_own_test(cause, grader, item)
     if verdict.outcome is Outcome.FAILED:
         grade["locate_offer"] = format_locate_offer(grader.submission)
         symptom = compute_symptom(verdict)
         if symptom != compute_symptom(cause):
             grade["further_failures"] = {symptom: describe_further_failure(verdict)}
-    if grade["follows"]:
-        _skip_with_verdict(verdict)
+
+    if cause is not verdict:
+        suite_cases = (get_case(other) for other in item.session.items if other.path == item.path)
+        has_own_test = any(case and case.name == cause.case.name for case in suite_cases)
+        if has_own_test and cause.is_failure(require_all) and grader.is_asked_for(cause.case):
+            grade["follows"] = True
+            pytest.skip(skip_reason)
     return cause
-
-
-def _skip_with_verdict(verdict: Verdict) -> NoReturn:
-    pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
-
-
-def _fails_own_test(verdict: Verdict, grader: Grader, item: pytest.Item) -> bool:
-    """Return whether the case of a verdict has a test in this session, and makes that test fail.
-
-    `item` is any test of the same suite.
-    """
-    suite_cases = (get_case(other) for other in item.session.items if other.path == item.path)
-    has_test = any(case and case.name == verdict.case.name for case in suite_cases)
-    is_failure = verdict.is_failure(get_option(item.config, "--require-all"))
-    return has_test and is_failure and grader.is_asked_for(verdict.case)
-
-
-def _summarize_failure(verdict: Verdict) -> str:
-    """Return in one line why a case did not pass."""
-    first_line = get_headline(verdict)
-    if verdict.outcome is Outcome.FAILED:
-        return first_line
-    return f"{verdict.outcome.label}: {first_line}"
 
 
 def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation) -> None:
@@ -239,31 +248,3 @@ def get_line_number(location: tuple[str, int | None, str]) -> int:
     """Return the line of pytest's location of a test, counted from 1 rather than from 0."""
     _file, line_index, _name = location
     return 1 if line_index is None else line_index + 1
-
-
-def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
-    """Return the grader that all tests of a suite share, and create it on first use."""
-    graders = config.stash.setdefault(_GRADERS_KEY, {})
-    if suite_file not in graders:
-        graders[suite_file] = _create_grader(config, get_lecture_number(suite_file))
-    return graders[suite_file]
-
-
-def _create_grader(config: pytest.Config, lecture: int) -> Grader:
-    """Return a grader for one lecture of the submission that pytest's options describe."""
-    submission = Submission(
-        lecture,
-        get_exercises_folder(config),
-        seeds=get_option(config, "--grading-seeds"),
-        out=Path(get_option(config, "--grading-out") or "grading"),
-        rests_on=get_option(config, "--template") or "",
-        pages=False,
-    )
-    cases = load_cases(lecture)
-    class_names: dict[str, str] = {}
-    for value in get_option(config, "--algorithm") or ():
-        class_names |= parse_algorithm_option(value, cases, submission.list_classes())
-    prepare_data(lecture)
-    return Grader(
-        cases, submission.with_class_names(class_names), full=submission.is_user_defined_solution()
-    )

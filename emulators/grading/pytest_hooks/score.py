@@ -20,8 +20,6 @@ from emulators.grading.verdicts.provided_changes import describe_provided_change
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
-SAME_CAUSE = "with the same cause"
-"""The category in which pytest counts the cases that another failure already explains."""
 _UNTRUNCATED_VERBOSITY = 2
 """Below this verbosity, pytest cuts the reason of a failure to the width of the terminal."""
 
@@ -75,7 +73,7 @@ class ScorePlugin:
         if grade["further_failures"]:
             return "also failed", "f", "ALSO FAILED"
         if grade["follows"]:
-            return SAME_CAUSE, "f", SAME_CAUSE.upper()
+            return "with the same cause", "f", "WITH THE SAME CAUSE"
         return category, "s", category.upper()
 
     @pytest.hookimpl(tryfirst=True)
@@ -85,24 +83,19 @@ class ScorePlugin:
         all_verdicts: list[Verdict] = []
         for file in sorted(suite_files, key=get_lecture_number):
             with using_course_of(file):
-                report, missing_count = self._build_report(file)
+                report = self._build_report(file)
                 if report.verdicts:
-                    self._summary_lines.extend(self._summarize_lecture(report, missing_count))
-                    self._summary_lines.extend(self._summarize_failures(file))
+                    self._summary_lines.extend(self._summarize_lecture(file, report))
             all_verdicts += report.verdicts
         if all_verdicts:
             # The total depends only on the verdicts, so the submission of any lecture will do.
-            total = Report(report.submission, tuple(all_verdicts))
-            self._add_total_to_junit(total)
-            self._add_total_to_last_line(total)
+            self._publish_total(Report(report.submission, tuple(all_verdicts)))
 
-    def _build_report(self, suite_file: Path) -> tuple[Report, int]:
-        """Return a report on the graded cases of a suite, and how many of its cases did not run."""
+    def _build_report(self, suite_file: Path) -> Report:
         lecture = get_lecture_number(suite_file)
         grades = self._grades_by_suite[str(suite_file)]
-        cases = load_cases(lecture)
         verdicts = []
-        for case in cases:
+        for case in load_cases(lecture):
             grade = grades.get(case.name)
             if not grade or not grade["outcome"]:
                 continue
@@ -115,15 +108,15 @@ class ScorePlugin:
             )
             verdicts.append(verdict)
         submission = Submission(lecture, get_exercises_folder(self._config))
-        return Report(submission, tuple(verdicts)), len(cases) - len(grades)
+        return Report(submission, tuple(verdicts))
 
-    def _summarize_lecture(self, report: Report, missing_count: int) -> Iterator[str]:
-        """Yield the summary lines for a lecture of which `missing_count` cases did not run.
-
-        If it is the only lecture of the session, they include what is left to implement.
-        """
+    def _summarize_lecture(self, suite_file: Path, report: Report) -> Iterator[str]:
         lecture = report.submission.lecture
+        cases = load_cases(lecture)
+        grades = self._grades_by_suite[str(suite_file)].values()
+
         headline = f"Lecture {lecture}: {text_report.format_summary(report)}"
+        missing_count = len(cases) - len(grades)
         if missing_count > 0:
             headline += f"; {missing_count} more did not run"
         yield headline
@@ -133,12 +126,10 @@ class ScorePlugin:
         yield from text_report.format_notes(report)
         if hidden_note := text_report.describe_hidden_cases(report):
             yield f"  {hidden_note}"
-        if changes_note := describe_provided_changes(report.submission, load_cases(lecture)):
+        if changes_note := describe_provided_changes(report.submission, cases):
             yield f"  {changes_note}"
 
-    def _summarize_failures(self, suite_file: Path) -> Iterator[str]:
-        """Yield the headlines that no failed test has shown, and the offer to find the line."""
-        grades = self._grades_by_suite[str(suite_file)].values()
+        # The headlines that no failed test has shown, and the offer to find the line.
         lines_by_symptom: dict[str, str] = {}
         for grade in grades:
             for symptom, line in grade["further_failures"].items():
@@ -146,8 +137,8 @@ class ScorePlugin:
         yield from lines_by_symptom.values()
         yield from {grade["locate_offer"] for grade in grades if grade["locate_offer"]}
 
-    def _add_total_to_junit(self, total: Report) -> None:
-        """Add the points and the number of unimplemented cases to the JUnit file, if any."""
+    def _publish_total(self, total: Report) -> None:
+        """Add the points to the JUnit file, if there is one, and to pytest's last line."""
         points = text_report.format_total(total)
         unimplemented_count = total.counts[Outcome.NOT_YET_IMPLEMENTED]
         # pytest has no public way to get its JUnit plugin, so we recognize it by this method.
@@ -156,17 +147,15 @@ class ScorePlugin:
                 add_property("points", points)
                 add_property(str(Outcome.NOT_YET_IMPLEMENTED), unimplemented_count)
 
-    def _add_total_to_last_line(self, total: Report) -> None:
-        """Add the points to pytest's last line. There is no hook for that, so we wrap a method."""
+        # There is no hook for the last line, so we wrap a method.
         reporter: Any = self._config.pluginmanager.getplugin("terminalreporter")
         build_original_line = getattr(reporter, "build_summary_stats_line", None)
         if build_original_line is None:
             return
-        points_part = (text_report.format_total(total), {"bold": True})
 
         def build_line_with_points() -> tuple[list[Any], str]:
             parts, color = build_original_line()
-            return [*parts, points_part], color
+            return [*parts, (points, {"bold": True})], color
 
         reporter.build_summary_stats_line = build_line_with_points
 
