@@ -51,6 +51,16 @@ class ExploreRequest(ProgramRequest):
             "to look only for deadlocks and failures (default: `all`, meaning the properties that "
             "the algorithm promises)"
         ),
+        "loss": "any P above 0 allows one lost message, unless --losses allows more",
+        "duplicate": "any P above 0 allows one duplicate, unless --duplicates allows more",
+        "crashes": (
+            "let this device crash at any point and, if RECOVERY is given, restart; the times are "
+            "ignored; may be repeated"
+        ),
+        "cuts": (
+            "allow one message on this link to be lost, unless --losses allows more; the times are "
+            "ignored; may be repeated"
+        ),
     }
 
     budget: float = option(

@@ -39,7 +39,7 @@ class _GradingRequest(Request):
     command = "grade"
 
     lecture: int = option(
-        NO_LECTURE, "the lecture number", values.whole_number, "N", group=SOLUTION_GROUP
+        NO_LECTURE, "the lecture number (required)", values.whole_number, "N", group=SOLUTION_GROUP
     )
     template: str = option(
         "",
@@ -51,7 +51,7 @@ class _GradingRequest(Request):
     )
     seeds: int | None = option(
         None,
-        "the number of runs per test case; more runs find rarer bugs",
+        "the number of seeds for each series of runs in a test case; more seeds find rarer bugs",
         values.number_of_seeds,
         "N",
         group=SOLUTION_GROUP,
@@ -196,14 +196,16 @@ class ClassRequest(_GradingRequest):
     gradebook: PathOption = option(
         None,
         "the gradebook to write: .csv, .tsv or .xlsx; the other output files are named after it "
-        "(default: grades.csv)",
+        "(default: grades.csv, or grades-lectureN.csv if that file exists or grades.csv has "
+        "another lecture's grades)",
         values.path,
         "FILE",
         group=CLASS_GROUP,
     )
     results: PathOption = option(
         None,
-        "the folder for each student's report, results and recordings (default: grades.results)",
+        "the folder for each student's report, results and recordings (default: the gradebook's "
+        "name with .results)",
         values.path,
         "DIR",
         group=CLASS_GROUP,
@@ -211,7 +213,7 @@ class ClassRequest(_GradingRequest):
     decisions: PathOption = option(
         None,
         "a TOML file with the weights of the test cases and your decisions about individual "
-        "students (default: grades.toml)",
+        "students (default: the gradebook's name with .toml)",
         values.path,
         "FILE",
         group=CLASS_GROUP,

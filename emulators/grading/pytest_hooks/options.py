@@ -33,7 +33,7 @@ OPTIONS: dict[str, dict[str, Any]] = {
     },
     "--algorithm": {"action": "append", "metavar": "NAME", "help": _SAME_AS_GRADE_HELP},
     "--template": {"choices": TEMPLATE_KINDS, "help": _SAME_AS_GRADE_HELP},
-    "--grading-seeds": {"metavar": "N", "type": int, "help": "the number of runs per test case"},
+    "--grading-seeds": {"metavar": "N", "type": int, "help": "the same as `grade --seeds`"},
     "--grading-out": {
         "metavar": "DIR",
         "default": "grading",
