@@ -88,6 +88,7 @@ MEMBERS = {
     "election.Election": "__init__ leaders winners",
     "multicast.Multicast": "__init__ senders given delivered missing",
     "multicast.Contents": "__init__",
+    "commands.CommandResult": "",  # described on the page for scripts
     "commands.LectureCommand": "do run one_run constant statuses",
     "commands.values": """whole_number natural_number positive_number number_of_seeds probability
         seconds time_range devices names one_of path output_path python_file BadValue""",

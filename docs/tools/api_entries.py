@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from importlib import import_module
 from pathlib import Path
 from typing import NamedTuple
@@ -20,7 +20,6 @@ from docs.tools.api_contents import COMMANDS, MEMBERS, RELATED, TITLES
 ROOT = Path(__file__).resolve().parents[2]
 
 _COMMENT_OR_NAME = re.compile(r'# (.*)|"(\w+)"')
-_SENTENCE_BREAK = re.compile(r"(?<=\.) (?=[A-Z`])")
 
 
 class _Export(NamedTuple):
@@ -31,7 +30,7 @@ class _Export(NamedTuple):
 
 @dataclass(frozen=True)
 class ApiEntry:
-    """A name that has a heading on a page. The page's overview lists it under `caption`."""
+    """A name that a page describes. The page's overview lists it under `caption`."""
 
     page: str
     name: str
@@ -46,6 +45,16 @@ class ApiEntry:
         return f"[{label}]({file}#{self.anchor})"
 
     @property
+    def namespace(self) -> str:
+        """The part of the name before the dot, which is empty for most names."""
+        return self.name.rpartition(".")[0]
+
+    @property
+    def has_heading(self) -> bool:
+        """Whether it has its own section, rather than an item in the list of its namespace."""
+        return not self.namespace or any(name != "__init__" for name in self.member_names)
+
+    @property
     def description(self) -> str:
         """The docstring, without the list of options that ends the docstring of a command."""
         if self.name not in COMMANDS:
@@ -55,13 +64,6 @@ class ApiEntry:
         docstring: str = command.__doc__
         description, _, _options = docstring.rpartition("\n\n")
         return description
-
-    @property
-    def summary(self) -> str:
-        """The first sentence of the description, on one line."""
-        first_paragraph, _, _ = self.description.partition("\n\n")
-        sentences = _SENTENCE_BREAK.split(" ".join(first_paragraph.split()))
-        return sentences[0]
 
     @property
     def member_names(self) -> list[str]:
@@ -102,11 +104,14 @@ class ApiIndex:
         """Yield the entries of a page, with the anchors that GitHub and MyST give to headings."""
         slug_counts: Counter[str] = Counter()
         for caption, name, definition in self._list_page_contents(page):
+            entry = ApiEntry(page, name, caption, definition, anchor="")
+            if not entry.has_heading:
+                yield replace(entry, anchor=entry.namespace)
+                continue
             slug = name.lower().replace(".", "")
             repetitions = slug_counts[slug]
-            anchor = f"{slug}-{repetitions}" if repetitions else slug
             slug_counts[slug] += 1
-            yield ApiEntry(page, name, caption, definition, anchor)
+            yield replace(entry, anchor=f"{slug}-{repetitions}" if repetitions else slug)
 
     def _list_page_contents(self, page: str) -> Iterator[_Export]:
         """Yield what a module and its submodules export, and then the page's related types."""

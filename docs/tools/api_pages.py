@@ -9,7 +9,7 @@ from __future__ import annotations
 import ast
 import re
 import textwrap
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 from docs.tools.api_contents import COMMANDS, TITLES
 from docs.tools.api_entries import (
@@ -20,6 +20,7 @@ from docs.tools.api_entries import (
     is_property_class,
 )
 from docs.tools.api_signatures import SignatureFormatter
+from docs.tools.property_page import list_properties
 from emulators.options.declaration import options_of
 
 _PAGE_WIDTH = 120
@@ -50,6 +51,12 @@ class ApiPageRenderer:
     def __init__(self, index: ApiIndex) -> None:
         self._index = index
         self._signatures = SignatureFormatter(index)
+        self._property_sections: dict[str, str] = {}
+        """The section of the page of properties that describes a class, by the class's path."""
+        for section in list_properties():
+            for factory in section.described.values():
+                path = f"{factory.kind.__module__}.{factory.kind.__qualname__}"
+                self._property_sections[path] = section.anchor
 
     def render_page(self, page: str) -> str:
         """Return the page of an entry module: an overview, and then a section for each name."""
@@ -57,53 +64,64 @@ class ApiPageRenderer:
         module_docstring = get_docstring(self._index.package[f"api.{page}"])
         blocks = [f"# {TITLES[page]}: `emulators.api.{page}`"]
         blocks.extend(_DocstringConverter(self._index, page).convert(module_docstring))
-        blocks.extend(_render_overview(entries))
+        blocks += ["The names on this page, by topic:", _render_overview(entries)]
         for entry in entries:
-            heading_marker = "###" if "." in entry.name else "##"
-            blocks.append(f"{heading_marker} `{entry.name}`")
-            blocks.extend(self._render_section(entry))
+            if entry.has_heading:
+                heading_marker = "###" if entry.namespace else "##"
+                blocks.append(f"{heading_marker} `{entry.name}`")
+                blocks.extend(self._render_section(entry))
         return "\n\n".join(blocks) + "\n"
 
     def _render_section(self, entry: ApiEntry) -> Iterator[str]:
         """Yield the blocks of Markdown below the heading of an entry."""
-        definition = entry.definition
-        primary = self._index.primary_by_path[definition.path]
-        if primary is not entry:
-            yield _wrap(f"{entry.summary} See {primary.format_link(entry.page)}.")
+        if reference := self._refer_to_primary(entry):
+            yield reference
             return
 
         if signature := self._signatures.format_entry(entry):
             yield f"```python signature\n{signature}\n```"
         converter = _DocstringConverter(self._index, entry.page, subject=entry.name)
         yield from converter.convert(entry.description)
-
         if entry.name in COMMANDS:
             yield from _render_command_options(entry.name)
-        elif is_property_class(definition) and "name" in definition.members:
-            property_name = ast.literal_eval(str(definition["name"].value))
-            yield f"The name of this property is `{property_name}`."
-        yield from self._render_members(entry)
 
-    def _render_members(self, entry: ApiEntry) -> Iterator[str]:
-        """Yield the list of a class's members, or the table of what a module exports."""
-        names = [name for name in entry.member_names if name != "__init__"]
-        if names:
-            items = [self._render_member(entry, name) for name in names]
+        items = []
+        for name in entry.member_names:
+            if name != "__init__":
+                member = find_documented_member(entry.definition, name)
+                heading = self._signatures.format_member(name, member, entry.definition)
+                items.append(self._render_item(entry, heading, get_docstring(member)))
+        for export in self._index.entries:
+            if export.namespace == entry.name and not export.has_heading:
+                heading = self._signatures.format_list_item(export)
+                items.append(self._render_item(export, heading, self._describe_export(export)))
+        if items:
             yield "Members:"
             yield "\n".join(items).rstrip()
-        elif entry.definition.is_module:
-            prefix = f"{entry.name}."
-            exports = [other for other in self._index.entries if other.name.startswith(prefix)]
-            yield _render_summary_table(exports)
 
-    def _render_member(self, entry: ApiEntry, name: str) -> str:
-        """Return the list item for a method or a field."""
-        member = find_documented_member(entry.definition, name)
-        heading = self._signatures.format_member(name, member, entry.definition)
+    def _refer_to_primary(self, entry: ApiEntry) -> str | None:
+        """Return a sentence that links to an entry's description, if another page has that."""
+        primary = self._index.primary_by_path[entry.definition.path]
+        if primary is entry:
+            return None
+        return f"See the {primary.format_link(entry.page, TITLES[primary.page])}."
+
+    def _describe_export(self, entry: ApiEntry) -> str:
+        """Return the text for a name in a namespace, without what another page says about it."""
+        definition = entry.definition
+        if not is_property_class(definition):
+            return self._refer_to_primary(entry) or entry.description
+        name = ast.literal_eval(str(definition["name"].value))
+        anchor = self._property_sections.get(definition.path)
+        if anchor is None:
+            return f"{entry.description} Its name is `{name}`."
+        summary, _, _details = entry.description.partition("\n\n")
+        return f"{summary} See [`{name}`](../properties.md#{anchor})."
+
+    def _render_item(self, entry: ApiEntry, heading: str, docstring: str) -> str:
+        """Return the list item for a member of a class, or for a name in a namespace."""
         converter = _DocstringConverter(self._index, entry.page, subject=entry.name)
-        blocks = converter.convert(
-            f"{heading}: {get_docstring(member)}", width=_PAGE_WIDTH - len(_LIST_INDENT)
-        )
+        blocks = converter.convert(f"{heading}: {docstring}", width=_PAGE_WIDTH - len(_LIST_INDENT))
         body = "\n\n".join(blocks)
         item = "- " + textwrap.indent(body, _LIST_INDENT).lstrip()
         if "\n\n" in body:
@@ -120,7 +138,7 @@ class _DocstringConverter:
     def __init__(self, index: ApiIndex, page: str, subject: str = "") -> None:
         self._index = index
         self._page = page
-        self._mentioned_names = {subject}
+        self._mentioned_names = {subject, subject.rpartition(".")[2]}
 
     def convert(self, docstring: str, width: int = _PAGE_WIDTH) -> Iterator[str]:
         """Yield a block of Markdown for each paragraph, list and code example."""
@@ -156,24 +174,18 @@ class _DocstringConverter:
         return entry.format_link(self._page, code_span)
 
 
-def _render_overview(entries: list[ApiEntry]) -> Iterator[str]:
-    """Yield each caption, followed by the table of the entries that have it."""
-    entries_by_caption: dict[str, list[ApiEntry]] = {}
+def _render_overview(entries: list[ApiEntry]) -> str:
+    """Return a list of the captions, each with links to the entries that have it."""
+    links_by_caption: dict[str, list[str]] = {}
     for entry in entries:
         if entry.caption:
-            entries_by_caption.setdefault(entry.caption, []).append(entry)
-    for caption, group in entries_by_caption.items():
-        yield f"**{caption}**"
-        yield _render_summary_table(group)
-
-
-def _render_summary_table(entries: Iterable[ApiEntry]) -> str:
-    rows = [f"| {entry.format_link(entry.page)} | {entry.summary} |" for entry in entries]
-    return "\n".join(["| Name | Summary |", "| --- | --- |", *rows])
+            links_by_caption.setdefault(entry.caption, []).append(entry.format_link(entry.page))
+    items = [f"- **{caption}:** {', '.join(links)}" for caption, links in links_by_caption.items()]
+    return "\n".join(map(_wrap, items))
 
 
 def _render_command_options(function_name: str) -> Iterator[str]:
-    """Yield the blocks that list the keywords of a command function, with their flags."""
+    """Yield the blocks that list the keywords of a command function, and any flags that differ."""
     option_classes = COMMANDS[function_name].option_classes
     command = option_classes[-1].command
     options_by_name = {}
@@ -181,8 +193,15 @@ def _render_command_options(function_name: str) -> Iterator[str]:
         options_by_name.update(options_of(option_class))
     options = [option for option in options_by_name.values() if command not in option.not_for]
 
-    keywords = [f"`{option.name}` (`{option.flag}`)" for option in options if option.flags]
-    lead_in = f"The keywords, with the [flags that describe them](../commands.md#{command}), are"
+    keywords = []
+    for option in options:
+        if not option.flags:
+            continue
+        if option.flag == "--" + option.name.replace("_", "-"):
+            keywords.append(f"`{option.name}`")
+        else:
+            keywords.append(f"`{option.name}` (`{option.flag}`)")
+    lead_in = f"The keywords for the [flags of `{command}`](../commands.md#{command}) are"
     yield _wrap(f"{lead_in} {', '.join(keywords)}.")
 
     options_without_flag = [option for option in options if not option.flags]

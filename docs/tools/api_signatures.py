@@ -9,7 +9,7 @@ from importlib import import_module
 import griffe
 
 from docs.tools.api_contents import COMMANDS
-from docs.tools.api_entries import ApiEntry, ApiIndex, has_generated_constructor
+from docs.tools.api_entries import ApiEntry, ApiIndex, has_generated_constructor, is_property_class
 
 _STANDARD_TYPES = """None bool int float str object type list tuple set frozenset dict Any Callable
     Collection Hashable Iterable Iterator Mapping Sequence Path NoReturn"""
@@ -36,7 +36,7 @@ class SignatureFormatter:
         self._public_types -= _AMBIGUOUS_TYPES
 
     def format_entry(self, entry: ApiEntry) -> str:
-        """Return the signature of an entry as Python code, or an empty string for a module."""
+        """Return the signature of an entry as Python code. It is empty if there is none."""
         definition = entry.definition
         if isinstance(definition, griffe.Function):
             return self._format_function(entry.name, definition)
@@ -48,6 +48,23 @@ class SignatureFormatter:
         if isinstance(definition, griffe.Attribute):
             return f"{entry.name} = {_format_value(definition.value, definition)}"
         return ""
+
+    def format_list_item(self, entry: ApiEntry) -> str:
+        """Return the Markdown that introduces an entry in the list of its namespace."""
+        definition = entry.definition
+        name = entry.name.removeprefix(f"{entry.namespace}.")
+        if isinstance(definition, griffe.Function):
+            return f"**`{name}({', '.join(self._format_parameters(definition))})`**"
+        if isinstance(definition, griffe.Attribute):
+            return f"**`{name}`** (`{_format_value(definition.value, definition)}`)"
+
+        assert isinstance(definition, griffe.Class)
+        if parameters := self._format_constructor_parameters(definition, entry.member_names):
+            name += f"({', '.join(parameters)})"
+        base_name = self._find_public_base(definition)
+        if base_name in (None, "Property"):
+            return f"**`{name}`**"
+        return f"**`{name}`** (extends `{base_name}`)"
 
     def format_member(self, name: str, member: griffe.Object, owner: griffe.Object) -> str:
         """Return the Markdown that introduces a method or a field in the list of members."""
@@ -78,13 +95,12 @@ class SignatureFormatter:
         return _format_call(name, self._format_parameters(function), suffix)
 
     def _format_class(self, name: str, cls: griffe.Class, member_names: list[str]) -> str:
-        """Return the class line, followed by the constructor if that is among `member_names`."""
-        base_name = self._find_public_base(cls)
-        lines = [f"class {name}({base_name})" if base_name else f"class {name}"]
-        if "__init__" in member_names:
-            parameters = self._format_constructor_parameters(cls, member_names)
-            if parameters:
-                lines.append(_format_call(name, parameters))
+        """Return a line with the base class and one with the constructor, if there are such."""
+        lines = []
+        if base_name := self._find_public_base(cls):
+            lines.append(f"class {name}({base_name})")
+        if parameters := self._format_constructor_parameters(cls, member_names):
+            lines.append(_format_call(name, parameters))
         return "\n".join(lines)
 
     def _find_public_base(self, cls: griffe.Class) -> str | None:
@@ -99,11 +115,15 @@ class SignatureFormatter:
     def _format_constructor_parameters(
         self, cls: griffe.Class, member_names: list[str]
     ) -> list[str]:
+        if "__init__" not in member_names:
+            return []
         if has_generated_constructor(cls):
             return _format_fields(cls, member_names)
+        # The properties of a namespace share their parameters, which their base class describes.
+        with_types = not is_property_class(cls)
         for owner in [cls, *cls.mro()]:
             if "__init__" in owner.members:
-                return self._format_parameters(owner["__init__"])
+                return self._format_parameters(owner["__init__"], with_types=with_types)
         return []
 
     def _format_parameters(
@@ -193,9 +213,13 @@ def _format_value(expression: object, owner: griffe.Object) -> str:
 
 
 def _format_call(name: str, parameters: list[str], suffix: str = "") -> str:
-    """Return a signature on one line if it fits, and otherwise with a line per parameter."""
+    """Return a signature on one line if it fits, and otherwise with indented parameters."""
     single_line = f"{name}({', '.join(parameters)}){suffix}"
     if len(single_line) <= _MAX_LINE_LENGTH:
         return single_line
-    parameter_lines = "".join(f"    {parameter},\n" for parameter in parameters)
-    return f"{name}(\n{parameter_lines}){suffix}"
+    lines = ["   "]
+    for parameter in parameters:
+        if len(f"{lines[-1]} {parameter},") > _MAX_LINE_LENGTH:
+            lines.append("   ")
+        lines[-1] += f" {parameter},"
+    return "\n".join([f"{name}(", *lines, f"){suffix}"])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import re
 from collections.abc import Iterator
 from typing import NamedTuple
 from unittest import mock
@@ -17,9 +18,16 @@ from emulators.grading.pytest_hooks.options import OPTIONS
 _INTRODUCTION = """\
 Type `python3 exercise_runner.py COMMAND`, or `exercise-runner COMMAND` if you installed the
 package. Every command accepts `--help`. If the course is not in the current folder, add
-`--course DIR`. `python3 exercise_runner_overlay.py` opens the start window."""
+`--course DIR`. `python3 exercise_runner_overlay.py` opens the start window.
+
+Every command also accepts `--quiet`. Unless its section says otherwise, the command then prints
+only errors and warnings. The exit status is 0 for success, 2 for invalid input, and 130 after an
+interruption. The sections add the other statuses."""
 _COMMON_FLAGS = {"-h", "--course"}
 """The flags that every command has. The introduction describes them."""
+_USUAL_QUIET_HELP = "print only errors and warnings"
+_USUAL_STATUSES = {"0 success", "2 invalid input", "130 interrupted"}
+_MAX_UNGROUPED_ROWS = 10
 
 
 class _OptionRow(NamedTuple):
@@ -42,12 +50,9 @@ def render_page() -> str:
     overview = format_table(("Command", "Purpose"), overview_rows)
     blocks = ["# Commands and options", _INTRODUCTION, overview]
 
-    run_rows: set[_OptionRow] = set()
-    for group in _list_option_groups(capture_parser("run")):
-        run_rows.update(group.rows)
+    command_by_row: dict[_OptionRow, str] = {}
     for name in commands:
-        rows_to_omit = set() if name == "run" else run_rows
-        blocks.extend(_render_command(name, rows_to_omit))
+        blocks.extend(_render_command(name, command_by_row))
 
     blocks += ["## pytest", _render_pytest_options()]
     return join_blocks(blocks)
@@ -64,23 +69,49 @@ def capture_parser(command: str) -> CommandParser:
     return parser
 
 
-def _render_command(command: str, run_rows: set[_OptionRow]) -> Iterator[str]:
-    """Yield the blocks about a command. For options in `run_rows`, they only refer to `run`."""
+def _render_command(command: str, command_by_row: dict[_OptionRow, str]) -> Iterator[str]:
+    """Yield the blocks about a command.
+
+    `command_by_row` has the first command with each row. This command's new rows are added to it.
+    """
     parser = capture_parser(command)
     yield f"## {command}"
     yield format_prose(parser.description or "")
 
-    groups = _list_option_groups(parser)
-    shared_usages: list[str] = []
-    for group in groups:
-        shared_usages.extend(row.usage for row in group.rows if row in run_rows)
-        specific_rows = [row for row in group.rows if row not in run_rows]
-        if specific_rows:
-            title = group.title.capitalize() if len(groups) > 1 else "Option"
-            yield format_table((title, "Meaning"), specific_rows)
-    if shared_usages:
-        yield f"These options are the same as for [`run`](#run): {', '.join(shared_usages)}."
-    yield format_prose(parser.epilog or "")
+    groups = []
+    shared_flags: dict[str, list[str]] = {}
+    for group in _list_option_groups(parser):
+        new_rows = []
+        for row in group.rows:
+            if row.meaning == _USUAL_QUIET_HELP:
+                continue
+            # `sweep` takes a list of values where `run` takes one, as its description says.
+            single_valued = row._replace(usage=row.usage.replace(",…`", "`"))
+            first_command = command_by_row.setdefault(single_valued, command)
+            if first_command == command:
+                new_rows.append(row)
+            else:
+                flags = re.findall(r"--[\w-]+", row.usage)
+                shared_flags.setdefault(first_command, []).extend(flags)
+        if new_rows:
+            groups.append(group._replace(rows=new_rows))
+
+    rows = [row for group in groups for row in group.rows]
+    if len(rows) > _MAX_UNGROUPED_ROWS:
+        for group in groups:
+            yield format_table((group.title.capitalize(), "Meaning"), group.rows)
+    elif rows:
+        yield format_table(("Option", "Meaning"), rows)
+    for other, flags in shared_flags.items():
+        yield format_prose(f"These work as for [`{other}`](#{other}): {', '.join(flags)}.")
+
+    remarks, _, statuses = (parser.epilog or "").partition("Exit status: ")
+    yield format_prose(remarks)
+    own_statuses = [
+        text for text in statuses.rstrip(".").split("; ") if text not in _USUAL_STATUSES
+    ]
+    if own_statuses:
+        yield format_prose(f"Exit status: {'; '.join(own_statuses)}.")
 
 
 def _render_pytest_options() -> str:

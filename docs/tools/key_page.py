@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from docs.tools.markdown import format_prose, format_table, format_usage, join_blocks
 from emulators.cli.stepping.step_commands import KEY_HELP
 from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
@@ -25,7 +27,9 @@ that has the focus, Shift+Return presses it, and the arrow keys move on. Shift+T
 backward."""
 _COMMAND_INTRODUCTION = """\
 In the terminal, press `:` first; Tab completes a command. In the window, press Ctrl+T to type
-a command. [How stepping works](stepping.md) explains rules, questions and conditions."""
+a command. D, E, A and B are indices of devices, and N is the number of a message or a step, as in
+`crash 2`. [How stepping works](stepping.md) explains rules, questions and conditions."""
+_FREE_FORM_ARGUMENT = re.compile(r"CONDITION|RULE|VALUE|GROUPS|CHECK|FILE")
 
 
 def render_page() -> str:
@@ -77,6 +81,9 @@ def _render_stepping_commands() -> str:
     rows = []
     for command in COMMAND_SYNTAX.values():
         usage = format_usage(command.keyword, command.usage)
-        example = f"`{command.example}`" if command.example else ""
-        rows.append((usage, format_prose(command.description), example))
-    return format_table(("Command", "Effect", "Example"), rows)
+        effect = format_prose(command.description)
+        # An example helps only where the usage leaves open how an argument is written.
+        if _FREE_FORM_ARGUMENT.search(command.usage) and command.example not in effect:
+            effect += f". Example: `{command.example}`"
+        rows.append((usage, effect))
+    return format_table(("Command", "Effect"), rows)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from inspect import cleandoc
 from textwrap import indent
+from typing import NamedTuple
 
 from docs.tools.markdown import format_prose, join_blocks
 from emulators.api.lectures import Lecture
@@ -21,13 +22,48 @@ A message that is still in transit when a run is stopped does not count as missi
 is expected of a device that has crashed."""
 
 
+class PropertySection(NamedTuple):
+    """The properties for any program, or those of one lecture."""
+
+    title: str
+    described: dict[str, PropertyFactory]
+    repeated: dict[str, str]
+    """The properties that an earlier section describes: the anchor of that section, by name."""
+
+    @property
+    def anchor(self) -> str:
+        """The anchor of the section's heading."""
+        return self.title.lower().replace(" ", "-")
+
+
 def render_page() -> str:
     """Return the page as Markdown."""
-    blocks = ["# Properties", _INTRODUCTION, "## For any program", _render_list(GENERAL_PROPERTIES)]
+    blocks = ["# Properties", _INTRODUCTION]
+    for section in list_properties():
+        blocks += [f"## {section.title}", _render_list(section.described)]
+        links = [f"[`{name}`](#{anchor})" for name, anchor in section.repeated.items()]
+        if links:
+            blocks.append(f"The lecture also has {', '.join(links)}, as described above.")
+    return join_blocks(blocks)
+
+
+def list_properties() -> Iterator[PropertySection]:
+    """Yield the sections of the page. A property is described only in the first that has it."""
+    factories_by_title = {"For any program": dict(GENERAL_PROPERTIES)}
     for lecture in BUILTIN_COURSE.values():
         if factories := _collect_properties(lecture):
-            blocks += [f"## Lecture {lecture.number}", _render_list(factories)]
-    return join_blocks(blocks)
+            factories_by_title[f"Lecture {lecture.number}"] = factories
+
+    anchor_by_class: dict[type, str] = {}
+    for title, factories in factories_by_title.items():
+        section = PropertySection(title, described={}, repeated={})
+        for name, factory in factories.items():
+            anchor = anchor_by_class.setdefault(factory.kind, section.anchor)
+            if anchor == section.anchor:
+                section.described[name] = factory
+            else:
+                section.repeated[name] = anchor
+        yield section
 
 
 def _collect_properties(lecture: Lecture) -> dict[str, PropertyFactory]:

@@ -37,7 +37,9 @@ _IMPORTED_NAME = re.compile(r"(\w+)(?: as (\w+))?")
 _HEADING = re.compile(r"^###? `([\w.]+)`$", re.MULTILINE)
 _SIGNATURE = re.compile(r"```python signature\n(?:class .*\n)?[\w.]+(\([^`]*?\))(?: -> .*)?\n```")
 _MEMBER = re.compile(r"^- \*\*`(\w+)(\([^`]*\))?`\*\*", re.MULTILINE)
-_KEYWORD = re.compile(r"`(\w+)` \(`--|^- `(\w+)`: ", re.MULTILINE)
+_KEYWORDS_LEAD_IN = re.compile(r"^The keywords.*?\),? are", re.MULTILINE)
+_KEYWORD = re.compile(r"`(\w+)`")
+_LISTED_KEYWORD = re.compile(r"^- `(\w+)`: ", re.MULTILINE)
 
 Names = dict[str, dict[str, str]]
 """The parameters of each name, by module. They are empty for a name that is not called."""
@@ -106,9 +108,9 @@ def entries_in(page: str) -> Iterator[tuple[str, str]]:
     for name, section in zip(parts[::2], parts[1::2], strict=True):
         signature = _SIGNATURE.search(section)
         parameters = _simplify(signature[1]) if signature else ""
-        _, _, options = section.partition("The keywords, with the")
-        if options:
-            keywords = [flag or other for flag, other in _KEYWORD.findall(options)]
+        if lead_in := _KEYWORDS_LEAD_IN.search(section):
+            with_flags, _, others = section[lead_in.end() :].partition("\n\n")
+            keywords = _KEYWORD.findall(with_flags) + _LISTED_KEYWORD.findall(others)
             parameters = _with_keywords(parameters, keywords)
         yield name, parameters
         for member, member_parameters in _MEMBER.findall(section):

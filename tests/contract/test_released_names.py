@@ -188,6 +188,13 @@ def test_the_recorder_reads_parameters_and_members_from_the_reference():
     }
 
 
+def test_the_recorder_finds_every_keyword_of_a_command_in_the_reference():
+    entries = dict(entries_in((ROOT / "docs/reference/api/scripts.md").read_text("utf-8")))
+    for command in COMMANDS:
+        recorded = inspect.signature(eval(f"lambda {entries[command][1:-1]}: None")).parameters
+        assert recorded.keys() >= {keyword.name for keyword in keywords_of(command)}
+
+
 def test_the_recorder_follows_the_use_of_an_imported_module():
     text = "from emulators import (  # a comment\n    todo as parts,\n)\nparts.todo()\n"
     assert list(imports_in(text)) == [("emulators", "todo"), ("emulators.todo", "todo")]
