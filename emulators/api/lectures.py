@@ -1,9 +1,7 @@
 """Everything that you need to write a lecture: its declaration, properties, visualization, measures
 and provided code.
 
-A lecture is declared as one value, `LECTURE = Lecture(...)`. Import every name on this page
-directly from the module, as in `from emulators.api.lectures import Lecture, Picture`. A namespace
-is imported in the same way, and used with a dot, as in `textbook.Fifo`.
+A namespace is imported like any other name, and used with a dot, as in `textbook.Fifo`.
 
 Most lectures need only `Lecture`, `Property`, `Event` and `Limits` from this page. The
 [API for suites](suites.md) opens with the twelve names that most authors need.

@@ -47,9 +47,8 @@ class Assumptions(NamedTuple):
     """The bounds on the faults that an algorithm `survives`, and the runs in which to test the
     algorithm.
 
-    No algorithm survives everything. `assumes=Assumptions(most_crashes=1, longest_delay=0.2)` says
-    how far `stress` and the suites may go. Durations are in virtual seconds, and a round lasts 0.1
-    seconds. Unless a field says otherwise, None means no bound.
+    `assumes=Assumptions(most_crashes=1, longest_delay=0.2)` says how far `stress` and the suites
+    may go. Durations are in virtual seconds. Unless a field says otherwise, None means no bound.
     """
 
     victims: Callable[[int, Constant], Iterable[int]] | tuple[str, ...] | None = None
@@ -114,11 +113,9 @@ class Algorithm(NamedTuple):
     """The settings for one class in the exercise file. A field that is None takes its value from
     the `Lecture`.
 
-    A class that is not declared is checked like the nearest declared class that it extends, so
-    `class Mine(Base)` is checked like `Base`. A class inherits nothing from another class just
-    because their names are similar. You can also declare `"Device"` and `"WorkerDevice"`. A
-    subclass that is not declared itself inherits all fields except `breaks`, `roles`, `requires`,
-    `only_extended` and `published`.
+    A class that is not declared is checked like the nearest declared class that it extends,
+    whatever its name. It inherits all fields except `breaks`, `roles`, `requires`, `only_extended`
+    and `published`. You can also declare `"Device"` and `"WorkerDevice"`.
 
     A `System` needs neither `roles` nor `requires`. Those fields are for a class whose own
     `__new__` decides what each device is.

@@ -80,9 +80,7 @@ class Experiment:
 
     @property
     def runs(self) -> Any:
-        """A row for each run: a DataFrame if pandas is installed, and otherwise a list of
-        dictionaries.
-        """
+        """A row for each run, in the same form as `points`."""
         return _to_data_frame(data_files.run_records(self.results))
 
     def as_dict(self) -> dict[str, Any]:

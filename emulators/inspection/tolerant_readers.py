@@ -29,8 +29,7 @@ class_names: Callable[[type], frozenset[str]] = lru_cache(maxsize=64)(
 def attribute(owner: Any, name: str) -> Any:
     """Return an attribute of a student's object, or None if there is no such attribute.
 
-    The name is tried with and without a leading underscore. If it is a method, the method is
-    called.
+    The name is looked up as for `required`.
     """
     value = read_or_call(owner, name)
     return read_or_call(owner, f"_{name}") if value is None else value

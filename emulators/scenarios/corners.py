@@ -34,8 +34,7 @@ _PHRASES = {
 class Corner(NamedTuple):
     """A corner case of the workload, such as a long backlog or equal values.
 
-    Many bugs are triggered by an unusual workload rather than by a fault. Declare the corner cases
-    that your clients can reach, as in
+    Declare the corner cases that your clients can reach, as in
     `Assumptions(corners={"long_backlog": Corner(constants={"REQUESTS": 25})})`. Each run of
     `stress` or of a suite then draws its own *mix* of them. A plain run has no corner cases, unless
     you select some with `--mix`.

@@ -98,8 +98,7 @@ class Network(ConfigTable):
     def load(cls, path: Path | str) -> Network:
         """Read a network from a TOML file, or load a named scenario such as `"lossy"`.
 
-        Raises `UsageError` for an invalid scenario. The error message names the file, the key, the
-        value, and what is allowed.
+        Raises `UsageError` for an invalid scenario.
         """
         file = _find_scenario_file(str(path))
         table = input_limits.read_toml(file, "network")

@@ -266,9 +266,8 @@ class ClosingRule(RecordRule):
 class MoneyRules(RecordRule):
     """Property that balances and complete channels hold the correct amounts (rules 3 and 5).
 
-    The state of a channel is checked only once the channel is closed. The check stops if a message
-    overtakes another on a channel, or if the nodes exchange messages other than transfers and
-    tokens.
+    The state of a channel is checked only once the channel is closed. The check stops when that of
+    `closing_rule` does.
     """
 
     name = "money_rules"

@@ -70,8 +70,7 @@ class OneToken(Property):
 class NoStarvation(Property):
     """Property that no device enters again and again before a request that all have heard.
 
-    Entries count only once every other running device has received the request. From then on, each
-    device may enter at most twice before the request is served.
+    Entries count only once every other running device has received the request.
     """
 
     # Earlier entries do not count, because a fair program need not use the token's queue. Without

@@ -258,9 +258,9 @@ class ChannelRules(_TemplateRules):
     """Property that a number names one message, whose copies are answered, and then stop.
 
     You may design your own channel. The check stops at the first message whose class or fields are
-    not in the template. It also stops at a `Received` whose number does not belong to an
-    unacknowledged message, because such a `Received` might mean something else, such as "everything
-    before this one".
+    not in the template, and at a `Received` whose number does not belong to an unacknowledged
+    message, because such a `Received` might mean something else, such as "everything before this
+    one".
     """
 
     name = "channel_rules"

@@ -54,8 +54,7 @@ class Reactions(ClockedProperty):
     """A server reacts to a message promptly: it adopts its term, replies, leads or commits.
 
     A server must react within 1.2 s to a message that is part of an election, and within 3 s to a
-    message that concerns the log. The deadline does not apply to a server that is paused or whose
-    clock drifts, or while a round is held up.
+    message that concerns the log. The exemptions are those of `timer_rules`.
     """
 
     events_only = True

@@ -318,8 +318,7 @@ class AllDecide(FaultTrackingProperty):
 class NoNeedlessBlocking(AllDecide):
     """A participant is blocked only if all participants that are up are uncertain.
 
-    A bank that is down is exempt, and so is an uncertain bank while the network is partitioned. A
-    run that is stopped within 10 s of a fault is accepted.
+    The exemptions are those of `all_decide`.
     """
 
     def list_informed_devices(self) -> list[int]:

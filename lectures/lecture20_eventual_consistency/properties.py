@@ -260,9 +260,8 @@ class RightValues(UpdateHistory):
 class NoUpdateLost(EventualUpdateHistory):
     """Property that the last results follow from all updates.
 
-    The check accepts a run that ends during a partition, or within 10 s of an update, a lost
-    message or a late message. With `SendOnce`, the values must be correct as soon as no message is
-    in transit. Crashed replicas are exempt.
+    A run that ends too early for `convergence` is accepted. With `SendOnce`, the values must be
+    correct as soon as no message is in transit. Crashed replicas are exempt.
     """
 
     name = "no_update_lost"

@@ -161,8 +161,7 @@ class SiblingsAtHome(PutHistory, EventualProperty):
 class HandedOff(EventualProperty):
     """Property that the stand-ins end with nothing.
 
-    The check accepts a run that ends during a partition, or within 10 s of an update, a lost
-    message or a late message.
+    A run that ends too early for `convergence` is accepted.
     """
 
     name = "handed_off"

@@ -45,9 +45,9 @@ class Consensus(Property):
     `lambda device: device.value`. The function is called at the end of the run, and returns None if
     the device has not decided.
 
-    The properties apply only to correct devices. The devices in `faulty`, and those that crash, may
-    do anything. Because a device may crash after it has decided, and a proposal may become known
-    late, all decisions are checked again whenever new information appears.
+    The devices in `faulty`, and those that crash, may do anything. Because a device may crash after
+    it has decided, and a proposal may become known late, all decisions are checked again whenever
+    new information appears.
     """
 
     calls = ("initial_value", "consensus_reached")
@@ -330,10 +330,9 @@ def _hint_if_not_a_value(decision: object) -> str:
 class Agreement(Consensus):
     """Checks agreement: no two correct devices decide different values.
 
-    A decision is final, so a device must not decide a second, different value either. Only correct
-    devices count: a device that decides and later crashes violates nothing, and what a Byzantine
-    device decides is not checked. This applies both to the Byzantine devices of a scenario and to
-    any traitor that the exercise itself defines. The report names the devices that were left out.
+    A decision is final, so a device must not decide a second, different value either. A device that
+    crashes, even after it has decided, does not count. Neither does a Byzantine device, whether the
+    scenario or the exercise defines it. The report names the devices that were left out.
     """
 
     name = "agreement"
@@ -378,9 +377,9 @@ class Agreement(Consensus):
 class Validity(Consensus):
     """Checks validity: every value that is decided was proposed by some device.
 
-    Only the decisions of correct devices count. The report names the devices that were left out
-    because they crashed or are Byzantine. If the application offers an `initial_value` that no
-    device ever reads, nothing was proposed, and any decision is a violation.
+    Only the decisions of correct devices count, as for `agreement`. If the application offers an
+    `initial_value` that no device ever reads, nothing was proposed, and any decision is a
+    violation.
 
     Some algorithms promise less. With `of_correct`, validity is required only if no device is
     faulty, because Byzantine devices can make it impossible to satisfy. With `or_default`, it is

@@ -230,10 +230,10 @@ class EveryoneEnters(WaitingProperty):
 class Fairness(WaitingProperty):
     """Checks bounded bypass: while a device waits, each other device enters only a few times.
 
-    While one device waits, each other device may enter at most 3 times. To change this limit, use
-    `--check fairness=N`, or `most` in Python. A device cannot honor a request that it has not
-    received. Entries therefore count only while no message from the waiting device is in transit,
-    and only if none of that device's messages has been lost since its last entry.
+    While one device waits, each other device may enter at most 3 times, or N times (`most` in
+    Python). A device cannot honor a request that it has not received, so entries count only while
+    no message from the waiting device is in transit, and only if none of that device's messages has
+    been lost since its last entry.
     """
 
     # [Lynch] 10.2. A device that stands still before it sends its request can be passed any number

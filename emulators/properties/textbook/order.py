@@ -151,9 +151,9 @@ def seen_among(
 ) -> SendOrDelivery | None:
     """Return the (action, device, payload) that a view sees in an event, or None.
 
-    The action is "send" or "deliver". `sent` holds the payloads that have been sent so far. A
-    `Contents` view that is not exact lets a program deliver a payload along with other text: a
-    delivered value that contains exactly one sent payload counts as that payload.
+    The action is "send" or "deliver". `sent` holds the payloads that have been sent so far. In a
+    `Contents` view that is not exact, a delivered value that contains exactly one sent payload
+    counts as that payload.
     """
     observation = view.see(event)
     if observation is None:
@@ -357,12 +357,7 @@ class Causal(OrderProperty):
     """Checks causal order: a message is delivered after all messages that happened before it.
 
     A message depends on everything that its sender had already sent or delivered, so causal order
-    includes FIFO order. By default, the property checks the order in which messages are received.
-    In a multicast lecture, it checks the payloads that are delivered to the application
-    (`view=multicast.CONTENTS` in Python).
-
-    A lost message does not violate the order. If a message arrives twice, the first arrival counts.
-    If an application sends the same payload more than once, that payload is not checked.
+    includes FIFO order. Deliveries, lost messages and duplicates count as they do for `fifo`.
     """
 
     # A vector clock over payloads ([CDK] 15.4.3; Birman, Schiper and Stephenson 1991).
@@ -440,11 +435,8 @@ Delivery = tuple[Hashable, int]
 class TotalOrder(OrderProperty):
     """Checks total order: no two devices deliver the same two messages in different orders.
 
-    By default, the property checks the order in which messages are received, and treats equal
-    messages from one sender as the same payload. In a multicast lecture, it checks the payloads
-    that are delivered to the application (`view=multicast.CONTENTS` in Python).
-
-    A lost message does not violate the order. If an application sends the same payload several
+    Deliveries and lost messages count as they do for `fifo`. Outside a multicast lecture, equal
+    messages from one sender are the same payload. If an application sends the same payload several
     times, its position in the order is checked at the end of the run, and only among the devices
     that have delivered all the copies.
     """

@@ -415,12 +415,7 @@ class Agreement(Multicast):
     delivers it.
 
     If the algorithm has groups, the group consists of the devices that the payload is sent to.
-    Otherwise it consists of all devices.
-
-    A delivery may take up to 30 rounds or three times the delay of the slowest message, whichever
-    is longer. However, the longer allowance ends 30 rounds after the last slow message has arrived.
-    A message is slow if it takes more than 10 rounds. If the run ends before this deadline, the
-    delivery does not count as missing, and nothing is expected of a crashed device.
+    Otherwise it consists of all devices. The deadline and the exemptions are those of `validity`.
     """
 
     name = "agreement"

@@ -33,7 +33,7 @@ class Adversary(Observer):
     Extend it, and define methods such as `on_send(self, event)` for the kinds of `Event` that you
     need. A fault takes effect as soon as the running device waits. In `on_send`, a fault can also
     affect the message itself, or occur right after the message is sent. Durations are in virtual
-    seconds, and a round lasts 0.1 seconds. For example::
+    seconds. For example::
 
         class CrashTheFirstVoter(Adversary):
             has_struck = False
