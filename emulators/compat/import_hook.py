@@ -1,13 +1,9 @@
 """Import hook that keeps the module paths and names of earlier releases working.
 
-It follows the three tables in `emulators.base.former_names`:
-
-- `FORMER` maps a module that no longer exists to its successors, which have taken over its names.
-- `MOVED` does the same for a module that still exists, but has given up some of its names.
-- `RENAMED` maps the former names in a module, or those of its classes' members, to current ones.
-
-A module that is in none of them is imported as usual. The others get their former names only after
-they have run, so a circular import of a former name does not work.
+It follows the tables in `emulators.base.former_names`. A module that no longer exists stands for
+its successors. Every other module of the framework or of a lecture gets a `__getattr__`, which
+looks up a missing name in the tables. It gets it only after it has run, so a circular import of a
+former name does not work.
 
 A course may have its own copy of a lecture from an earlier release. The rows for `lectures`
 therefore never hide a module or a member that exists.
@@ -17,7 +13,13 @@ import sys
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 
-from emulators.base.former_names import FORMER, MOVED, RENAMED
+from emulators.base.former_names import (
+    HAS_LEFTOVERS,
+    is_gone,
+    read_renamed_members,
+    read_renamed_names,
+    read_successors,
+)
 
 TYPE_CHECKING = False  # `typing` takes a while to import
 if TYPE_CHECKING:
@@ -30,8 +32,6 @@ else:
 
 _PREFIX = "emulators."
 _LECTURES_PREFIX = "lectures."
-_PACKAGES = {name.rpartition(".")[0] for name in FORMER}
-"""The packages that used to contain a module. Some of them no longer exist."""
 
 
 class FormerNames:
@@ -44,39 +44,29 @@ class FormerNames:
     def find_spec(
         self, name: str, path: "Sequence[str] | None" = None, target: object = None
     ) -> "ModuleSpec | None":
-        """Return the import spec of a module that the tables mention, or else None."""
-        if name.startswith(_LECTURES_PREFIX):
-            return self._find_lecture_module(name, path)
-        if not name.startswith(_PREFIX):
-            return None
+        """Return the import spec of a module of the framework or of a lecture, or else None."""
         short_name = name.removeprefix(_PREFIX)
-        is_package = short_name in _PACKAGES
-        if short_name in FORMER:
+        if name.startswith(_LECTURES_PREFIX):
+            from emulators.course.importing import CourseCodeFinder
+
+            spec = CourseCodeFinder().find_spec(name, path)
+        elif name.startswith(_PREFIX):
+            is_leftover = HAS_LEFTOVERS and is_gone(short_name)
+            spec = None if is_leftover else PathFinder.find_spec(name, path)
+        else:
+            return None
+
+        # A folder without `__init__.py` has no loader. Git leaves one behind for its `__pycache__`.
+        if spec is not None and spec.loader is not None:
+            _extend_loader(spec.loader)
+            return spec
+        is_package = _had_submodules(short_name)
+        if is_gone(short_name):
             return ModuleSpec(name, self, is_package=is_package)  # type: ignore[arg-type]
-
-        has_former_names = short_name in MOVED or short_name in RENAMED
-        if not has_former_names and not is_package:
-            return None
-        spec = PathFinder.find_spec(name, path)
-        if spec is None or spec.loader is None:
+        if is_package and name.startswith(_PREFIX):
             # The package is gone, but Python imports it on the way to one of its former modules.
-            return ModuleSpec(name, None, is_package=True) if is_package else None
-        if has_former_names:
-            _extend_loader(spec.loader)
-        return spec
-
-    def _find_lecture_module(self, name: str, path: "Sequence[str] | None") -> "ModuleSpec | None":
-        """Return the import spec of a lecture's module that the tables mention, or else None."""
-        if name not in FORMER and name not in MOVED and name not in RENAMED:
-            return None
-        from emulators.course.importing import CourseCodeFinder
-
-        spec = CourseCodeFinder().find_spec(name, path)
-        if spec is None or spec.loader is None:
-            return ModuleSpec(name, self) if name in FORMER else None  # type: ignore[arg-type]
-        if name not in FORMER:
-            _extend_loader(spec.loader)
-        return spec
+            return ModuleSpec(name, None, is_package=True)
+        return None
 
     def create_module(self, spec: ModuleSpec) -> None:
         """Let Python create an ordinary empty module."""
@@ -84,13 +74,17 @@ class FormerNames:
     def exec_module(self, module: ModuleType) -> None:
         """Make a former module stand for its successors."""
         short_name = module.__name__.removeprefix(_PREFIX)
-        successors = FORMER[short_name].split()
+        successors = read_successors()[short_name]
         # A package keeps its name, under which Python looks for its former modules.
-        if len(successors) == 1 and short_name not in _PACKAGES:
+        if len(successors) == 1 and not _had_submodules(short_name):
             # The successor itself takes its place, so that assignments reach it too.
             sys.modules[module.__name__] = _import(successors[0])
         else:
             _add_former_names(module)
+
+
+def _had_submodules(package: str) -> bool:
+    return any(name.rpartition(".")[0] == package and is_gone(name) for name in read_successors())
 
 
 def _extend_loader(loader: "Loader") -> None:
@@ -111,9 +105,7 @@ def _add_former_names(module: ModuleType) -> None:
     # Not earlier: Python asks a new module for attributes that it does not have yet, and each such
     # question would search the tables.
     namespace.setdefault("__getattr__", _NameLookup(short_name, namespace).find)
-    for former_name, current_name in RENAMED.get(short_name, {}).items():
-        if "." not in former_name:  # only `Class.member`; the lookup above handles the other rows
-            continue
+    for former_name, current_name in read_renamed_members().get(short_name, {}).items():
         class_name, member = former_name.split(".")
         if short_name.startswith(_LECTURES_PREFIX):
             is_earlier_copy = class_name not in namespace or member in vars(namespace[class_name])
@@ -143,7 +135,8 @@ class _NameLookup:
             current_name = name
             for module, namespace in self._iter_namespaces():
                 if current_name not in namespace:
-                    current_name = RENAMED.get(module, {}).get(current_name, current_name)
+                    renamed = read_renamed_names().get(module, {})
+                    current_name = renamed.get(current_name, current_name)
                 owner, _, member = current_name.partition(".")
                 if owner in namespace:
                     return getattr(namespace[owner], member) if member else namespace[owner]
@@ -162,9 +155,8 @@ class _NameLookup:
         names: list[str] = []
         for module, namespace in self._iter_namespaces():
             names.extend(namespace.keys())
-            names.extend(RENAMED.get(module, {}).keys())
-        # A name with a dot is a former member of a class.
-        return [name for name in names if not name.startswith("_") and "." not in name]
+            names.extend(read_renamed_names().get(module, {}).keys())
+        return [name for name in names if not name.startswith("_")]
 
     def _iter_namespaces(self) -> "Iterator[tuple[str, dict[str, object]]]":
         """Yield the name and contents of this module, then of each that has taken over from it."""
@@ -172,7 +164,7 @@ class _NameLookup:
         for module in modules:  # the list grows during the loop
             if module == self._short_name:
                 yield module, self._namespace
-            elif module not in FORMER:  # a former module has only successors, and no contents
+            elif not is_gone(module):  # a former module has only successors, and no contents
                 try:
                     successor = _import(module)
                 except ModuleNotFoundError as error:
@@ -180,8 +172,7 @@ class _NameLookup:
                         raise
                     continue  # an earlier copy of a lecture, which has not been split
                 yield module, vars(successor)
-            successors = FORMER.get(module) or MOVED.get(module, "")
-            modules += [name for name in successors.split() if name not in modules]
+            modules += [name for name in read_successors().get(module, []) if name not in modules]
 
 
 class _FormerMember:

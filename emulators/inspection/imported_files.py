@@ -10,7 +10,7 @@ from functools import lru_cache
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from emulators.base.former_names import FORMER
+from emulators.base.former_names import HAS_LEFTOVERS, is_gone, read_successors
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import PACKAGE_DIR
@@ -115,9 +115,7 @@ def _candidate_modules(
         for prefix in prefixes:
             # In `from a import b`, the name `b` is either a submodule or a member of `a`.
             module = prefix + base + member
-            # `FORMER` lists the framework's renamed modules, without the name of the top package.
-            is_renamed = ".".join(module[1:]) in FORMER
-            if _locate_module(module, course_roots) is None and not is_renamed:
+            if _locate_module(module, course_roots) is None and not _is_former_module(module):
                 module = prefix + base
             for current_module in _resolve_former_name(module):
                 yield current_module, alias.name
@@ -137,14 +135,23 @@ def _is_in_framework(module: _ModulePath) -> bool:
     return module[:1] == ("emulators",)
 
 
+def _is_former_module(module: _ModulePath) -> bool:
+    """Return whether the framework has renamed or split a module."""
+    if not _is_in_framework(module):
+        return False
+    # A module of today, or a name in one, does not need the table.
+    is_name_in_module = os.path.isfile(f"{_FRAMEWORK_ROOT.joinpath(*module[:-1])}.py")
+    if not HAS_LEFTOVERS and (is_name_in_module or _locate_module(module, ()) is not None):
+        return False
+    return is_gone(".".join(module[1:]))
+
+
 def _resolve_former_name(module: _ModulePath) -> Iterator[_ModulePath]:
-    """Yield the module itself or, if the framework has renamed or split it, its successors."""
-    # `FORMER` maps an old name, without "emulators.", to the new names, separated by spaces.
-    successors = FORMER.get(".".join(module[1:])) if _is_in_framework(module) else None
-    if not successors:
+    """Yield the module itself or, if it is a former one, its successors."""
+    if not _is_former_module(module):
         yield module
         return
-    for successor in successors.split():
+    for successor in read_successors()[".".join(module[1:])]:
         path = tuple(successor.split("."))
         if path[0] != "lectures":  # the table leaves out the name of the framework's package
             path = ("emulators", *path)

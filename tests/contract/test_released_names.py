@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from docs.tools.api_contents import COMMANDS
-from emulators.base.former_names import FORMER, MOVED
+from emulators.base.former_names import is_gone, read_successors
 from emulators.course import importing  # noqa: F401  (it finds the modules of lectures)
 from emulators.options.declaration import options_of
 from tests.contract.published import FOLDER, RELEASES, published
@@ -157,8 +157,7 @@ def is_module(name):
 
 
 def test_the_table_of_former_names_hides_no_module_of_today():
-    assert [name for name in FORMER if is_module(full_name(name))] == []
-    assert [name for name in MOVED if not is_module(full_name(name))] == []
+    assert [name for name in read_successors() if is_gone(name) == is_module(full_name(name))] == []
 
 
 @pytest.mark.parametrize(

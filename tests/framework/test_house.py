@@ -26,7 +26,7 @@ PUT_TOGETHER = re.compile(
     r"[\w.]*(import_module|__import__|run_module)\((f?'\.|.*'emulators\.?['{%])"
 )
 """A call that imports a module of ours whose layer cannot be read in it."""
-IMPORT_BY_TABLE = {"former_names.py", "import_hook.py"}
+IMPORT_BY_TABLE = {"import_hook.py"}
 """It stands for the modules of earlier releases, whatever their layer."""
 LOADS_NOTHING = "api"
 """Importing an entry module imports no layer; test_api.py shows that."""
