@@ -1,20 +1,7 @@
 """Exercise Runner, a framework for teaching distributed algorithms.
 
 A run is a program plus a schedule, so the same program with the same schedule always gives the
-same run. The packages form nine groups. Imports go downward; pyproject.toml has the exact order.
-
-public API       api, compat
-user interfaces  cli, window, website
-commands         commands, checklists
-grading          grading, handout
-search           explore, stress, experiments
-explanation      explanation, visualization, export
-runs             runs, properties, course, workers
-engine           simulation, scenarios, events, stand_ins, processes, inspection, kernel, monitor
-support          options, base, bootstrap
-
-Start with `Device` and `Medium`, which students program against, and then read
-docs/design/architecture.md. The lectures are outside this package, in the folder `lectures`.
+same run. README.md in this folder says what each package does, and where to start reading.
 """
 
 import sys

@@ -11,6 +11,8 @@ import { build } from "esbuild";
 const ROOT = fileURLToPath(new URL(".", import.meta.url));
 const OUTPUT_FOLDER = join(ROOT, "../emulators/export/site");
 
+const BANNER = "/* Generated from site/src by `npm run build`. Do not edit. */\n";
+
 /** Matches the name of an output file, and leaves out the hash that esbuild gives to a chunk. */
 const OUTPUT_NAME = /^(?<stem>.*?)(?:-[A-Z0-9]{8})?(?<extension>\.\w+)$/;
 /** Matches the file name in an import such as "./editor-ABCD1234.js". */
@@ -49,6 +51,7 @@ async function buildSite() {
   const sourcePaths = bundles.flatMap((result) => Object.keys(result.metafile.inputs));
 
   const { "early.js": earlyScript, ...files } = removeHashes(outputFiles);
+  for (const name of Object.keys(files)) files[name] = BANNER + files[name];
   const chunks = Object.keys(files).filter((name) => name.startsWith("chunk"));
   files["index.html"] = buildIndex(earlyScript, chunks);
   files["licences.txt"] = collectLicences(sourcePaths);
