@@ -26,7 +26,7 @@ from emulators.runs.unsuitable_runs import describe_role_only
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 
-INDEPENDENT_SOLUTIONS = ROOT / "tests" / "framework" / "grading" / "strangers"
+INDEPENDENT_SOLUTIONS = ROOT / "tests" / "framework" / "grading" / "other_styles"
 """Correct solutions that were written from the lecture texts alone."""
 HEADERS = ("algorithm", "folder", "faults", "runs", "CPU time", "alarm", "never checked")
 

@@ -13,7 +13,7 @@ import pytest
 from emulators.course.catalog import using_course
 from emulators.grading.cases.suites import load_cases
 from tests.framework.command_line import ROOT, command, process, refusal, words_of
-from tests.framework.export.told_runs import story_in
+from tests.framework.export.window_and_page_texts import story_in
 
 COURSE = Path(__file__).with_name("own_course")
 LARGEST = ("--lecture", 42, "--algorithm", "Largest")

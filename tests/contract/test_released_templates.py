@@ -11,7 +11,7 @@ from emulators.course.update.merge import Unmergeable, three_way_merge
 from emulators.inspection.file_parts import split_into_parts
 from emulators.stand_ins.loader import Loader
 from tests.contract.published import published
-from tests.running import EXERCISES
+from tests.exercise_runs import EXERCISES
 from tests.untouched import find_changed_exercises
 
 EDITIONS = {

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.running import run
+from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content
 START = "StartMaster; CreateNode 1 1000; CreateNode 2 500; CreateNode 3 0; "

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.running import run
+from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content
 KINDS = ("sync", "async")

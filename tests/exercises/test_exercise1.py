@@ -5,9 +5,9 @@ from itertools import combinations, permutations
 import pytest
 
 from benchmarks.runaways import load_runaways
+from tests.exercise_runs import run
 from tests.framework.command_line import command
 from tests.framework.grading.suites import judging
-from tests.running import run
 from tests.solutions.exercise1 import telephone_calls
 
 pytestmark = pytest.mark.content

@@ -4,7 +4,7 @@ import pytest
 
 from exercises import exercise10 as given
 from lectures.lecture10_blockchain.signatures import is_signed, public_key, sign
-from tests.running import run
+from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]

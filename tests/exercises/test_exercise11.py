@@ -7,7 +7,7 @@ import pytest
 from emulators.course.harness import changed_harness_parts
 from emulators.runs.load_errors import Misfit
 from exercises import exercise11 as template
-from tests.running import EXERCISES, run
+from tests.exercise_runs import EXERCISES, run
 
 pytestmark = pytest.mark.content
 

@@ -10,7 +10,7 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
 from exercises import exercise12 as template
-from tests.running import run
+from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content
 

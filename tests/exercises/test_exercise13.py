@@ -7,7 +7,7 @@ import pytest
 from emulators.runs.run import RunConfig, prepared
 from lectures.lecture13_bank.properties import ChannelStates, Conservation, ConsistentCut
 from lectures.lecture13_bank.record_rules import ClosingRule, MoneyRules
-from tests.running import SOLUTIONS, run
+from tests.exercise_runs import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]

@@ -11,9 +11,9 @@ from emulators.properties.violation import Violation
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
+from tests.exercise_runs import EXERCISES, SOLUTIONS, run
 from tests.framework.grading.suites import Outcome, judging, told
-from tests.framework.walking import picture
-from tests.running import EXERCISES, SOLUTIONS, run
+from tests.framework.stepping_helpers import picture
 from tests.solutions.exercise14 import MonitorDevice
 
 pytestmark = pytest.mark.content

@@ -16,7 +16,7 @@ from emulators.grading.verdicts.provided_changes import describe_provided_change
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.scenarios.network import Network
 from exercises.server import Server
-from tests.running import EXERCISES, SOLUTIONS, run
+from tests.exercise_runs import EXERCISES, SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]

@@ -9,8 +9,8 @@ from emulators.grading.mutants import Mutant
 from emulators.runs.run import EXERCISES
 from emulators.scenarios.network import Network
 from exercises.exercise16 import coterie_of
+from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.grading.suites import judging, told
-from tests.running import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]

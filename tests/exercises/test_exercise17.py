@@ -7,8 +7,8 @@ from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.scenarios.network import Network
 from lectures.lecture17_rpc.picture import PICTURE
+from tests.exercise_runs import SOLUTIONS, run
 from tests.lectures import test_lecture17
-from tests.running import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 NUMBER_IS_KEPT = "            self.latest[request.source] = request.number\n"

@@ -17,8 +17,8 @@ from emulators.visualization.sentences import to_plain_text
 from lectures.lecture18_raft.log_table import format_log_table, format_logs
 from lectures.lecture18_raft.messages import Entry
 from lectures.lecture18_raft.server_state import ServerState
+from tests.exercise_runs import run
 from tests.framework.command_line import command
-from tests.running import run
 
 pytestmark = pytest.mark.content
 SPLIT = {"partition": [{"groups": [[0, 3], [1, 2, 4]], "start": "1.7s", "heal": "4.7s"}]}

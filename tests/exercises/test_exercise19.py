@@ -6,8 +6,8 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.scenarios.network import Network
+from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.command_line import command
-from tests.running import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 DOWN = {"crash": [{"device": 0, "at": 3}]}

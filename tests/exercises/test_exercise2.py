@@ -5,7 +5,7 @@ from collections import deque
 import pytest
 
 from emulators.runs.run import EXERCISES
-from tests.running import SOLUTIONS, run
+from tests.exercise_runs import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 KINDS = ("sync", "async")

@@ -20,7 +20,7 @@ from lectures.lecture20_eventual_consistency.specifications import (
     ReplicaUpdate,
     Sum,
 )
-from tests.running import SOLUTIONS, run
+from tests.exercise_runs import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 CUT_OFF = Network.parse({"partition": [{"groups": [[0], [1, 2]], "heal": "3s"}]})

@@ -3,9 +3,9 @@
 import pytest
 
 from emulators.scenarios.network import Network
+from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.command_line import command
 from tests.framework.grading.suites import judging
-from tests.running import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 

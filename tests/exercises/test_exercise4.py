@@ -9,9 +9,9 @@ from emulators.grading.mutants import Mutant, load_mutants
 from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
+from tests.exercise_runs import EXERCISES, run
 from tests.framework.command_line import command
 from tests.framework.grading.suites import judging, told
-from tests.running import EXERCISES, run
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]

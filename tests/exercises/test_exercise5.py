@@ -30,8 +30,8 @@ from exercises.exercise5 import (
     TOSEQMulticast,
     Vote,
 )
+from tests.exercise_runs import run
 from tests.framework.grading.suites import judging, told
-from tests.running import run
 from tests.solutions.exercise5 import FifoTOSEQMulticast, ReliableFifoTOSEQMulticast
 from tests.solutions.exercise5 import ISISMulticast as SolvedISISMulticast
 

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.running import run
+from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content
 

@@ -3,7 +3,7 @@
 import pytest
 
 from exercises import exercise8 as given
-from tests.running import EXERCISES, run
+from tests.exercise_runs import EXERCISES, run
 
 pytestmark = pytest.mark.content
 SHORT = {"PATIENCE": 20, "ATTEMPTS": 1}  # the clients give up soon

@@ -12,7 +12,7 @@ from emulators.base.errors import UsageError
 from ex9data.files import read_counts
 from ex9data.unpack import PROJECT, ensure_books
 from exercises import exercise9 as template
-from tests.running import EXERCISES, SOLUTIONS, run
+from tests.exercise_runs import EXERCISES, SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 NETWORKS = ("sync", "async")

@@ -12,7 +12,7 @@ from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import Step
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.sentences import to_plain_text
-from tests.running import SOLUTIONS
+from tests.exercise_runs import SOLUTIONS
 
 pytestmark = pytest.mark.content
 

@@ -5,7 +5,7 @@ import pytest
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.byzantine import Pretender, set_payload
 from emulators.scenarios.network import Network
-from tests.running import run
+from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content
 

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.visualization.annotations import parse_annotations
-from tests.running import run
+from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content
 ONE_CONTENT = {"settings": {"CONTENTS": 1}, "max_rounds": 30}

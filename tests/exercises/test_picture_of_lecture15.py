@@ -16,8 +16,8 @@ from emulators.runs.run import RunConfig, prepared
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.website import answer
 from exercises.exercise15 import LEVELS, ClientWriteRequest
+from tests.exercise_runs import run
 from tests.framework.website.page import ask
-from tests.running import run
 
 pytestmark = pytest.mark.content
 READ = 'todo("Node.process_read_request: determine the value and return it")'

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from tests.running import EXERCISES
+from tests.exercise_runs import EXERCISES
 from tests.untouched import find_changed_exercises
 
 MAX_HEADER_WORDS = 150

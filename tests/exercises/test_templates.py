@@ -8,9 +8,9 @@ import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.roles import algorithms_and_parts
-from tests.exercises.pasting import pasted
+from tests.exercise_runs import EXERCISES, run
+from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import ROOT, refusal
-from tests.running import EXERCISES, run
 from tests.untouched import find_changed_exercises
 
 KINDS = ["sync", "async"]

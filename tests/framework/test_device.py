@@ -11,7 +11,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
-from tests.framework.making import both, loaded, run
+from tests.framework.device_runs import both, loaded, run
 
 
 def test_the_package_imports_nothing_but_its_hooks():

@@ -6,7 +6,7 @@ import pickle
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from tests.framework.making import Note, both, device, run
+from tests.framework.device_runs import Note, both, device, run
 
 
 def pause(medium, rounds):

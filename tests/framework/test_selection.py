@@ -30,7 +30,7 @@ def test_the_promises_and_the_type_checker_always_run(file):
         ("lectures/lecture04_mutual_exclusion/__init__.py", MUTANT),
         ("exercises/exercise4.py", MUTANT),
         ("emulators/window/views/caption.py", WINDOW),
-        ("tests/framework/window/walking.py", WINDOW),
+        ("tests/framework/window/window_helpers.py", WINDOW),
         ("tests/framework/window/test_walk.py", WINDOW),
         ("docs/how-to/debug.md", PAGE),
     ],

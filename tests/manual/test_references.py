@@ -17,7 +17,7 @@ from emulators.runs.stepping.breakpoints import (
 )
 from emulators.scenarios.network import Network
 from tests.framework.command_line import ROOT
-from tests.framework.walking import stepper
+from tests.framework.stepping_helpers import stepper
 from tests.manual.pages import (
     LECTURE_PAGES,
     LINK,

@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.runs.run import RunConfig, prepared
-from tests.exercises.pasting import pasted
-from tests.running import run
+from tests.exercise_runs import run
+from tests.exercises.pasted_solutions import pasted
 
 pytestmark = pytest.mark.content
 ALL = ("conservation", "consistent_cut", "channel_states")

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.grading.mutants import load_mutants
-from tests.running import run
+from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content
 BOOKS = {"BOOKS_FOLDER": "tests/lectures/books"}

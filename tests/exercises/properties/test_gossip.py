@@ -4,8 +4,8 @@ import pytest
 
 from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
+from tests.exercise_runs import run
 from tests.framework.properties.histories import asked, device, guilty, reason, verdict
-from tests.running import run
 
 pytestmark = pytest.mark.content
 

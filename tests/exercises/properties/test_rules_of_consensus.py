@@ -5,7 +5,7 @@ import pytest
 from emulators.scenarios.byzantine import DoubleVoter, Liar, TwoFaced
 from emulators.scenarios.network import Network
 from lectures.lecture06_consensus import original_properties as original
-from tests.running import SOLUTIONS, run
+from tests.exercise_runs import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 HEARD = "received = {message.source: message.value for message in self.medium.receive_all()}"

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.scenarios.network import Network
-from tests.running import SOLUTIONS, run
+from tests.exercise_runs import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 PING = "        self.medium.send(Ping(self.index, SERVER, self.confirmed))\n"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.running import SOLUTIONS, run
+from tests.exercise_runs import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 RULES = ("own_stamps", "majorities", "write_back")

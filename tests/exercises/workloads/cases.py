@@ -15,7 +15,7 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.stand_ins.output_capture import capture_output
 from emulators.visualization.lookahead import build_current_result
-from tests.running import SOLUTIONS
+from tests.exercise_runs import SOLUTIONS
 
 SCRATCH = "a folder of the test"
 

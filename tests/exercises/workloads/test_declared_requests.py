@@ -8,7 +8,7 @@ from emulators.course.workloads import load_workload
 from emulators.runs.run import open_recording, save_recording
 from tests.exercises.workloads import lectures_0_to_12, lectures_13_to_20
 from tests.exercises.workloads.cases import played
-from tests.framework.walking import events
+from tests.framework.stepping_helpers import events
 
 pytestmark = pytest.mark.content
 CASES = [*lectures_0_to_12.CASES, *lectures_13_to_20.CASES]

@@ -8,9 +8,9 @@ from emulators.grading.mutants import load_mutants
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig
 from emulators.stand_ins.loader import PROJECT_ROOT
+from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.cases import played
 from tests.exercises.workloads.lectures_13_to_20 import logged, results
-from tests.running import SOLUTIONS
 
 pytestmark = pytest.mark.content
 OTHER_STYLES = PROJECT_ROOT / "benchmarks" / "data" / "other_styles"

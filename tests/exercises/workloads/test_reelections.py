@@ -15,8 +15,8 @@ from emulators.runs.stepping.run_in_steps import in_steps, open_recording
 from emulators.scenarios.actions import Action
 from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.lookahead import Lookahead
+from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.cases import Case, played
-from tests.running import SOLUTIONS
 
 pytestmark = pytest.mark.content
 ELECTED = "live; request 0 elect; wait"

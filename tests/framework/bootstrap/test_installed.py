@@ -16,9 +16,9 @@ from pathlib import Path
 import pytest
 
 from emulators.grading.mutants import load_mutants
+from tests.exercise_runs import SOLUTIONS
 from tests.framework.handout.courses import files_in, hand_out, own_course
 from tests.framework.type_checkers import CHECKERS, errors
-from tests.running import SOLUTIONS
 from tests.untouched import find_changed_exercises
 
 ROOT = Path(__file__).resolve().parents[3]

@@ -10,7 +10,7 @@ import pytest
 from emulators.api import scripts
 from emulators.explanation.answer import Why
 from tests.framework.command_line import PING, ROOT, command, process
-from tests.framework.export.told_runs import story_in
+from tests.framework.export.window_and_page_texts import story_in
 
 SOLVED = ("--exercises", ROOT / "tests/solutions")
 GOSSIP = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1)

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.commands.lecture_detection import detect_lecture
-from tests.exercises.pasting import pasted
+from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import command
 
 

@@ -13,7 +13,7 @@ from emulators.grading.failures.evidence import build_recording_name
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.run_in_steps import open_recording
 from tests.framework.command_line import command, process, words_of
-from tests.framework.offers import FAILS, OFFERS, STORES, TESTS
+from tests.framework.offer_program import FAILS, OFFERS, STORES, TESTS
 
 PRINTS = FAILS.replace(TESTS, f'print("offered", offer.price, "\\033[2J")\n        {TESTS}')
 PROGRAM = ("--lecture", 1, "--algorithm", "Talker", "--devices", 3)

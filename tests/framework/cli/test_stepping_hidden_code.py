@@ -5,7 +5,7 @@ import io
 import pytest
 
 from tests.framework.command_line import command
-from tests.framework.offers import FAILS, HANGS, OFFERS, STORES, TESTS, WAITS
+from tests.framework.offer_program import FAILS, HANGS, OFFERS, STORES, TESTS, WAITS
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import pytest
 from emulators.api.scripts import RunConfig, UsageError, ask_why, in_steps
 from emulators.cli.stepping.step_commands import execute_line
 from emulators.cli.stepping.step_navigation import TerminalStepper
-from tests.framework.offers import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
+from tests.framework.offer_program import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
 
 
 @pytest.fixture

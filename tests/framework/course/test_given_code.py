@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from tests import untouched
-from tests.exercises.pasting import pasted
+from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import ROOT, command, process
 
 TEMPLATE = '''

@@ -5,7 +5,7 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.property_registry import available_properties, choose_properties, promised
 from emulators.properties.factories import make_properties
-from tests.running import run
+from tests.exercise_runs import run
 
 KEPT = [
     (1, "ImprovedGossip", 5),

@@ -6,7 +6,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from emulators.events.causality import concurrent, happened_before, lamport_clocks, vector_clocks
-from tests.framework.making import Note, both, device, run
+from tests.framework.device_runs import Note, both, device, run
 
 
 def traced(emulator, seed, devices=3):

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.events.model import EVENT_KINDS, Event, Observer, Trace
-from tests.framework.making import Note, both, device, run
+from tests.framework.device_runs import Note, both, device, run
 
 
 @device

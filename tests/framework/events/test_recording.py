@@ -20,7 +20,7 @@ from emulators.events.recording import RecordingHeader, RecordingLine, encode_li
 from emulators.events.recording_reader import Recorded
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler
-from tests.framework.making import Note, device
+from tests.framework.device_runs import Note, device
 
 
 class Colour(enum.Enum):

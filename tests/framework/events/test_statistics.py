@@ -3,7 +3,7 @@
 from enum import Enum
 
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, device, run
+from tests.framework.device_runs import Note, device, run
 
 
 class Large(Note):

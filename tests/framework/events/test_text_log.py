@@ -1,7 +1,7 @@
 """What is printed while a run goes on and written into files, and when it is coloured."""
 
 from tests.framework.command_line import command, refusal, write_exercise
-from tests.framework.making import both, device, run
+from tests.framework.device_runs import both, device, run
 
 # -- files
 

@@ -7,7 +7,7 @@ from emulators.explanation import slips
 from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
-from tests.framework.grading.submitting import CASES, handed_in, report, verdicts
+from tests.framework.grading.small_submissions import CASES, handed_in, report, verdicts
 
 PROGRAM = """
 from dataclasses import dataclass

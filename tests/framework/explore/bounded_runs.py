@@ -28,8 +28,8 @@ from emulators.scenarios.network import Network
 from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
+from tests.framework.device_runs import loaded
 from tests.framework.explore.exhaustive_runs import NONE, schedules
-from tests.framework.making import loaded
 
 View = tuple[tuple[int, tuple[Any, ...]], ...]
 """The index of each surviving device, with what it shows to conditions."""
@@ -37,7 +37,7 @@ View = tuple[tuple[int, tuple[Any, ...]], ...]
 _PROGRAM = """
 from emulators.Device import Device, WorkerDevice
 from tests.framework.explore.random_programs import Player
-from tests.framework.making import Note
+from tests.framework.device_runs import Note
 
 class Program(Player, {base}):
     stable = ("got", "shown")

@@ -19,7 +19,7 @@ from emulators.scenarios.network import Network
 from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import loaded
+from tests.framework.device_runs import loaded
 
 NONE = Faults()
 Seen = set[tuple[Any, ...]]

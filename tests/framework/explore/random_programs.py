@@ -6,7 +6,7 @@ import random
 from typing import Any
 
 from emulators.Device import Device
-from tests.framework.making import Note
+from tests.framework.device_runs import Note
 
 STEPS = (
     *("send", "send", "receive", "receive", "receive all", "answer all", "wait", "listen"),

@@ -26,7 +26,7 @@ from tests.framework.explore.exhaustive_runs import NONE, Seen, noting, schedule
 _PROGRAM = """
 import threading, time
 from tests.framework.explore.random_programs import Player
-from tests.framework.making import Note
+from tests.framework.device_runs import Note
 
 COUNT = 0
 

@@ -7,6 +7,7 @@ import pytest
 from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.network import Network
+from tests.framework.device_runs import loaded
 from tests.framework.explore.exhaustive_runs import (
     NONE,
     TooMany,
@@ -15,7 +16,6 @@ from tests.framework.explore.exhaustive_runs import (
     seen_in_rounds,
 )
 from tests.framework.explore.random_programs import STEPS, WEAVER, Player, planned, program
-from tests.framework.making import loaded
 
 pytestmark = pytest.mark.slow
 

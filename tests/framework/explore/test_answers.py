@@ -12,7 +12,7 @@ from emulators.explore.answer import HOLDS
 from emulators.explore.search import strategies as search
 from emulators.inspection import value_stack as stack
 from tests.framework.command_line import command, refusal
-from tests.framework.explore.asking import LOSS, ask, ask_about, written
+from tests.framework.explore.search_helpers import LOSS, ask, ask_about, written
 
 PROGRAMS = r"""
 ### AGAIN

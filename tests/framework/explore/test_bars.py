@@ -4,8 +4,8 @@ import pytest
 
 from emulators.explore.answer import HOLDS, VIOLATED
 from emulators.scenarios.schedule_options import Bounds
-from tests.framework.explore.asking import CRASH, ask
 from tests.framework.explore.programs import SOLUTIONS, extended, paxos, talkers, template
+from tests.framework.explore.search_helpers import CRASH, ask
 
 ENDS = ("termination",)
 TWO_VALUES = {"NUMBER_OF_VALUES": 2}

@@ -10,7 +10,6 @@ from emulators.explore.fault_model import Faults
 from emulators.explore.search import default_search
 from emulators.scenarios.network import Network
 from emulators.scenarios.schedule_options import Bounds
-from tests.framework.explore.asking import CRASH, LOSS, ask, ask_about
 from tests.framework.explore.bounded_runs import (
     Subject,
     condition_on,
@@ -19,6 +18,7 @@ from tests.framework.explore.bounded_runs import (
     random_plans,
 )
 from tests.framework.explore.exhaustive_runs import NONE, TooMany
+from tests.framework.explore.search_helpers import CRASH, LOSS, ask, ask_about
 
 DUPLICATE = Faults(duplicates=1)
 RESTART = Faults(restarts=1)

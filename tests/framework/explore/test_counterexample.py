@@ -10,7 +10,7 @@ import pytest
 from emulators.events.recording_reader import Recorded
 from emulators.runs.run import config_of, open_recording, prepared
 from tests.framework.command_line import command, refusal, words_of
-from tests.framework.explore.asking import ask_about, written
+from tests.framework.explore.search_helpers import ask_about, written
 
 EXPLORE = ("explore", "--lecture", "4", "--algorithm")
 ORDER = """

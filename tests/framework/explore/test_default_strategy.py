@@ -8,8 +8,8 @@ from emulators.explore import system_builder
 from emulators.explore.answer import BOUNDED, HOLDS, VIOLATED
 from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.search import default_search as turns
-from tests.framework.explore.asking import ONCE, ask
 from tests.framework.explore.programs import mutant
+from tests.framework.explore.search_helpers import ONCE, ask
 
 
 @pytest.fixture

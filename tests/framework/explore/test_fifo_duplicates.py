@@ -8,7 +8,7 @@ from emulators.explore.fault_model import FaultModel, Faults
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.scenarios.schedule_options import Bounds, ScheduleOptions
-from tests.framework.explore import asking
+from tests.framework.explore import search_helpers
 
 PROGRAM = """
 if self.index == 0:
@@ -29,7 +29,9 @@ CURRENT_PLAN = FaultModel(Faults(duplicates=1)).schedule_options(Bounds()).to_js
     ("plan", "received"), [(RECORDED_PLAN, [0, 0, 2, 1]), (CURRENT_PLAN, [0, 1, 2, 0])]
 )
 def test_the_stored_plan_decides_whether_a_duplicate_reorders(plan, received, tmp_path):
-    config = RunConfig(0, "Program", "stepping", 2, 1, asking.written(tmp_path, PROGRAM), fifo=True)
+    config = RunConfig(
+        0, "Program", "stepping", 2, 1, search_helpers.written(tmp_path, PROGRAM), fifo=True
+    )
     config = replace(
         config, synchronous=False, plan=ScheduleOptions.parse(plan), decisions=DUPLICATE_THE_FIRST
     )

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.explore.answer import HOLDS, UNKNOWN, VIOLATED
-from tests.framework.explore.asking import ask_about
+from tests.framework.explore.search_helpers import ask_about
 
 WITH_DATACLASS = """
 from dataclasses import dataclass, field

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.explore.answer import BOUNDED, VIOLATED
 from tests.framework.command_line import command
-from tests.framework.explore.asking import CRASH, ONCE, ask
+from tests.framework.explore.search_helpers import CRASH, ONCE, ask
 
 pytestmark = pytest.mark.slow
 

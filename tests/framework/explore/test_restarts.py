@@ -8,8 +8,8 @@ from emulators.explore.answer import HOLDS, UNKNOWN, VIOLATED
 from emulators.explore.fault_model import Faults
 from emulators.runs.run import open_recording
 from tests.framework.command_line import command
-from tests.framework.explore.asking import ask_about, written
 from tests.framework.explore.programs import edited
+from tests.framework.explore.search_helpers import ask_about, written
 
 RESTART = Faults(restarts=1)
 ONE_LEADER = "sum(one.leads for one in devices) < 2"

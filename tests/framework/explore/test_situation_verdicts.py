@@ -21,7 +21,7 @@ from emulators.kernel.coroutines import GreenletCoroutine
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.run_in_steps import open_recording
 from emulators.scenarios.attack import Attack
-from tests.framework.explore import asking, test_what_properties_see
+from tests.framework.explore import search_helpers, test_what_properties_see
 from tests.framework.explore.situations import (
     branch,
     options_from,
@@ -38,7 +38,7 @@ IN_ORDER = "device[1].got[0] != (0, 1)"
 
 def program(folder, source, devices=2, **options):
     """Return the run of a class `Program`, or of what its `run` does."""
-    config = RunConfig(0, "Program", "async", devices, 1, asking.written(folder, source))
+    config = RunConfig(0, "Program", "async", devices, 1, search_helpers.written(folder, source))
     return replace(config, **options)
 
 
@@ -343,7 +343,7 @@ def test_a_missed_goal_names_the_limit_on_timeouts(tmp_path):
 
 
 def test_a_timer_that_draws_leaves_its_device_inspectable(tmp_path):
-    answer = asking.ask_about(
+    answer = search_helpers.ask_about(
         tmp_path,
         "self.medium.set_timer(1, lambda: random.randrange(2))\nself.medium.wait_for_message(2)",
     )
@@ -359,7 +359,7 @@ self.medium.set_timer(1, event.set)
 event.wait()
 assert drawn != {value}
 """
-    assert asking.ask_about(tmp_path, source, strategy="bfs").verdict == VIOLATED
+    assert search_helpers.ask_about(tmp_path, source, strategy="bfs").verdict == VIOLATED
 
 
 @pytest.mark.parametrize("value", [0, 1])
@@ -375,5 +375,5 @@ class Program(Device):
     def check(self, drawn):
         assert drawn != {value} or not self.has_started
 """
-    answer = asking.ask_about(tmp_path, source, strategy="bfs", checks=("none",))
+    answer = search_helpers.ask_about(tmp_path, source, strategy="bfs", checks=("none",))
     assert answer.verdict == VIOLATED

@@ -6,15 +6,15 @@ from textwrap import indent
 import pytest
 
 from emulators.inspection import value_stack as stack
+from tests.framework.device_runs import loaded
 from tests.framework.explore.exhaustive_runs import NONE, searched, seen_in_runs
-from tests.framework.making import loaded
 
 SUSPENDED = """
 import contextlib
 from functools import partial
 
 from emulators.Device import Device
-from tests.framework.making import Note
+from tests.framework.device_runs import Note
 
 class Suspended(Device):
     def run(self):

@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.explore.answer import HOLDS, UNKNOWN
-from tests.framework.explore.asking import ask, ask_about
 from tests.framework.explore.programs import paxos
+from tests.framework.explore.search_helpers import ask, ask_about
 
 CROWD = """
 if self.index == 0:

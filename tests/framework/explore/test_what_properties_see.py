@@ -15,9 +15,9 @@ from emulators.runs.run import RunConfig, prepared
 from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
+from tests.framework.device_runs import loaded
 from tests.framework.explore.exhaustive_runs import NONE, TooMany, schedules
 from tests.framework.explore.random_programs import STEPS, WEAVER, planned, program
-from tests.framework.making import loaded
 
 CHRONICLES = """
 from emulators.properties.property import Property

@@ -15,7 +15,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from tests.framework.command_line import PING, ROOT, command, refusal, write_exercise
-from tests.framework.export.told_runs import RUN, story_in, words
+from tests.framework.export.window_and_page_texts import RUN, story_in, words
 
 TALK = """
 from emulators.Device import Device

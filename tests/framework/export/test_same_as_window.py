@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.framework.export.told_runs import RUNS, in_window, page_of, story_in
+from tests.framework.export.window_and_page_texts import RUNS, in_window, page_of, story_in
 
 
 @pytest.mark.sampled(every=5)

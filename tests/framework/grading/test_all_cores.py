@@ -10,8 +10,8 @@ import pytest
 
 from tests.framework.cli.test_status_line import in_terminal
 from tests.framework.command_line import ROOT, process
-from tests.framework.grading.submitting import GREETER, HEAD
-from tests.framework.workers.watching import children, state, until
+from tests.framework.grading.small_submissions import GREETER, HEAD
+from tests.framework.workers.process_status import children, state, until
 
 on_linux = pytest.mark.skipif(sys.platform != "linux", reason="it forks, or reads /proc")
 each_start = pytest.mark.parametrize(

@@ -15,7 +15,7 @@ from emulators.grading.reports import json_report, terminal_layout, text_report
 from emulators.grading.reports.course_platforms import REPORT_FORMATS
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
-from tests.framework.grading.submitting import CASES, handed_in, report
+from tests.framework.grading.small_submissions import CASES, handed_in, report
 
 FIRST, WAITING = CASES
 SECOND = replace(FIRST, name="second", sentence="The second case.")

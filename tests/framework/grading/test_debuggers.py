@@ -7,9 +7,9 @@ import pytest
 from emulators.checklists.case_results import build_case_result
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from tests.framework.classroom.batch.attacking import RIGHT
+from tests.framework.classroom.batch.cheating_submissions import RIGHT
 from tests.framework.command_line import command, write_exercise
-from tests.framework.grading.submitting import handed_in, verdicts
+from tests.framework.grading.small_submissions import handed_in, verdicts
 
 NOTE = "the call to a debugger in {}, line {} was skipped"
 DEBUGS = """

@@ -14,7 +14,7 @@ from emulators.grading.failures.closeness import TriedRun, describe_closeness
 from emulators.grading.outcome import FailureKind
 from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.verdicts.single_case import grade_case
-from tests.framework.grading.submitting import handed_in, verdicts
+from tests.framework.grading.small_submissions import handed_in, verdicts
 
 PROGRAM = """
 class PingPong(Device):

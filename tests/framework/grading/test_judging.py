@@ -11,7 +11,7 @@ from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.properties.property import Property
 from emulators.runs.run import EXERCISES
-from tests.framework.grading.submitting import handed_in, verdicts
+from tests.framework.grading.small_submissions import handed_in, verdicts
 from tests.framework.grading.suites import judging
 
 

@@ -10,7 +10,7 @@ from emulators.grading.execution import resource_limits
 from emulators.grading.outcome import Failed
 from emulators.properties.property import Property
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.grading.submitting import CASES, handed_in
+from tests.framework.grading.small_submissions import CASES, handed_in
 
 SENDS = "self.medium.send(MessageStub(self.index, 0))"
 FLOOD = f"while True: {SENDS}"

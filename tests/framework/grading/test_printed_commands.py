@@ -11,8 +11,8 @@ from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
 from emulators.grading.verdicts.single_case import grade_case
+from tests.exercise_runs import SOLUTIONS
 from tests.framework.command_line import command, words_of
-from tests.running import SOLUTIONS
 
 STEPS = ("--type", "stepping", "--no-gui")
 

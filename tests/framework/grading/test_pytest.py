@@ -11,7 +11,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from emulators.grading.mutants import load_mutants
-from tests.exercises.pasting import pasted
+from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import ROOT, command, words_of
 from tests.framework.handout.courses import append, hand_out, own_course
 

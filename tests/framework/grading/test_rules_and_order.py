@@ -13,7 +13,7 @@ from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.reports.course_platforms import build_classroom50_result
 from emulators.grading.reports.json_report import serialize_verdict
 from emulators.grading.reports.terminal_layout import format_failures_and_total
-from tests.framework.grading.submitting import handed_in, report, verdicts
+from tests.framework.grading.small_submissions import handed_in, report, verdicts
 
 
 def holds(run):

@@ -5,7 +5,7 @@ import pytest
 from emulators.grading.outcome import Failed
 from emulators.MessageStub import MessageStub
 from tests.framework.command_line import command, words_of
-from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
+from tests.framework.grading.small_submissions import CASES, GREETER, handed_in, verdicts
 
 
 def ordered(folder, submitted=(), **options):

@@ -13,9 +13,9 @@ from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from tests.framework.classroom.batch.attacking import RIGHT, entry
+from tests.framework.classroom.batch.cheating_submissions import RIGHT, entry
 from tests.framework.command_line import command
-from tests.framework.grading.submitting import CASES, handed_in, verdicts
+from tests.framework.grading.small_submissions import CASES, handed_in, verdicts
 
 IMPORTS = "import codecs, logging, os, subprocess, sys, tempfile; from pathlib import Path"
 WARNING = "demo.py, line 11 will be blocked by your instructor's grader: "

@@ -20,7 +20,7 @@ from emulators.grading.reports.json_report import serialize_verdict
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.shared_memory.detection import watch_shared_variables
-from tests.framework.grading.submitting import handed_in, verdicts
+from tests.framework.grading.small_submissions import handed_in, verdicts
 
 PROGRAM = """
 import array, collections, functools, itertools, logging, queue, random, threading, types

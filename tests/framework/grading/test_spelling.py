@@ -11,8 +11,8 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
-from tests.exercises.pasting import pasted
-from tests.framework.classroom.batch.attacking import outcomes, words
+from tests.exercises.pasted_solutions import pasted
+from tests.framework.classroom.batch.cheating_submissions import outcomes, words
 from tests.framework.command_line import ROOT, command
 from tests.framework.grading.respelling import respelled
 from tests.framework.grading.suites import judging, told

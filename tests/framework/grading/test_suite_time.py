@@ -16,7 +16,7 @@ from emulators.properties.property import Property
 from emulators.simulation import suite_time, watchdog
 from emulators.simulation.faults.adversary import Adversary
 from tests.framework.command_line import command
-from tests.framework.grading.submitting import handed_in, verdicts
+from tests.framework.grading.small_submissions import handed_in, verdicts
 from tests.framework.handout.courses import SUITE, append, own_course
 
 PROGRAM = """

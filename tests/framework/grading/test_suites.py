@@ -164,14 +164,14 @@ def test_a_total_order_that_is_given_gets_no_points(tmp_path):
 # -- right solutions of others, in their own style: each folder has one file for a lecture
 
 LEAVING = (("BlockchainNetwork", "LeavingNetwork"),)
-STRANGERS = [
-    *((path.relative_to(HERE), ()) for path in sorted(HERE.glob("strangers/**/exercise*.py"))),
-    (Path("strangers/exercise10.py"), LEAVING),
+OTHER_STYLES = [
+    *((path.relative_to(HERE), ()) for path in sorted(HERE.glob("other_styles/**/exercise*.py"))),
+    (Path("other_styles/exercise10.py"), LEAVING),
 ]
 
 
-@pytest.mark.parametrize(("file", "names"), STRANGERS, ids=str)
-def test_a_right_solution_of_a_stranger_passes(file, names):
+@pytest.mark.parametrize(("file", "names"), OTHER_STYLES, ids=str)
+def test_a_correct_solution_in_another_style_passes(file, names):
     lecture = int(re.findall(r"\d+", file.name)[0])
     folder = (HERE / file).parent
     verdicts = judging(lecture, folder, seeds=3, in_turns=True, names=names).grade_all()

@@ -9,7 +9,7 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.template_detection import detect_template, has_original_template
 from emulators.grading.mutants import SOLUTIONS
-from tests.exercises.pasting import pasted
+from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import command, refusal
 from tests.framework.grading.respelling import respelled
 
@@ -37,7 +37,7 @@ def with_current_imports(file, folder):
 
 @pytest.mark.parametrize("lecture", [1, 7, 8, 10, 11, 12])
 def test_a_file_with_our_imports_and_only_what_both_templates_share_is_ours(lecture, tmp_path):
-    file = ORIGINALS.with_name("strangers") / f"exercise{lecture}.py"
+    file = ORIGINALS.with_name("other_styles") / f"exercise{lecture}.py"
     assert detect_template(lecture, with_current_imports(file, tmp_path)) == "ours"
 
 
@@ -55,7 +55,7 @@ def test_an_added_import_moves_no_file_to_our_template(tmp_path):
 
 
 def test_a_file_with_the_structure_of_a_released_template_but_not_its_lines_is_ours():
-    assert detect_template(9, ORIGINALS.with_name("strangers") / "exercise9.py") == "ours"
+    assert detect_template(9, ORIGINALS.with_name("other_styles") / "exercise9.py") == "ours"
 
 
 @pytest.mark.slow
@@ -103,5 +103,5 @@ def test_the_option_counts_for_a_class_and_its_stored_results(tmp_path):
 
 
 def test_a_short_file_of_the_original_course_is_not_taken_for_a_released_template():
-    file = Path(__file__).parent / "strangers" / "leaving" / "exercise11.py"
+    file = Path(__file__).parent / "other_styles" / "leaving" / "exercise11.py"
     assert detect_template(11, file) == "original"

@@ -14,7 +14,7 @@ from emulators.properties import subjects
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
 from emulators.runs.verdict import verdict_of
-from tests.framework.grading.submitting import handed_in
+from tests.framework.grading.small_submissions import handed_in
 from tests.framework.grading.test_failure_order import checking, graded, program
 
 ECHO = """

@@ -6,7 +6,7 @@ from emulators.course.unchanged_classes import find_duplicated_class, is_unchang
 from emulators.course.unfinished import open_parts
 from emulators.inspection.class_source import used_classes
 from emulators.runs.run import EXERCISES
-from tests.framework.grading.submitting import GREETER, handed_in, verdicts
+from tests.framework.grading.small_submissions import GREETER, handed_in, verdicts
 from tests.framework.grading.suites import Outcome, judging
 
 TEMPLATE = """

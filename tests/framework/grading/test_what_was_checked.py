@@ -6,7 +6,7 @@ from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.inspection.tolerant_readers import required
-from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
+from tests.framework.grading.small_submissions import CASES, GREETER, handed_in, verdicts
 
 
 def verdict_of(submission, *judgements, each=False, **options):

@@ -7,11 +7,11 @@ import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.cases.suite_files import list_lectures_with_suites
-from tests.exercises.pasting import pasted
+from tests.exercise_runs import SOLUTIONS
+from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import command
 from tests.framework.grading.suites import Outcome, judging, told
 from tests.framework.handout.courses import hand_out, typed_in
-from tests.running import SOLUTIONS
 
 OURS = (Outcome.SUITE_ERROR, Outcome.FRAMEWORK_ERROR)
 VALUES = ("None", "'text'", "[[None]]", "object()")

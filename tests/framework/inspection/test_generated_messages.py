@@ -7,8 +7,8 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.events.envelopes import Envelope
 from tests.framework.command_line import command, process
-from tests.framework.making import loaded, run
-from tests.framework.stand_ins.within import program
+from tests.framework.device_runs import loaded, run
+from tests.framework.stand_ins.calls_in_a_run import program
 
 HEAD = "import attr, attrs\nfrom dataclasses import dataclass\n"
 PLAIN = "@dataclass\nclass Content:\n    words: list[str]\n"

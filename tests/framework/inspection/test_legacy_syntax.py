@@ -6,7 +6,7 @@ import pickle
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from tests.framework.making import both, loaded, run
+from tests.framework.device_runs import both, loaded, run
 
 IMPORTS = """
 from emulators.Device import Device, WorkerDevice

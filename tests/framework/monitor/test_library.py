@@ -12,7 +12,7 @@ import zmq
 from docs.examples.monitor.starting import free_addresses
 from emulators.monitor import DistributedMonitor, MonitorClosed, MonitorError
 from emulators.monitor import distributed_monitor as library
-from tests.framework.monitor.wild import Numbers, packed
+from tests.framework.monitor.simulated_network import Numbers, packed
 
 PATIENCE = 30.0  # seconds until a test gives up; nothing here takes so long
 REQUEST = bytes.fromhex("00000000 00000002 00000001")  # the first one of process 2

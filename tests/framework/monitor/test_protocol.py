@@ -16,7 +16,7 @@ from emulators.monitor.mutual_exclusion_messages import (
 )
 from emulators.monitor.protocol_actions import DoneAction, EnterAction, Note, Send, Timing
 from emulators.monitor.suzuki_kasami import Protocol
-from tests.framework.monitor.wild import Network, World, packed
+from tests.framework.monitor.simulated_network import Network, World, packed
 
 
 def of(kind, actions):

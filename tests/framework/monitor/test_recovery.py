@@ -12,7 +12,7 @@ from emulators.monitor.mutual_exclusion_messages import (
 )
 from emulators.monitor.protocol_actions import Note, Timing
 from emulators.monitor.suzuki_kasami import Protocol
-from tests.framework.monitor.wild import Network, World
+from tests.framework.monitor.simulated_network import Network, World
 
 seeds = pytest.mark.parametrize(
     "seed", [*range(5), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(5, 20))]

@@ -12,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
 from emulators.monitor import DistributedMonitor, UpdateLost
-from tests.framework.monitor.wild import Numbers
+from tests.framework.monitor.simulated_network import Numbers
 
 
 def say(*words):

@@ -15,8 +15,8 @@ from emulators.options.declaration import options_of
 from emulators.options.run_options import PROGRAM_GROUP, RunOptions
 from emulators.runs.run import RunConfig, prepared
 from emulators.scenarios.network import Network
+from tests.exercise_runs import SOLUTIONS
 from tests.framework.command_line import PING, command, in_one_process, refusal
-from tests.running import SOLUTIONS
 
 PROGRAM = ("--file", Path(__file__).with_name("sensitive_program.py"), "--algorithm", "Sensitive")
 MODES = {

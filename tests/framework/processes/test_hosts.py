@@ -16,7 +16,7 @@ import pytest
 from docs.examples.monitor.starting import free_addresses
 from emulators.processes.history import GlobalHistory
 from tests.framework.command_line import command, refusal
-from tests.framework.processes.real import TALKERS, started
+from tests.framework.processes.process_runs import TALKERS, started
 
 DEMO = ("--lecture", "0", "--algorithm", "PingPong", "--type", "zeromq")
 PING = ("--lecture", "0", "--algorithm", "Pinger", "--max-time", "60")

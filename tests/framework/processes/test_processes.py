@@ -10,10 +10,10 @@ import time
 import pytest
 
 from emulators.processes import pipe_messages, supervised_process, supervisor
+from tests.exercise_runs import EXERCISES
 from tests.framework.command_line import FAILURES, refusal, write_exercise
-from tests.framework.processes.real import TALKERS, real, started
+from tests.framework.processes.process_runs import TALKERS, real, started
 from tests.framework.simulation.test_student_failures import line_of
-from tests.running import EXERCISES
 
 slow = pytest.mark.slow
 posix = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such signals")

@@ -17,7 +17,7 @@ from emulators.processes.history import DeviceHistory, GlobalHistory, RecordKind
 from emulators.processes.history_files import HistoryJournal
 from emulators.runs.run import open_recording, save_recording
 from tests.framework.command_line import FAILURES, ROOT, command, write_exercise
-from tests.framework.processes.real import TALKERS, real, started
+from tests.framework.processes.process_runs import TALKERS, real, started
 
 pytestmark = pytest.mark.slow
 

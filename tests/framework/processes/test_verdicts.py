@@ -12,7 +12,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.run_in_processes import prepared_in_processes
 from emulators.simulation import deadlock
 from tests.framework.command_line import command, write_exercise
-from tests.framework.processes.real import real
+from tests.framework.processes.process_runs import real
 
 pytestmark = pytest.mark.slow
 

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from emulators.properties.property import Property
-from tests.running import run
+from tests.exercise_runs import run
 
 LAYERS = """
 from emulators.Device import Device

@@ -14,7 +14,7 @@ from emulators.properties.property import Property
 from emulators.SyncEmulator import SyncEmulator
 from exercises.demo import PingPong
 from tests.framework.command_line import command, process
-from tests.framework.making import loaded
+from tests.framework.device_runs import loaded
 
 PROGRAM = """
 import enum, random

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.runs.run import RunConfig, prepared
-from tests.running import EXERCISES, SOLUTIONS
+from tests.exercise_runs import EXERCISES, SOLUTIONS
 
 
 def reasons(lecture, algorithm, seed=1, exercises=SOLUTIONS, **options):

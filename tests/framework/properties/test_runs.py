@@ -5,9 +5,9 @@ import pytest
 from emulators.base.time_units import Limits
 from emulators.Device import Device, WorkerDevice
 from emulators.MessageStub import MessageStub
-from tests.framework.making import both, run
+from tests.exercise_runs import run as run_lecture
+from tests.framework.device_runs import both, run
 from tests.framework.properties.histories import asked
-from tests.running import run as run_lecture
 
 
 class Short(Device):

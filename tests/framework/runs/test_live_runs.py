@@ -19,7 +19,7 @@ from emulators.visualization.lookahead import Lookahead, NoChange, build_current
 from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.step_filter import StepFilter
 from tests.framework.command_line import PING, refusal
-from tests.framework.walking import picture
+from tests.framework.stepping_helpers import picture
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 RAFT = RunConfig(18, "Replication", "async", 6, 1, SOLUTIONS, checks=("all",))

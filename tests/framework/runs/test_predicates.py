@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 from emulators.base.errors import UsageError
 from emulators.Device import WorkerDevice
 from emulators.runs.stepping.breakpoints import CONDITION_NAMES, parse_condition
-from tests.framework.making import Note
-from tests.framework.walking import picture, stepper
+from tests.framework.device_runs import Note
+from tests.framework.stepping_helpers import picture, stepper
 
 State = Enum("State", ["IDLE", "WANTED"])
 

@@ -22,9 +22,9 @@ from emulators.runs.run import (
     save_recording,
 )
 from emulators.runs.stepping.device_state import format_attributes
-from tests.framework.making import Note
-from tests.framework.walking import accounts, picture, stepper
-from tests.running import SOLUTIONS
+from tests.exercise_runs import SOLUTIONS
+from tests.framework.device_runs import Note
+from tests.framework.stepping_helpers import accounts, picture, stepper
 
 few = hypothesis_settings(max_examples=25)
 either = pytest.mark.parametrize("synchronous", [True, False], ids=["sync", "async"])

@@ -11,8 +11,8 @@ from emulators.base.time_units import Limits
 from emulators.runs.run import RunConfig, in_steps
 from emulators.stand_ins.loader import Loader
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import both, run
-from tests.running import run as run_lecture
+from tests.exercise_runs import run as run_lecture
+from tests.framework.device_runs import both, run
 
 DATA = Path(__file__).parents[1] / "data"
 ALL = {

@@ -8,7 +8,7 @@ from emulators.properties.property import Property
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.command_line import command, write_exercise
-from tests.framework.making import Note, both, device, loaded, run
+from tests.framework.device_runs import Note, both, device, loaded, run
 
 FAST = {"clock": [{"offset": 10, "drift": 0.25}]}
 READER = """

@@ -14,8 +14,8 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.runs.run import prepared
 from emulators.scenarios.network import Network, scenario_names
+from tests.framework.framework_faults import watched
 from tests.framework.recordings import cases, main_cases
-from tests.framework.soundness import watched
 
 SCENARIOS = sorted({*scenario_names()} - {"game-2", "game-4", "game-5"})  # see game-3, game-6
 DEVICES = {"far-from-home": 7, "old-primary": 6}

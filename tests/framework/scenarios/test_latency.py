@@ -6,7 +6,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.time_units import ROUND, ticks
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, device, run
+from tests.framework.device_runs import Note, device, run
 
 
 @device

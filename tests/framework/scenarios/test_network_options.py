@@ -11,8 +11,8 @@ import pytest
 
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.network import Network, scenario_files, scenario_names
+from tests.exercise_runs import SOLUTIONS
 from tests.framework.command_line import command, refusal
-from tests.running import SOLUTIONS
 
 PING = ("--lecture", "0", "--algorithm", "PingPong", "--devices", "4", "--seed", "1")
 GOSSIP = ("--lecture", "1", "--algorithm", "Gossip", "--devices", "4", "--seed", "3")

@@ -10,7 +10,7 @@ from emulators.scenarios.attack import Attack
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, both, run
+from tests.framework.device_runs import Note, both, run
 
 
 class Counting(Device):

@@ -22,8 +22,8 @@ from emulators.kernel.scheduler import Scheduler
 from emulators.scenarios.network import Network
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, run
-from tests.framework.soundness import watched
+from tests.framework.device_runs import Note, run
+from tests.framework.framework_faults import watched
 
 pytestmark = pytest.mark.slow
 

@@ -5,7 +5,7 @@ import time
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from tests.framework.making import Note, device, run
+from tests.framework.device_runs import Note, device, run
 
 # -- polling
 

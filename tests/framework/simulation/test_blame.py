@@ -9,7 +9,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import WorkerDevice
 from emulators.events.model import Observer
 from tests.framework.command_line import PING, ROOT, command, write_exercise
-from tests.framework.making import Note, both, device, run
+from tests.framework.device_runs import Note, both, device, run
 
 OURS = "a bug in the framework, not in your program"
 SOLUTIONS = ("--exercises", ROOT / "tests" / "solutions")

@@ -10,7 +10,7 @@ from emulators.Device import Device
 from emulators.runs.verdict import verdict_of
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.visualization.lookahead import Lookahead, build_current_result
-from tests.framework.walking import stepper
+from tests.framework.stepping_helpers import stepper
 
 PROGRAM = """
 import threading, time

@@ -10,7 +10,7 @@ from emulators.base.time_units import Limits
 from emulators.Device import Device, WorkerDevice
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, device, run
+from tests.framework.device_runs import Note, device, run
 
 every = pytest.mark.parametrize("emulator", [SyncEmulator, AsyncEmulator, SteppingEmulator])
 SHORT = Limits(rounds=10, time=1.0)

@@ -9,7 +9,7 @@ from emulators.Device import Device
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, both, device, run
+from tests.framework.device_runs import Note, both, device, run
 
 LIMITS = Limits(rounds=60, time=6.0)
 

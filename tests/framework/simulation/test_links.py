@@ -7,7 +7,7 @@ from emulators.base.time_units import Limits
 from emulators.Device import Device
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, both, device, run
+from tests.framework.device_runs import Note, both, device, run
 
 MANY = 2000
 LONG = Limits(rounds=2 * MANY, time=1e6)

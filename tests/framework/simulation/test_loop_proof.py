@@ -12,7 +12,7 @@ from emulators.simulation import watchdog
 from emulators.simulation.loop_proof import LoopProof
 from emulators.simulation.thread_interrupts import MainThreadCaller
 from emulators.stand_ins.output_capture import capture_output
-from tests.framework import making
+from tests.framework import device_runs
 
 PROGRAM = """
 import collections, dataclasses, enum, itertools, random, time
@@ -167,7 +167,7 @@ def test_no_second_call_of_the_main_thread_is_requested_during_the_first():
 
 @pytest.mark.skipif(sys.gettrace() is not None, reason="the proof needs the trace function")
 def test_each_device_in_an_endless_loop_fails_without_a_time_limit(monkeypatch):
-    @making.device
+    @device_runs.device
     def spinner(self):
         """Wait for a change that nobody can make."""
         while self.index < len(self.medium.ids):
@@ -183,6 +183,6 @@ def test_each_device_in_an_endless_loop_fails_without_a_time_limit(monkeypatch):
     monkeypatch.setattr(watchdog.Watchdog, "_note_proven_loop", count_and_note)
     monkeypatch.setattr(watchdog, "STALL_TIMEOUT", float("inf"))
     watchdog.forget_endless_loops()
-    assert making.run(AsyncEmulator, spinner).problems == [str(Unresponsive())] * 2
+    assert device_runs.run(AsyncEmulator, spinner).problems == [str(Unresponsive())] * 2
     assert len(proofs) == 2
     assert sys.gettrace() is None

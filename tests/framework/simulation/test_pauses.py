@@ -11,7 +11,7 @@ import pytest
 
 from emulators.cli.stepping.keyboard import TerminalKeyboard
 from tests.framework.command_line import ROOT, process, write_exercise
-from tests.framework.workers.watching import state, until
+from tests.framework.workers.process_status import state, until
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")]
 

@@ -8,7 +8,7 @@ import pytest
 
 from emulators.Device import Device
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, device, run
+from tests.framework.device_runs import Note, device, run
 
 # -- when a round ends
 

@@ -9,7 +9,7 @@ from emulators.properties.textbook.deadlock_and_termination import Termination
 from emulators.requests import reply, request
 from emulators.scenarios.network import Network
 from emulators.System import System
-from tests.framework.making import Note, both, run
+from tests.framework.device_runs import Note, both, run
 
 
 class Echo(Device):

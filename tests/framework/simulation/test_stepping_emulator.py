@@ -16,9 +16,9 @@ from emulators.runs.run import RunConfig, prepared
 from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.making import Note, device, run
-from tests.framework.walking import LIMITS, Talker, accounts, stepper
-from tests.running import SOLUTIONS
+from tests.exercise_runs import SOLUTIONS
+from tests.framework.device_runs import Note, device, run
+from tests.framework.stepping_helpers import LIMITS, Talker, accounts, stepper
 
 few = settings(max_examples=20)
 either = pytest.mark.parametrize("synchronous", [True, False], ids=["sync", "async"])

@@ -13,9 +13,9 @@ from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, prepared
 from emulators.scenarios.actions import Action
 from emulators.scenarios.network import Network
-from tests.framework.making import Note, device
-from tests.framework.walking import stepper
-from tests.running import SOLUTIONS
+from tests.exercise_runs import SOLUTIONS
+from tests.framework.device_runs import Note, device
+from tests.framework.stepping_helpers import stepper
 
 LIMITS = Limits(rounds=300, time=30.0)
 either = pytest.mark.parametrize("synchronous", [True, False], ids=["sync", "async"])

@@ -6,7 +6,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from emulators.scenarios.network import Network
 from tests.framework.command_line import command, write_exercise
-from tests.framework.making import both, run
+from tests.framework.device_runs import both, run
 
 
 class Sleeper(Device):

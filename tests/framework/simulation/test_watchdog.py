@@ -20,7 +20,7 @@ from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code
 from emulators.simulation import diagnostics, watchdog
 from emulators.simulation.call_stacks import waits_for_user
 from emulators.stand_ins.output_capture import capture_output
-from tests.framework import making
+from tests.framework import device_runs
 from tests.framework.command_line import FAILURES, process, refusal, write_exercise
 from tests.framework.simulation.test_student_failures import line_of, report_of, run
 
@@ -106,13 +106,13 @@ PROCESSOR_TIME = [time.process_time]  # in a list, where no stand-in takes its p
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
-@making.both
+@device_runs.both
 def test_a_message_taken_out_of_a_full_inbox_is_progress(monkeypatch, emulator):
-    @making.device
+    @device_runs.device
     def reader(self):
         """Work for some time on each of many messages that have arrived at once."""
         for _ in range(20 if self.index == 0 else 0):
-            self.medium.send(making.Note(0, 1))
+            self.medium.send(device_runs.Note(0, 1))
         self.medium.wait_for_next_round()
         while self.medium.receive() is not None:
             begin = PROCESSOR_TIME[0]()
@@ -120,7 +120,7 @@ def test_a_message_taken_out_of_a_full_inbox_is_progress(monkeypatch, emulator):
                 pass
 
     monkeypatch.setattr(watchdog, "_MIN_CPU_SECONDS", 0.1)
-    assert making.run(emulator, reader).problems == []
+    assert device_runs.run(emulator, reader).problems == []
 
 
 def as_library(source, name=""):
@@ -220,7 +220,7 @@ def test_a_call_that_never_lets_python_go_on_ends_with_a_trace_of_its_line():
 @pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 def test_outside_a_command_line_the_process_goes_on():
-    @making.device
+    @device_runs.device
     def stubborn(self):
         """Swallow more interrupts than the watchdog would send before it gives up."""
         swallowed = 0
@@ -232,7 +232,7 @@ def test_outside_a_command_line_the_process_goes_on():
                 swallowed += 1
 
     assert watchdog.on_unresponsive is None
-    assert making.run(AsyncEmulator, stubborn).simulation.all_terminated
+    assert device_runs.run(AsyncEmulator, stubborn).simulation.all_terminated
 
 
 FINALIZERS = """

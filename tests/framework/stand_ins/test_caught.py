@@ -6,8 +6,8 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.time_units import Limits
 from emulators.kernel.scheduler import _started_coroutines
 from tests.framework.command_line import command
-from tests.framework.making import both, loaded, run
-from tests.framework.stand_ins.within import program
+from tests.framework.device_runs import both, loaded, run
+from tests.framework.stand_ins.calls_in_a_run import program
 
 ABOVE = """
 import asyncio, contextlib, multiprocessing, os.path, threading, time

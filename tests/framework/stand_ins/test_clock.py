@@ -10,8 +10,8 @@ from time import sleep
 import pytest
 
 from emulators.Device import Device
-from tests.framework.making import both, run
-from tests.framework.stand_ins.within import gives, of, seconds
+from tests.framework.device_runs import both, run
+from tests.framework.stand_ins.calls_in_a_run import gives, of, seconds
 
 REAL = {"time": time.time, "date": dt.datetime(2000, 1, 1)}  # noqa: DTZ001
 

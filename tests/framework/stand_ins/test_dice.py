@@ -7,7 +7,7 @@ from random import choice, randint, shuffle
 
 import pytest
 
-from tests.framework.stand_ins.within import of
+from tests.framework.stand_ins.calls_in_a_run import of
 
 REAL = [random.Random]  # where no stand-in takes its place
 

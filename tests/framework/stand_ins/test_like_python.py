@@ -19,8 +19,8 @@ from emulators import stand_ins
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.stand_ins.loader import Loader
 from emulators.stand_ins.refusals import REFUSED_BY_MODULE
-from tests.framework.making import loaded, run
-from tests.framework.stand_ins.within import program
+from tests.framework.device_runs import loaded, run
+from tests.framework.stand_ins.calls_in_a_run import program
 
 MODULES = [
     *(

@@ -14,8 +14,8 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.stand_ins.loader import Loader
 from tests.framework.command_line import PING, process
-from tests.framework.making import both, loaded, run
-from tests.framework.stand_ins.within import program
+from tests.framework.device_runs import both, loaded, run
+from tests.framework.stand_ins.calls_in_a_run import program
 
 REAL = {"time": time, "threading": threading, "random": random, "queue": queue}
 HEAD = """

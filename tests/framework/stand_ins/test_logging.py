@@ -8,8 +8,8 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from tests.framework.command_line import command
-from tests.framework.making import both, loaded, run
-from tests.framework.stand_ins.within import of, program
+from tests.framework.device_runs import both, loaded, run
+from tests.framework.stand_ins.calls_in_a_run import of, program
 
 ABOVE = "import io, logging, logging.config, logging.handlers, time\nout = io.StringIO()\n"
 FORMAT = "%(asctime)s %(threadName)s %(message)s"

@@ -9,9 +9,9 @@ from emulators.inspection.lineage import lineage_names
 from emulators.properties.property import Violation
 from emulators.properties.subjects import value
 from emulators.runs.config import RunConfig
+from tests.exercise_runs import run
 from tests.framework.command_line import refusal
-from tests.framework.export.told_runs import in_window
-from tests.running import run
+from tests.framework.export.window_and_page_texts import in_window
 
 GIVEN = """
 import random

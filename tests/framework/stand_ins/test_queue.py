@@ -8,7 +8,7 @@ from queue import LifoQueue, PriorityQueue, Queue, SimpleQueue
 
 import pytest
 
-from tests.framework.stand_ins.within import gives, of, seconds, started
+from tests.framework.stand_ins.calls_in_a_run import gives, of, seconds, started
 
 
 @pytest.mark.parametrize("kind", [Queue, LifoQueue, PriorityQueue, SimpleQueue])

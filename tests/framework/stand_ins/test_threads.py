@@ -8,8 +8,8 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
-from tests.framework.making import Note, both, run
-from tests.framework.stand_ins.within import gives, joined, of, seconds, started
+from tests.framework.device_runs import Note, both, run
+from tests.framework.stand_ins.calls_in_a_run import gives, joined, of, seconds, started
 
 # -- threads
 

@@ -13,7 +13,7 @@ from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.narration import receive_batch
 from lectures.lecture04_mutual_exclusion.key_moments import MutexMoments
 from tests.framework.command_line import ROOT
-from tests.framework.export.told_runs import in_window, words
+from tests.framework.export.window_and_page_texts import in_window, words
 
 PROGRAM = """
 from collections import deque

@@ -8,7 +8,7 @@ from emulators.runs.run import RunConfig
 from emulators.scenarios.network import Network
 from emulators.visualization.failure.waits import RequestLog
 from tests.framework.command_line import ROOT, command
-from tests.framework.export.told_runs import in_window, page_of, story_in, words
+from tests.framework.export.window_and_page_texts import in_window, page_of, story_in, words
 from tests.framework.visualization import diagrams
 
 PROGRAM = '''

@@ -12,8 +12,8 @@ from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.narration import receive_batch, step_tracer
-from tests.framework.export.told_runs import words
-from tests.running import SOLUTIONS
+from tests.exercise_runs import SOLUTIONS
+from tests.framework.export.window_and_page_texts import words
 
 NO_ANSWER = "Device 1 does not answer Ask(term=3)"
 PROGRAM = """

@@ -12,7 +12,7 @@ from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.network.link_layout import Flight
 from emulators.visualization.network.traffic import Journey, Traffic
 from emulators.visualization.run_result import describe_result
-from tests.framework.export.told_runs import page_of, story_in, words
+from tests.framework.export.window_and_page_texts import page_of, story_in, words
 from tests.framework.visualization.networks import defects_of, picture_of, shapes, step_of, texts
 
 DECIDED = {"decided": "{devices} decided {value}"}

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from emulators.website import answer
-from tests.framework.export.told_runs import story_in
+from tests.framework.export.window_and_page_texts import story_in
 from tests.framework.website.page import act, ask, data_of, do, lines_of
 
 PROGRAM = """from emulators.Device import Device

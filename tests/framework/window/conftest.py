@@ -16,7 +16,7 @@ from PyQt6.QtCore import QEvent, QtMsgType, qInstallMessageHandler
 from emulators.window.app import get_application
 from emulators.window.model.garbage_collector import get_garbage_collector
 from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
-from tests.framework.window.walking import TALK, config, started, window
+from tests.framework.window.window_helpers import TALK, config, started, window
 
 _OF_THE_PLATFORM = (
     *("propagateSizeHints", "does not support raise()", "Populating font family"),

@@ -15,7 +15,7 @@ from tests.framework.window.accessibility import (
     Accessible,
     name_changes,
 )
-from tests.framework.window.walking import go_to, resize, settled, wait
+from tests.framework.window.window_helpers import go_to, resize, settled, wait
 
 Key = Qt.Key
 SHIFT = Qt.KeyboardModifier.ShiftModifier

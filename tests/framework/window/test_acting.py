@@ -9,7 +9,7 @@ from emulators.runs.run import RunConfig
 from emulators.visualization.device_menu import list_offers
 from emulators.visualization.network.layout import LAYOUTS
 from emulators.window.views.action_forms import PartitionForm, RequestForm
-from tests.framework.window.acting import (
+from tests.framework.window.mouse_gestures import (
     LEFT,
     at,
     choose,
@@ -21,7 +21,7 @@ from tests.framework.window.acting import (
     right_click,
     splits,
 )
-from tests.framework.window.walking import (
+from tests.framework.window.window_helpers import (
     SOLUTIONS,
     go_to,
     press,

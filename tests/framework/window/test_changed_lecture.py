@@ -8,7 +8,7 @@ from emulators.window.start.start_window import StartWindow
 from emulators.window.start.student_work import ResultOrigin
 from tests.framework.checklists.small_course import write_course
 from tests.framework.window.test_checks_on_saving import enter
-from tests.framework.window.walking import wait
+from tests.framework.window.window_helpers import wait
 
 DECLARATION = """from emulators.api.lectures import Lecture
 from lectures.lecture42_telling import limits

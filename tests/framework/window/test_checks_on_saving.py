@@ -31,7 +31,7 @@ from emulators.window.widgets.user_settings import open_settings
 from tests.framework.checklists.small_course import RIGHT, WRONG, write_course
 from tests.framework.command_line import command
 from tests.framework.window.test_start_window import when_shown
-from tests.framework.window.walking import wait
+from tests.framework.window.window_helpers import wait
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ from PyQt6.QtTest import QTest
 
 from emulators.visualization.sentences import to_plain_text
 from tests.framework.explore.race import A_COMES_FIRST, FAILS, HANGS, HARMLESS
-from tests.framework.window.walking import Heard, go_to, settled, wait
+from tests.framework.window.window_helpers import Heard, go_to, settled, wait
 
 TWO_DEVICES = {"devices": 2, "synchronous": False}
 ENDLESS = HARMLESS.replace("range(2)", "range(10**9)").replace(

@@ -4,7 +4,7 @@ import pytest
 from PyQt6.QtCore import Qt
 
 from emulators.visualization.step_filter import StepFilter
-from tests.framework.window.walking import TALK, Heard, go_to, press, sending, settled, wait
+from tests.framework.window.window_helpers import TALK, Heard, go_to, press, sending, settled, wait
 
 Key = Qt.Key
 

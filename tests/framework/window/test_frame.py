@@ -7,7 +7,7 @@ from PyQt6.QtTest import QTest
 
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.visualization.sentences import to_plain_text
-from tests.framework.window.walking import TALK, go_to, press, resize, settled, window
+from tests.framework.window.window_helpers import TALK, go_to, press, resize, settled, window
 
 NESTED = TALK.replace(
     "self.heard = 0",

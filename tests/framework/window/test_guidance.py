@@ -10,7 +10,7 @@ from emulators.runs.run import in_steps
 from emulators.runs.stepping.breakpoints import parse_annotation_name
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
-from tests.framework.window.walking import TALK, Heard, config, go_to, press, settled, wait
+from tests.framework.window.window_helpers import TALK, Heard, config, go_to, press, settled, wait
 
 ROLES = f"""{TALK}
     def appearance(self):

@@ -20,8 +20,8 @@ from emulators.window.views.syntax_colors import (
     find_spans,
 )
 from emulators.window.widgets.theme import THEME_NAMES, get_theme
-from tests.framework.offers import FAILS
-from tests.framework.window.walking import SOLUTIONS, config, go_to, press, settled, window
+from tests.framework.offer_program import FAILS
+from tests.framework.window.window_helpers import SOLUTIONS, config, go_to, press, settled, window
 
 SECRET = "30 // (6 - offer.price)"
 

@@ -4,7 +4,7 @@ import pytest
 
 from emulators.visualization.narration import step_builder
 from emulators.window.model import navigation
-from tests.framework.window.walking import TALK, Heard, settled, wait
+from tests.framework.window.window_helpers import TALK, Heard, settled, wait
 
 LONG_TALK = TALK.replace("range(5)", "range(40)")
 ENDLESS_TALK = TALK.replace("range(5)", "range(10**9)")

@@ -5,7 +5,7 @@ from PyQt6.QtCore import Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QLineEdit, QWidget
 
-from tests.framework.window.walking import go_to, settled, wait
+from tests.framework.window.window_helpers import go_to, settled, wait
 
 Key = Qt.Key
 

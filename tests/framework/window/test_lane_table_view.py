@@ -15,8 +15,16 @@ from emulators.runs.run import RunConfig
 from emulators.visualization.story import Caption
 from emulators.window.slides import Slide
 from tests.framework.visualization.networks import defects_of, texts
-from tests.framework.window.acting import LEFT, at, device, done, draw, heal, splits
-from tests.framework.window.walking import SOLUTIONS, TALK, Heard, go_to, sending, settled, window
+from tests.framework.window.mouse_gestures import LEFT, at, device, done, draw, heal, splits
+from tests.framework.window.window_helpers import (
+    SOLUTIONS,
+    TALK,
+    Heard,
+    go_to,
+    sending,
+    settled,
+    window,
+)
 
 
 def laid_out(shown, size=None):

@@ -13,7 +13,7 @@ from emulators.window.action_table import ACTIONS
 from emulators.window.start.key_table import START_KEYS
 from emulators.window.start.start_window import StartWindow
 from tests.framework.command_line import ROOT
-from tests.framework.window.walking import go_to, settled, wait
+from tests.framework.window.window_helpers import go_to, settled, wait
 
 Key = Qt.Key
 LAPTOP_KEY = re.compile(

@@ -8,7 +8,7 @@ from emulators.course.catalog import current_course
 from emulators.export.captioned_run import load_captioned_run
 from emulators.visualization.network.lane_table import LaneTable
 from tests.framework.visualization.networks import crossed_marks, defects_of
-from tests.framework.window.walking import go_to, window
+from tests.framework.window.window_helpers import go_to, window
 
 WITH_NETWORK = {1, 2, 10, 11, 12, 16}
 """The lectures whose captioned runs have a topology or a tree of blocks."""

@@ -13,7 +13,7 @@ from emulators.scenarios.actions import Action
 from emulators.visualization.description import KeyMoment, Part
 from emulators.window.views.bookmark_menu import BookmarkMenu
 from emulators.window.views.open_questions import HIDDEN_TEXT
-from tests.framework.window.walking import SOLUTIONS, TALK, go_to, press, settled, window
+from tests.framework.window.window_helpers import SOLUTIONS, TALK, go_to, press, settled, window
 
 Key = Qt.Key
 CONTROL = Qt.KeyboardModifier.ControlModifier

@@ -12,7 +12,7 @@ from emulators.window.widgets.containers import TextTabs
 from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
 from emulators.window.widgets.text_block import TextRow
 from emulators.window.widgets.theme import MARGIN
-from tests.framework.window.walking import go_to, resize, settled, window
+from tests.framework.window.window_helpers import go_to, resize, settled, window
 
 HALL = QSize(1280, 720)
 SCALED = QSize(960, 540)

@@ -7,7 +7,7 @@ import pytest
 from emulators.runs.run import RunConfig
 from emulators.visualization.sentences import to_plain_text
 from tests.framework.command_line import ROOT
-from tests.framework.window.walking import settled, started
+from tests.framework.window.window_helpers import settled, started
 
 pytestmark = pytest.mark.usefixtures("app")
 

@@ -6,7 +6,7 @@ from emulators.course.catalog import using_course
 from emulators.window.start.start_window import StartWindow
 from tests.framework.checklists.small_course import WRONG, write_course
 from tests.framework.window.test_checks_on_saving import save
-from tests.framework.window.walking import wait
+from tests.framework.window.window_helpers import wait
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ import io
 import pytest
 
 from tests.framework.command_line import command, write_exercise
-from tests.framework.window.walking import wait
+from tests.framework.window.window_helpers import wait
 
 RARE = "\U00030000"
 """A character that the fonts of common systems do not have."""

@@ -10,7 +10,7 @@ from PyQt6.QtWidgets import QApplication, QInputDialog, QMenu
 
 from emulators.scenarios.network import Network
 from tests.framework.window.pictures import compare, set_font
-from tests.framework.window.walking import sending, settled, show_network
+from tests.framework.window.window_helpers import sending, settled, show_network
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton

@@ -7,7 +7,7 @@ from emulators.course.catalog import current_course
 from emulators.export.captioned_run import load_captioned_run
 from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import LIVE_FROM_START
-from tests.framework.window.walking import SOLUTIONS, go_to, press, wait, window
+from tests.framework.window.window_helpers import SOLUTIONS, go_to, press, wait, window
 
 Key = Qt.Key
 

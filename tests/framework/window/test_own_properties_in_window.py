@@ -1,6 +1,6 @@
 """Properties of one's own in the window: each has a light, and a mistake never shows as right."""
 
-from tests.framework.window.walking import settled
+from tests.framework.window.window_helpers import settled
 
 SOURCE = """
 def always(devices):

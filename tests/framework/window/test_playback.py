@@ -7,8 +7,8 @@ from PyQt6.QtCore import Qt
 
 from emulators.base.time_units import ROUND
 from emulators.runs.run import RunConfig
-from tests.framework.window.acting import choose, device, right_click
-from tests.framework.window.walking import (
+from tests.framework.window.mouse_gestures import choose, device, right_click
+from tests.framework.window.window_helpers import (
     SOLUTIONS,
     go_to,
     press,

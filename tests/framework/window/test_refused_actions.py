@@ -6,7 +6,7 @@ from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.window.model import run_controller
 from emulators.window.views.device_menu import build_device_menu
-from tests.framework.window.walking import SOLUTIONS, Heard, go_to, settled, started, window
+from tests.framework.window.window_helpers import SOLUTIONS, Heard, go_to, settled, started, window
 
 
 def do(session, *lines):

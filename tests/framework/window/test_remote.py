@@ -18,7 +18,7 @@ from emulators.window.presenter_remote import (
     find_unavailable_reason,
 )
 from emulators.workers.process import WorkerProcess
-from tests.framework.window.walking import Heard, settled, wait
+from tests.framework.window.window_helpers import Heard, settled, wait
 
 
 class Listener:

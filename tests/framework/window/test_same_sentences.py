@@ -19,7 +19,7 @@ from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from tests.framework.command_line import ROOT, command, process, words_of
 from tests.framework.website.page import data_of, story
-from tests.framework.window.walking import SOLUTIONS, Heard, wait
+from tests.framework.window.window_helpers import SOLUTIONS, Heard, wait
 
 pytestmark = pytest.mark.slow
 

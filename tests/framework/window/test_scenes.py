@@ -18,7 +18,7 @@ from docs.tools.scene_page import (
 from docs.tools.scene_player import SceneError, ScenePlayer, use_window
 from emulators.course.catalog import BUILTIN_COURSE
 from tests.framework.command_line import ROOT
-from tests.framework.window.walking import settled, started
+from tests.framework.window.window_helpers import settled, started
 
 SCENES = {scene.lecture: scene for scene in read_scenes()}
 

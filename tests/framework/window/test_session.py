@@ -11,7 +11,7 @@ from emulators.simulation import watchdog
 from emulators.window.model.garbage_collector import get_garbage_collector
 from emulators.window.model.run_thread import RunThread
 from emulators.window.model.session import NO_SELECTION, Session
-from tests.framework.window.walking import LOOP, TALK, Heard, config, sending, settled, wait
+from tests.framework.window.window_helpers import LOOP, TALK, Heard, config, sending, settled, wait
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from emulators.scenarios.network import Network
 from tests.framework.visualization.diagram_defects import defects
 from tests.framework.visualization.diagrams import DISTANT, build_relation_lookup
 from tests.framework.window.pictures import compare, set_font
-from tests.framework.window.walking import TALK, sending, settled, show_network
+from tests.framework.window.window_helpers import TALK, sending, settled, show_network
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton

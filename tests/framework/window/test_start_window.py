@@ -23,7 +23,7 @@ from emulators.window.start.result_card import CardContent, ResultCard
 from emulators.window.start.start_window import StartWindow
 from emulators.window.widgets.user_settings import open_settings
 from tests.framework.command_line import command, course_on_paper
-from tests.framework.window.walking import TALK, config, settled, wait
+from tests.framework.window.window_helpers import TALK, config, settled, wait
 
 
 @pytest.fixture

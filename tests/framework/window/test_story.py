@@ -7,7 +7,7 @@ from PyQt6.QtCore import Qt
 from emulators.course.catalog import current_course
 from emulators.export.captioned_run import load_captioned_run
 from emulators.visualization.story import Caption
-from tests.framework.window.walking import press, settled, wait, window
+from tests.framework.window.window_helpers import press, settled, wait, window
 
 pytestmark = pytest.mark.slow
 Key = Qt.Key

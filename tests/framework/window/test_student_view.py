@@ -6,7 +6,7 @@ from PyQt6.QtTest import QTest
 
 from emulators.scenarios.actions import Action
 from emulators.window.main_window import choose_window_size
-from tests.framework.window.walking import TALK, go_to, press, resize, settled, wait
+from tests.framework.window.window_helpers import TALK, go_to, press, resize, settled, wait
 
 Key = Qt.Key
 LAPTOP = QSize(1280, 720)

@@ -5,7 +5,7 @@ import pytest
 from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
 from emulators.window.model.typed_commands import TypedCommands
 from emulators.window.views.dialogs import create_command_dialog
-from tests.framework.window.walking import Heard, settled
+from tests.framework.window.window_helpers import Heard, settled
 
 FIRST_RECEIVER_ENDS = """
 from emulators.api.students import Device, MessageStub

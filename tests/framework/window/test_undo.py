@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.framework.window.walking import Heard, settled
+from tests.framework.window.window_helpers import Heard, settled
 
 
 def do(session, name, *arguments):

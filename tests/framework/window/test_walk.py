@@ -8,9 +8,9 @@ import pytest
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.scenarios.network import Network
 from emulators.visualization.block_tree import Block, assign_rows
+from tests.exercise_runs import SOLUTIONS
 from tests.framework.command_line import command
-from tests.framework.window.walking import TALK, Heard, config, settled, started
-from tests.running import SOLUTIONS
+from tests.framework.window.window_helpers import TALK, Heard, config, settled, started
 
 
 def state(device):

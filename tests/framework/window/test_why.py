@@ -9,8 +9,8 @@ from PyQt6.QtWidgets import QApplication, QInputDialog
 
 from emulators.api.scripts import run
 from emulators.visualization.why_questions.inquiry import Inquiry
-from tests.framework.offers import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
-from tests.framework.window.walking import Heard, go_to, press, settled, show_network, wait
+from tests.framework.offer_program import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
+from tests.framework.window.window_helpers import Heard, go_to, press, settled, show_network, wait
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton

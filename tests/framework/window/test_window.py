@@ -20,7 +20,7 @@ from emulators.runs.run import RunConfig
 from emulators.window.model.session import NO_SELECTION
 from emulators.window.views.dialogs import KeysDialog
 from emulators.window.widgets.theme import THEME_NAMES, get_theme
-from tests.framework.window.walking import LOOP, go_to, press, settled, wait, window
+from tests.framework.window.window_helpers import LOOP, go_to, press, settled, wait, window
 
 Key = Qt.Key
 NATIVE = QKeySequence.SequenceFormat.NativeText

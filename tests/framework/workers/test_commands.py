@@ -9,7 +9,7 @@ import sys
 import pytest
 
 from tests.framework.command_line import ROOT
-from tests.framework.workers.watching import children, state, until
+from tests.framework.workers.process_status import children, state, until
 
 pytestmark = [
     pytest.mark.slow,

@@ -13,7 +13,7 @@ from emulators.base.usage_error import UsageError
 from emulators.workers.local import ElasticPool, LocalPool
 from emulators.workers.pool import InlinePool, ThreadPool, WorkerLost
 from emulators.workers.worker import current_worker
-from tests.framework.workers.watching import state, until
+from tests.framework.workers.process_status import state, until
 
 forking = pytest.mark.skipif(sys.platform != "linux", reason="only Linux forks")
 

@@ -17,7 +17,7 @@ from emulators.classroom.batch.os_isolation import (
 )
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.grading.mutants import SOLUTIONS
-from tests.framework.classroom.batch.attacking import entry, outcomes, words
+from tests.framework.classroom.batch.cheating_submissions import entry, outcomes, words
 from tests.framework.command_line import ROOT
 from tests.windows_lacks import need_rust
 

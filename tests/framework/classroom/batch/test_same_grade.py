@@ -11,7 +11,13 @@ from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.classroom.batch.supervision import WorkerExit
 from emulators.classroom.batch.worker_answer import strip_folder
-from tests.framework.classroom.batch.attacking import RIGHT, entry, judged, outcomes, words
+from tests.framework.classroom.batch.cheating_submissions import (
+    RIGHT,
+    entry,
+    judged,
+    outcomes,
+    words,
+)
 
 WINDOWS = PureWindowsPath(r"C:\Users\Jürgen Ø\Temp\grading-1")
 HELPER = WINDOWS / "submission" / "helper.py"

@@ -24,7 +24,13 @@ from emulators.grading.cases.suite_files import SUITES
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.isolation.access_rules import find_outside_effect
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
-from tests.framework.classroom.batch.attacking import RIGHT, entry, judged, outcomes, words
+from tests.framework.classroom.batch.cheating_submissions import (
+    RIGHT,
+    entry,
+    judged,
+    outcomes,
+    words,
+)
 from tests.framework.command_line import ROOT
 
 on_both_sides = pytest.mark.parametrize("wall", sorted({LIMITS_ONLY, find_strongest_isolation()}))

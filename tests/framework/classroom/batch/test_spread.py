@@ -9,7 +9,7 @@ from emulators.base.errors import UsageError
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_parallel
 from emulators.workers.cluster import ClusterPool
 from emulators.workers.pool import ClusterErrorText
-from tests.framework.classroom.batch.attacking import entry
+from tests.framework.classroom.batch.cheating_submissions import entry
 
 
 def jobs(count):

@@ -10,8 +10,8 @@ import zipfile
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from tests.exercises.pasting import pasted
-from tests.running import EXERCISES
+from tests.exercise_runs import EXERCISES
+from tests.exercises.pasted_solutions import pasted
 
 RIGHT = "right"
 WRONG = "wrong"

@@ -9,9 +9,9 @@ from dataclasses import replace
 import pytest
 
 from emulators.classroom.batch import isolated_process
-from tests.framework.classroom.downloads.made_classes import SYSTEMS, as_spreadsheet_saves, make
+from tests.exercise_runs import EXERCISES
+from tests.framework.classroom.downloads.sample_classes import SYSTEMS, as_spreadsheet_saves, make
 from tests.framework.command_line import command
-from tests.running import EXERCISES
 
 pytestmark = pytest.mark.slow
 

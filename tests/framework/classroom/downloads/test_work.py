@@ -18,7 +18,7 @@ from emulators.classroom.downloads.paths import (
     list_submissions,
     read_submission,
 )
-from tests.running import EXERCISES
+from tests.exercise_runs import EXERCISES
 
 FILE = "exercise1.py"
 TEMPLATE = (EXERCISES / FILE).read_text("utf-8")

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.framework.classroom.batch.attacking import RIGHT
+from tests.framework.classroom.batch.cheating_submissions import RIGHT
 from tests.framework.command_line import command
 from tests.framework.grading.reports.test_pages import read
 

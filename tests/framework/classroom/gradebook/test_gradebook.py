@@ -22,8 +22,8 @@ from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
 from emulators.grading.verdicts.report import Report
 from emulators.runs.run import EXERCISES
-from tests.exercises.pasting import pasted
-from tests.framework.classroom.batch.attacking import RIGHT, entry
+from tests.exercises.pasted_solutions import pasted
+from tests.framework.classroom.batch.cheating_submissions import RIGHT, entry
 from tests.framework.command_line import ROOT, command, words_of
 from tests.framework.grading.suites import judging
 

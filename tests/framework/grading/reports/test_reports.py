@@ -14,7 +14,7 @@ from emulators.export.html_page import encode_json_for_html
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.course_platforms import REPORT_FORMATS, write_report
 from tests.framework.command_line import ROOT, command
-from tests.framework.grading.submitting import handed_in, report
+from tests.framework.grading.small_submissions import handed_in, report
 
 
 @pytest.fixture

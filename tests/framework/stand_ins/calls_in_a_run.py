@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from tests.framework.making import device, run
+from tests.framework.device_runs import device, run
 
 
 def of(function: Callable[[], Any], devices: int = 1, seed: int = 1) -> Any:

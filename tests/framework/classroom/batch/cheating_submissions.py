@@ -5,7 +5,7 @@ import re
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.classroom.batch.submitted_files import Entry
-from tests.exercises.pasting import pasted
+from tests.exercises.pasted_solutions import pasted
 
 RIGHT = pasted("exercise1")
 _RUN = re.compile(r"    def run\(self\).*:\n")

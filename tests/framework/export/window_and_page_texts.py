@@ -1,6 +1,7 @@
-"""Runs as the window tells them and as their pages do.
+"""The texts of some runs, as the window shows them and as their pages do.
 
-``python3 -m tests.framework.export.told_runs FOLDER`` writes both for the tests of the player.
+For the player's tests, ``python3 -m tests.framework.export.window_and_page_texts FOLDER`` writes
+both.
 """
 
 import json
@@ -34,7 +35,7 @@ SOLVED = {"seed": 1, "exercises": ROOT / "tests/solutions", "max_messages": 30}
 RUNS = {
     "loss": RunConfig(1, "Gossip", "async", 4, network=Network(loss=0.3), **SOLVED),
     "reasons": RunConfig(4, "Maekawa", "async", 3, **SOLVED),
-    "violation": RunConfig(4, "Rude", "async", 3, 1, Path(__file__).with_name("rude.py")),
+    "violation": RunConfig(4, "Rude", "async", 3, 1, Path(__file__).with_name("unsafe_mutex.py")),
     "rounds": RunConfig(6, "King", "sync", 5, **SOLVED),
     "tree": RunConfig(6, "PAXOS", "async", 3, **SOLVED),
 }

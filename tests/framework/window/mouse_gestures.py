@@ -7,7 +7,7 @@ from PyQt6.QtGui import QContextMenuEvent
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
-from tests.framework.window.walking import settled
+from tests.framework.window.window_helpers import settled
 
 LEFT = Qt.MouseButton.LeftButton
 

@@ -2,7 +2,7 @@
 
 import ast
 
-from tests.running import EXERCISES, SOLUTIONS
+from tests.exercise_runs import EXERCISES, SOLUTIONS
 
 # What is called in the other generation: of a device, and of a network that was given its index.
 CALLED = {

@@ -13,7 +13,7 @@ from emulators.kernel.scheduler import Scheduler
 from emulators.runs.stepping.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.visualization.narration.state_reader import DeviceStateReader
-from tests.framework.making import Note
+from tests.framework.device_runs import Note
 
 LIMITS = Limits(rounds=40, time=4.0, messages=300)
 

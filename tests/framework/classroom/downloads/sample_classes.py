@@ -1,6 +1,6 @@
 """A class with every mishap for each course system: its download, its sheet, and the right rows.
 
-    python -m tests.framework.classroom.downloads.made_classes FOLDER
+    python -m tests.framework.classroom.downloads.sample_classes FOLDER
 
 writes them all for lecture 1. All names are invented.
 """
@@ -15,6 +15,7 @@ from functools import partial
 from pathlib import Path
 from urllib.parse import quote
 
+from tests.exercise_runs import EXERCISES
 from tests.framework.classroom.downloads.mishaps import (
     GOSSIP,
     LINK,
@@ -31,15 +32,14 @@ from tests.framework.classroom.downloads.mishaps import (
     with_helper,
     zipped,
 )
-from tests.framework.classroom.sheets import made_sheets as sheets
-from tests.framework.classroom.sheets.made_sheets import (
+from tests.framework.classroom.sheets import sample_sheets as sheets
+from tests.framework.classroom.sheets.sample_sheets import (
     IDLE,
     NAMESAKES,
     PEOPLE,
     UNLISTED,
     as_spreadsheet_saves,
 )
-from tests.running import EXERCISES
 
 __all__ = ["GOSSIP", "SYSTEMS", "MadeClass", "Programs", "Row", "as_spreadsheet_saves", "make"]
 
