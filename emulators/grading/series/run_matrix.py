@@ -47,6 +47,9 @@ def build_configs(
     template = program.template_name
     configs = []
     for devices, seed, network_type in _list_combinations(sizes, seeds, types, in_turns):
+        run_network = build_network(network, devices, seed)
+        run_decisions = tuple(decisions(devices, seed)) if decisions else ()
+        run_options = {**build_limit_options(limits, devices), **options}
         config = RunConfig(
             program.lecture,
             class_name,
@@ -54,11 +57,11 @@ def build_configs(
             devices,
             seed,
             program.folder,
-            network=build_network(network, devices, seed),
-            decisions=tuple(decisions(devices, seed)) if decisions else (),
+            network=run_network,
+            decisions=run_decisions,
             stands_for="" if class_name == algorithm else algorithm,
             template=template,
-            **{**build_limit_options(limits, devices), **options},
+            **run_options,
         )
         configs.append(config)
     if not configs:
