@@ -9,7 +9,7 @@ through these modules:
 2. `results` groups the samples into rows and curves, and `summary` computes confidence intervals.
 3. `findings` compares each curve with the cost that the lecture declares, and asks `fit` for its
    growth rate. The statistics are in `noisy_means`, the candidate curves in `growth_curves`, and
-   the fits for noise-free data in `formulas` and `rounded_formulas`.
+   the fit for noise-free data in `formulas`.
 4. `experiment` presents the outcome through `report`, `figure` and `data_files`.
 
 Only `fit` and its helpers need numpy and scipy, and only `figure` needs matplotlib. They are

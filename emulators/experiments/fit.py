@@ -12,7 +12,6 @@ alone is often wrong. A rate is therefore reported only if the data also rules o
    which have none of the six rates.
 5. "Constant" cannot be shown by failing to find a trend, since enough noise hides any trend. It
    takes an equivalence test, which rejects the hypothesis that the values grow by 15% or more.
-6. Noise-free integers get a last chance as a rounded formula (`rounded_formulas`).
 
 If several rates remain, their curves are extrapolated to find the size that would separate them.
 
@@ -52,7 +51,6 @@ from emulators.experiments.growth_curves import (
     lower_term,
 )
 from emulators.experiments.noisy_means import EPSILON, FittedCurve, NoisyMeans, fit_nonnegative
-from emulators.experiments.rounded_formulas import find_rounded_formula
 
 MIN_SIZES = 5
 """With fewer sizes, a curve with three parameters fits almost anything."""
@@ -202,8 +200,7 @@ def _classify_exact_formula(formula: formulas.Formula, sample: NoisyMeans) -> Gr
 def _fit_inexact_means(sample: NoisyMeans) -> GrowthFit:
     """Return the growth rate of means that follow no exact formula.
 
-    Means that fall steadily have no rate. Any others go through the statistical tests. If these are
-    inconclusive and the means are noise-free integers, a rounded formula may still decide.
+    Means that fall steadily have no rate. Any others go through the statistical tests.
     """
     if _moves_steadily(sample, sign=-1):
         if sample.is_repeated:
@@ -216,14 +213,7 @@ def _fit_inexact_means(sample: NoisyMeans) -> GrowthFit:
     if doubt_mentions_constant and _moves_steadily(sample, sign=1):
         # "Cannot tell a constant from ..." would be misleading for means that plainly rise.
         rates = _GROWING_RATES if sample.is_repeated else RATE_INDICES
-        fit = _cannot_tell(f"how fast it grows: {_advise_more_data(sample)}", rates)
-    are_noise_free_integers = not sample.is_noisy and sample.granularity != 0
-    if fit.growth or not are_noise_free_integers:
-        return fit
-
-    formula = find_rounded_formula(sample.sizes, sample.means, sample.granularity)
-    if formula and GROWTH_RATES[formulas.leading_rate(formula)] in fit.possible_growths:
-        return _report_formula(formula, sample, exactly=False)
+        return _cannot_tell(f"how fast it grows: {_advise_more_data(sample)}", rates)
     return fit
 
 
