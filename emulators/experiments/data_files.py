@@ -18,8 +18,6 @@ from emulators.experiments.results import BadRun, ExperimentResults, PointResult
 from emulators.experiments.summary import Summary
 
 Record = dict[str, Any]
-_NO_ROUNDS = Summary(mean=0.0, sd=0.0, min=0.0, max=0.0, low=None, high=None, runs=0)
-"""The rounds of an asynchronous row in JSON: zeros from no runs, since scripts read that key."""
 _SUMMARY_SUFFIXES = ("low", "high", "sd", "min", "max", "runs")
 """The fields of a `Summary` that get a column next to the mean, as in ``messages_low``."""
 _RESERVED_COLUMNS = ("runs", "failed", "seed", "problem", "command")
@@ -96,7 +94,16 @@ def format_csv(results: ExperimentResults) -> str:
     writer = csv.writer(text, lineterminator="\n")
     writer.writerow(map(escape_formula, columns))
     for record in records:
-        writer.writerow(_format_cell(record.get(column)) for column in columns)
+        cells = []
+        for column in columns:
+            value = record.get(column)
+            if value is None:
+                cells.append("")
+            elif isinstance(value, str):
+                cells.append(escape_formula(value))  # or else a spreadsheet might evaluate it
+            else:
+                cells.append(format_option_value(value))
+        writer.writerow(cells)
     return text.getvalue()
 
 
@@ -118,13 +125,12 @@ def results_to_json(results: ExperimentResults, findings: Sequence[GrowthFinding
 
 
 def _row_to_json(results: ExperimentResults, row: PointResults) -> Record:
-    """Return one entry of ``rows``: a point's options, and the summary of each measure."""
     config = row.point.config
     summaries = {measure: row.summary(measure) for measure in results.measures}
     is_duration_measured = ROUNDS in results.plan.measures or TIME in results.plan.measures
     if is_duration_measured and config.type == "async":
         # An asynchronous run has no rounds, but scripts expect the key.
-        summaries[ROUNDS] = _NO_ROUNDS
+        summaries[ROUNDS] = Summary(mean=0.0, sd=0.0, min=0.0, max=0.0, low=None, high=None, runs=0)
 
     record: Record = {
         "algorithm": config.algorithm,
@@ -148,7 +154,6 @@ def _row_to_json(results: ExperimentResults, row: PointResults) -> Record:
 
 
 def _finding_to_json(results: ExperimentResults, finding: GrowthFinding) -> Record:
-    """Return one entry of ``laws``. Empty strings become null."""
     curve = finding.curve
     options = _option_record(results, curve.rows[0].point)
     declared_growth = curve.declared_growth
@@ -183,7 +188,6 @@ def _summary_to_json(summary: Summary | None) -> Record | None:
 
 
 def _option_to_json(value: Any) -> Any:
-    """Convert the value of an option to JSON data. Values of other types become strings."""
     if isinstance(value, (tuple, list)):
         return [_option_to_json(item) for item in value]
     if isinstance(value, dict):
@@ -191,12 +195,3 @@ def _option_to_json(value: Any) -> Any:
     if value is None or isinstance(value, (int, float, str)):
         return value
     return str(value)
-
-
-def _format_cell(value: object) -> str:
-    """Format a CSV cell so that a spreadsheet does not evaluate a string as a formula."""
-    if value is None:
-        return ""
-    if isinstance(value, str):
-        return escape_formula(value)
-    return format_option_value(value)

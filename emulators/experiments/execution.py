@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from emulators.base.usage_error import UsageError, closest_match
@@ -12,17 +12,13 @@ from emulators.bootstrap.progress import Progress
 from emulators.experiments.jobs import CompletedSample, SampleJob, collect_samples
 from emulators.experiments.journal import ExperimentJournal
 from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_BY_CLASS
-from emulators.experiments.plan import DEVICES, ExperimentPlan, SweepPoint, first_point_per_program
+from emulators.experiments.plan import DEVICES, ExperimentPlan, distinct, first_point_per_program
 from emulators.experiments.results import ExperimentResults, PointResults
 from emulators.experiments.sampler import Sample
 from emulators.processes.child_process import available_cores
 from emulators.workers.cluster import ClusterPool
 from emulators.workers.local import LocalPool
 from emulators.workers.pool import ClusterErrorText, InlinePool, Pool
-
-_CLUSTER_ERROR_TEXT = ClusterErrorText(
-    "measure", "docs/how-to/cluster.md", "the same command resumes"
-)
 
 
 class ExecutionOptions(NamedTuple):
@@ -70,8 +66,11 @@ def _create_pool(plan: ExperimentPlan, options: ExecutionOptions) -> Pool:
     )
     if options.cluster:
         max_workers = 1 if shares_files else None
+        error_text = ClusterErrorText(
+            "measure", "docs/how-to/cluster.md", "the same command resumes"
+        )
         return ClusterPool(
-            options.cluster, _CLUSTER_ERROR_TEXT, config_of=lambda job: job.config, most=max_workers
+            options.cluster, error_text, config_of=lambda job: job.config, most=max_workers
         )
     if shares_files:
         return LocalPool(1)
@@ -113,31 +112,21 @@ class _SampleCollector:
 
     def finished_rows(self) -> list[PointResults]:
         """Return a row for each point that has a sample for every seed."""
-        seeds = self._plan.seeds
+        plan = self._plan
+        distinguishing_options = dict.fromkeys([*plan.varied_options, DEVICES, *plan.constants])
         rows = []
-        for point, samples in zip(self._plan.points, self._samples, strict=True):
-            if len(samples) == len(seeds):
-                in_seed_order = {seed: samples[seed] for seed in seeds}
-                rows.append(PointResults(point, in_seed_order, self._distinguishing_options(point)))
+        for point, samples in zip(plan.points, self._samples, strict=True):
+            if len(samples) == len(plan.seeds):
+                in_seed_order = {seed: samples[seed] for seed in plan.seeds}
+                arguments: list[str] = []
+                for name in distinguishing_options:
+                    arguments += point.options.get(name, ())
+                rows.append(PointResults(point, in_seed_order, arguments))
         return rows
 
     def _check_measures_exist(self, pool: Pool) -> None:
         """Raise `UsageError` if a requested measure is unknown in all of a few trial runs."""
-        samples = self._run_probes(pool)
-        if any(sample.failure or sample.todos for sample in samples):
-            return  # Such a run may have ended before it set the measure.
-        for name in samples[0].unknown:
-            if all(name in sample.unknown for sample in samples):
-                if self._journal is not None:
-                    self._journal.end(is_needed=False)
-                raise _unknown_measure_error(name, samples)
-
-    def _run_probes(self, pool: Pool) -> list[Sample]:
-        """Perform a few trial runs that show which measures exist, and return their samples.
-
-        Each program's first point is run once. If each of these runs has an unknown measure, each
-        program's last point is run as well.
-        """
+        # Try each program's first point. If each has an unknown measure, try its last point too.
         points = self._plan.points
         seed = self._plan.seeds[0]
         indices = list(first_point_per_program(points))
@@ -146,39 +135,35 @@ class _SampleCollector:
             offsets_from_end = first_point_per_program(points[::-1])
             indices += [len(points) - 1 - offset for offset in offsets_from_end]
             self._collect(pool, indices, [seed])
-        return [self._samples[index][seed] for index in indices]
+        samples = [self._samples[index][seed] for index in indices]
+        if any(sample.failure or sample.todos for sample in samples):
+            return  # Such a run may have ended before it set the measure.
+
+        for name in samples[0].unknown:
+            if not all(name in sample.unknown for sample in samples):
+                continue
+            if self._journal is not None:
+                self._journal.end(is_needed=False)
+            available = distinct(measure for sample in samples for measure in sample.offers)
+            message = f"there is no measure {name!r}; choose from {', '.join(available)}"
+            without_aggregate = name.rpartition(":")[2]  # "max:term" becomes "term"
+            if suggestion := closest_match(without_aggregate, available):
+                message += f"; did you mean {suggestion}?"
+            raise UsageError(message)
 
     def _collect(self, pool: Pool, point_indices: Iterable[int], seeds: Sequence[int]) -> None:
-        """Run these points with these seeds, and store and journal the samples."""
-        for completed in collect_samples(pool, self._missing_jobs(point_indices, seeds)):
+        """Run these points with these seeds, except for the runs that already have a sample."""
+        plan = self._plan
+        jobs = (
+            SampleJob(index, plan.points[index].with_seed(seed), plan.measures)
+            for index in point_indices
+            for seed in seeds
+            if seed not in self._samples[index]
+        )
+        for completed in collect_samples(pool, jobs):
             index, seed, sample = completed
             self._samples[index][seed] = sample
             if self._journal is not None:
                 self._journal.add(completed)
             sample.uses = []  # Only the journal needs the list of used files.
             self._progress.update()
-
-    def _missing_jobs(
-        self, point_indices: Iterable[int], seeds: Sequence[int]
-    ) -> Iterator[SampleJob]:
-        """Yield a job for each combination of point and seed that has no sample yet."""
-        for index in point_indices:
-            for seed in seeds:
-                if seed not in self._samples[index]:
-                    config = self._plan.points[index].with_seed(seed)
-                    yield SampleJob(index, config, self._plan.measures)
-
-    def _distinguishing_options(self, point: SweepPoint) -> list[str]:
-        """Return the command-line arguments for a point's varied options, devices and constants."""
-        names = dict.fromkeys([*self._plan.varied_options, DEVICES, *self._plan.constants])
-        return [argument for name in names for argument in point.options.get(name, ())]
-
-
-def _unknown_measure_error(name: str, samples: Iterable[Sample]) -> UsageError:
-    """Return an error that lists the measures that the sampled runs do have."""
-    available = list(dict.fromkeys(measure for sample in samples for measure in sample.offers))
-    message = f"there is no measure {name!r}; choose from {', '.join(available)}"
-    without_aggregate = name.rpartition(":")[2]  # "max:term" becomes "term"
-    if suggestion := closest_match(without_aggregate, available):
-        message += f"; did you mean {suggestion}?"
-    return UsageError(message)

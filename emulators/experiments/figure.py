@@ -28,7 +28,6 @@ from emulators.base.outcomes import NOT_IMPLEMENTED, describe_holds
 from emulators.base.phrases import replace_unprintable
 from emulators.course.laws import CostLaw
 from emulators.experiments.findings import GrowthFinding
-from emulators.experiments.labels import shorten_labels
 from emulators.experiments.measures import (
     MESSAGE_CLASS_PREFIX,
     NOT_FINITE_WARNING,
@@ -163,32 +162,31 @@ def _framework_style() -> Iterator[None]:
 
 
 def _group_into_panels(results: ExperimentResults) -> dict[str, dict[str, MeasuredCurve]]:
-    """Return the curves by the label of their panel, and then by their name in its legend."""
-    panels: dict[str, dict[str, MeasuredCurve]] = {}
-    for curve in results.curves:
-        label, name = _choose_panel(results, curve)
-        panels.setdefault(label, {})[name] = curve
-    return panels
-
-
-def _choose_panel(results: ExperimentResults, curve: MeasuredCurve) -> tuple[str, str]:
-    """Return the label of the panel that a curve belongs in, and its name in the legend.
+    """Return the curves by the label of their panel, and then by their name in its legend.
 
     Usually each measure has a panel. But if a measure has only a single curve, `curve.name` is
     empty. All properties then share one panel, and so do all message classes.
     """
-    if curve.measure in results.properties:
-        holds = describe_holds(curve.measure)
-        if curve.name:
-            return f"fraction of runs: {holds}", curve.name
-        return "fraction of runs", holds
-    if counts_message_class(curve.measure):
-        class_name = curve.measure.removeprefix(MESSAGE_CLASS_PREFIX)
-        class_count = sum(measure.startswith(MESSAGE_CLASS_PREFIX) for measure in results.measures)
-        if curve.name or class_count == 1:
-            return f"messages: {class_name}", curve.name
-        return "messages by class", class_name
-    return measure_label(curve.measure, results.plan.lecture_measures), curve.name
+    class_count = sum(measure.startswith(MESSAGE_CLASS_PREFIX) for measure in results.measures)
+    panels: dict[str, dict[str, MeasuredCurve]] = {}
+    for curve in results.curves:
+        name = curve.name
+        if curve.measure in results.properties:
+            holds = describe_holds(curve.measure)
+            if name:
+                label = f"fraction of runs: {holds}"
+            else:
+                label, name = "fraction of runs", holds
+        elif counts_message_class(curve.measure):
+            class_name = curve.measure.removeprefix(MESSAGE_CLASS_PREFIX)
+            if name or class_count == 1:
+                label = f"messages: {class_name}"
+            else:
+                label, name = "messages by class", class_name
+        else:
+            label = measure_label(curve.measure, results.plan.lecture_measures)
+        panels.setdefault(label, {})[name] = curve
+    return panels
 
 
 def _curve_style(index: int) -> dict[str, Any]:
@@ -211,10 +209,17 @@ def _format_title(results: ExperimentResults, width: int) -> str:
     notes = []
     if results.todos:
         notes.append(NOT_IMPLEMENTED.upper())
-    notes.append(_describe_averaging(results))
+    runs = len(results.plan.seeds)
+    summaries = (summary for curve in results.curves for _, summary in curve.measured_rows)
+    if runs <= 1:
+        notes.append("One run each")
+    elif any(summary.runs < runs for summary in summaries):
+        notes.append(f"Mean of up to {runs} runs, with its 95 % interval")
+    else:
+        notes.append(f"Mean of {runs} runs, with its 95 % interval")
     notes += results.plan.fixed_conditions
     if failed_count := sum(row.failed_count for row in results.rows):
-        total = len(results.plan.seeds) * len(results.rows)
+        total = runs * len(results.rows)
         notes.append(f"{failed_count:,} of {total:,} runs failed")
     non_finite_count = sum(
         1 for sample in results.samples if NOT_FINITE_WARNING in sample.flaws.values()
@@ -223,17 +228,6 @@ def _format_title(results: ExperimentResults, width: int) -> str:
         notes.append(f"the values of {non_finite_count:,} runs are not finite, and are left out")
     lines = (results.heading, "; ".join(notes))
     return "\n".join(textwrap.fill(replace_unprintable(line), width, max_lines=2) for line in lines)
-
-
-def _describe_averaging(results: ExperimentResults) -> str:
-    """Say how many runs each plotted point is based on."""
-    runs = len(results.plan.seeds)
-    if runs <= 1:
-        return "One run each"
-    summaries = (summary for curve in results.curves for _, summary in curve.measured_rows)
-    if any(summary.runs < runs for summary in summaries):
-        return f"Mean of up to {runs} runs, with its 95 % interval"
-    return f"Mean of {runs} runs, with its 95 % interval"
 
 
 class _Panel:
@@ -337,9 +331,18 @@ class _Panel:
 
     def _draw_theory(self, curve: MeasuredCurve, law: CostLaw) -> None:
         """Draw the cost that the lecture declares as a thin line, wherever it has a value."""
+        rows = [row for row, _ in curve.measured_rows]
+        positions = [(self._x_position(row), row.point.config.devices) for row in rows]
+        if self._x_option == DEVICES:
+            # Geometric spacing looks smooth on both a linear and a logarithmic axis.
+            first = self._x_position(rows[0])
+            ratio = (self._x_position(rows[-1]) / first) ** (1 / _THEORY_SEGMENTS)
+            sizes = [first * ratio**step for step in range(_THEORY_SEGMENTS + 1)]
+            positions = [(size, size) for size in sizes]
+
         xs = []
         ys = []
-        for x, devices in self._theory_positions(curve):
+        for x, devices in positions:
             expected = law.evaluate(devices)
             if expected is not None:
                 xs.append(x)
@@ -351,18 +354,6 @@ class _Panel:
             style = {"marker": "_", "markersize": 24, "linestyle": "none"}
         (line,) = self._axes.plot(xs, ys, color="black", linewidth=0.6, zorder=3, **style)
         self._symbol_entries["theory"] = line
-
-    def _theory_positions(self, curve: MeasuredCurve) -> list[tuple[Any, float]]:
-        """Return where to evaluate a declared cost, as pairs of x and the number of devices."""
-        rows = [row for row, _ in curve.measured_rows]
-        if self._x_option != DEVICES:
-            return [(self._x_position(row), row.point.config.devices) for row in rows]
-        # Geometric spacing looks smooth on both a linear and a logarithmic axis.
-        first = self._x_position(rows[0])
-        last = self._x_position(rows[-1])
-        ratio = (last / first) ** (1 / _THEORY_SEGMENTS)
-        sizes = [first * ratio**step for step in range(_THEORY_SEGMENTS + 1)]
-        return [(size, size) for size in sizes]
 
     def _draw_symbols(
         self, points: list[tuple[Any, float]], meaning: str, marker: str, color: str
@@ -382,9 +373,8 @@ class _Panel:
             return
         axes = self._axes
         rotated_labels = [tick.get_text() for tick in axes.get_xticklabels() if tick.get_rotation()]
-        offset_inches = _LEGEND_OFFSET + _ROTATED_CHARACTER_HEIGHT * max(
-            map(len, rotated_labels), default=0
-        )
+        longest_label = max(map(len, rotated_labels), default=0)
+        offset_inches = _LEGEND_OFFSET + _ROTATED_CHARACTER_HEIGHT * longest_label
         shift_down = ScaledTranslation(0, -offset_inches, axes.figure.dpi_scale_trans)
         names = [replace_unprintable(name) for name in entries]
         labels = shorten_labels(names, 2 * self._legend_width)  # two lines each
@@ -443,7 +433,11 @@ class _Panel:
             return
         means = [summary.mean for curve in curves for _, summary in curve.measured_rows]
         has_wide_range = min(means) > 0 and max(means) >= _LOG_SCALE_RATIO * min(means)
-        if has_wide_range and self._needs_log_y_axis(curves):
+        # On a linear scale, a much lower curve would lie flat on the x axis. And if that axis is
+        # logarithmic, linear growth would look curved.
+        peaks = [max(summary.mean for _, summary in curve.measured_rows) for curve in curves]
+        has_low_curve = max(peaks) >= _LOG_SCALE_RATIO * min(peaks)
+        if has_wide_range and (has_low_curve or axes.get_xscale() == "log"):
             axes.set_yscale("log")
             axes.set_ylabel(f"{axes.get_ylabel()}\n(logarithmic scale)")
         elif min(means) >= 0:
@@ -455,13 +449,33 @@ class _Panel:
             axes.yaxis.set_major_locator(locator)
         axes.yaxis.set_major_formatter(_NUMBER_FORMATTER)
 
-    def _needs_log_y_axis(self, curves: Sequence[MeasuredCurve]) -> bool:
-        """Return whether the y axis should be logarithmic.
 
-        It should be if the x axis is, since linear growth would otherwise look curved. It should
-        also be if one curve is so much lower than another that it would lie flat on the x axis.
-        """
-        if self._axes.get_xscale() == "log":
-            return True
-        peaks = [max(summary.mean for _, summary in curve.measured_rows) for curve in curves]
-        return max(peaks) >= _LOG_SCALE_RATIO * min(peaks)
+def shorten_labels(names: Sequence[str], letters: int) -> list[str]:
+    """Shorten each name to at most `letters` characters, keeping the part that distinguishes it.
+
+    A label is centered on the first position where its name differs from the most similar one. If
+    two labels still become equal, a number is appended to every label, beyond that length.
+    """
+    labels = []
+    for name in names:
+        label = name
+        if len(name) > letters:
+            lengths = [_common_prefix_length(name, other) for other in names if other != name]
+            first_difference = max(lengths, default=0)
+            latest_start = len(name) - letters + 1  # The ellipsis takes one character.
+            start = min(first_difference - letters // 2, latest_start)
+            if start > 0:
+                label = "…" + name[start:]
+        if len(label) > letters:
+            label = label[: letters - 1] + "…"
+        labels.append(label)
+    if len(set(labels)) == len(labels):
+        return labels
+    return [f"{label} ({number})" for number, label in enumerate(labels, 1)]
+
+
+def _common_prefix_length(first: str, second: str) -> int:
+    for index, (left, right) in enumerate(zip(first, second, strict=False)):
+        if left != right:
+            return index
+    return min(len(first), len(second))

@@ -72,9 +72,15 @@ def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
         limit = curve.truncating_limit(first_row)
         return GrowthFinding(curve, doubt=f"{UNDECIDED}: runs are cut short by --max-{limit}")
 
-    fit = _fit_curve(curve, usable_rows) if fits else None
     finding = GrowthFinding(curve, caveat=_describe_omissions(curve, len(usable_rows)))
-    if fit is not None:
+    fit = None
+    if fits:
+        from emulators.experiments.fit import fit_growth_rate
+
+        rows = [row for row, _ in usable_rows if curve.axis_value(row) >= 1]
+        sizes = [curve.axis_value(row) for row in rows]
+        runs = [row.values(curve.measure) for row in rows]
+        fit = fit_growth_rate(sizes, runs, "n" if curve.axis == DEVICES else curve.axis)
         finding = finding._replace(formula=fit.formula, growth=fit.growth, doubt=fit.doubt)
     law = curve.declared_growth
     if law is None:
@@ -86,17 +92,6 @@ def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
         # The theory confirms the fit, which rules out whatever else the noise might hide.
         finding = finding._replace(doubt="")
     return finding._replace(theory=theory, agrees=agrees)
-
-
-def _fit_curve(curve: MeasuredCurve, measured: _MeasuredRows) -> GrowthFit:
-    """Fit a growth rate to those rows whose value on the axis is at least 1."""
-    from emulators.experiments.fit import fit_growth_rate
-
-    rows = [row for row, _ in measured if curve.axis_value(row) >= 1]
-    sizes = [curve.axis_value(row) for row in rows]
-    runs = [row.values(curve.measure) for row in rows]
-    variable = "n" if curve.axis == DEVICES else curve.axis
-    return fit_growth_rate(sizes, runs, variable)
 
 
 def _describe_omissions(curve: MeasuredCurve, usable_count: int) -> str:
@@ -125,11 +120,15 @@ def _compare_with_law(
     A `law` without a formula only names a growth rate, and is compared with the `fit`. The verdict
     is None if the data is inconclusive.
     """
-    if law.formula is None and fit is not None:
-        agrees = _has_growth_rate(fit, law.text)
-        detail = ""
-    else:
+    detail = ""
+    if law.formula is not None or fit is None:
         agrees, detail = _compare_with_formula(law, curve, measured)
+    elif law.text not in fit.possible_growths:
+        agrees = False
+    elif fit.growth:
+        agrees = True
+    else:  # The fit has not settled on one rate.
+        agrees = None
 
     if agrees is None:
         return f"the lecture says: {law.text}{detail}", None
@@ -140,15 +139,6 @@ def _compare_with_law(
     return f"as the lecture says: {law.text}{detail}", True
 
 
-def _has_growth_rate(fit: GrowthFit, growth: str) -> bool | None:
-    """Return whether a fit has this growth rate, or None if the fit leaves that open."""
-    if growth not in fit.possible_growths:
-        return False
-    if not fit.growth:  # The fit has not settled on one rate.
-        return None
-    return True
-
-
 def _compare_with_formula(
     law: CostLaw, curve: MeasuredCurve, measured: _MeasuredRows
 ) -> tuple[bool | None, str]:
@@ -157,53 +147,34 @@ def _compare_with_formula(
     They disagree if any mean is too far off. To agree, at least half of them must also be precise
     enough to confirm the formula. The verdict is None if the data is inconclusive.
     """
-    comparable_rows = [
-        (row, summary) for row, summary in measured if _expected_value(law, row) is not None
-    ]
-    if not comparable_rows:
-        return None, ""
+    tolerance = _ABOUT_TOLERANCE if law.kind == ABOUT else _FLOAT_TOLERANCE
+    confirmations = []
+    worst_excess = 0.0
+    disagreement = None
+    for row, summary in measured:
+        expected = law.evaluate(row.point.config.devices)
+        if expected is None:
+            continue
+        deviation = summary.mean - expected
+        if law.kind != AT_MOST:  # From an upper bound, only a mean above it deviates.
+            deviation = abs(deviation)
+        deviation -= abs(expected) * tolerance
+        # The whole confidence interval has to be close, because a wide one overlaps with any law.
+        confirmations.append(deviation + summary.margin <= _ABOUT_TOLERANCE * abs(expected))
+        excess = deviation - _ALLOWED_MARGINS * summary.margin
+        if excess > worst_excess:
+            worst_excess = excess
+            disagreement = (row, summary, expected)
 
-    excesses = [_excess(law, row, summary, _ALLOWED_MARGINS) for row, summary in comparable_rows]
-    worst_excess = max(excesses)
-    if worst_excess > 0:
-        row, summary = comparable_rows[excesses.index(worst_excess)]
+    if not confirmations:
+        return None, ""
+    if disagreement is not None:
+        row, summary, expected = disagreement
         where = f"n = {row.point.config.devices}"
         if curve.axis != DEVICES:
             where += f", {curve.axis} {format_option_value(curve.axis_value(row))}"
         agrees = None if summary.runs == 1 else False  # One run says nothing about a mean.
-        return agrees, f" ({summary.mean:.4g}, not {_expected_value(law, row):.4g}, for {where})"
-
-    confirming_count = sum(_confirms_law(law, row, summary) for row, summary in comparable_rows)
-    if 2 * confirming_count >= len(comparable_rows):
+        return agrees, f" ({summary.mean:.4g}, not {expected:.4g}, for {where})"
+    if 2 * sum(confirmations) >= len(confirmations):
         return True, ""
     return None, " (use more seeds to compare)"
-
-
-def _expected_value(law: CostLaw, row: PointResults) -> float | None:
-    """Return the value that a law predicts for a row's number of devices, if any."""
-    return law.evaluate(row.point.config.devices)
-
-
-def _excess(law: CostLaw, row: PointResults, summary: Summary, margins: float) -> float:
-    """Return how far a mean deviates from a law beyond what is allowed; positive means too far.
-
-    The allowance is the law's tolerance plus `margins` times the margin of error of the mean. If
-    the law is an upper bound, only a mean above it deviates.
-    """
-    expected = _expected_value(law, row) or 0.0
-    deviation = summary.mean - expected
-    if law.kind != AT_MOST:
-        deviation = abs(deviation)
-    tolerance = _ABOUT_TOLERANCE if law.kind == ABOUT else _FLOAT_TOLERANCE
-    return deviation - abs(expected) * tolerance - margins * summary.margin
-
-
-def _confirms_law(law: CostLaw, row: PointResults, summary: Summary) -> bool:
-    """Return whether the whole confidence interval of a mean is close to a law.
-
-    Merely overlapping is no evidence, because a wide interval overlaps with any law.
-    """
-    expected = _expected_value(law, row) or 0.0
-    # Taking one margin of error off the allowance tests the end of the interval that is worst off.
-    excess_at_far_end = _excess(law, row, summary, margins=-1)
-    return excess_at_far_end <= _ABOUT_TOLERANCE * abs(expected)

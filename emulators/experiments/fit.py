@@ -13,7 +13,7 @@ alone is often wrong. A rate is therefore reported only if the data also rules o
 5. "Constant" cannot be shown by failing to find a trend, since enough noise hides any trend. It
    takes an equivalence test, which rejects the hypothesis that the values grow by 15% or more.
 
-If several rates remain, their curves are extrapolated to find the size that would separate them.
+If several rates remain, `advice` finds the size that would separate them.
 
 A rate is an index into `GROWTH_RATES`. In all texts, ``#`` stands for the variable until
 `fit_growth_rate` substitutes its name. docs/design/growth-rates.md lists the method's limits.
@@ -22,7 +22,6 @@ A rate is an index into `GROWTH_RATES`. In all texts, ``#`` stands for the varia
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from itertools import permutations
 from typing import NamedTuple
 
 import numpy as np
@@ -30,6 +29,12 @@ from scipy import optimize, special
 
 from emulators.course.laws import GROWTH_RATES
 from emulators.experiments import formulas
+from emulators.experiments.advice import (
+    advise_larger_sizes,
+    advise_more_data,
+    advise_separating_size,
+    list_round_sizes,
+)
 from emulators.experiments.growth_curves import (
     BASIC_TERMS,
     CONSTANT,
@@ -49,8 +54,15 @@ from emulators.experiments.growth_curves import (
     curve_family,
     decoy_curves,
     lower_term,
+    rival_family,
 )
-from emulators.experiments.noisy_means import EPSILON, FittedCurve, NoisyMeans, fit_nonnegative
+from emulators.experiments.noisy_means import (
+    EPSILON,
+    P_REJECTED,
+    FittedCurve,
+    NoisyMeans,
+    fit_nonnegative,
+)
 
 MIN_SIZES = 5
 """With fewer sizes, a curve with three parameters fits almost anything."""
@@ -58,8 +70,6 @@ MIN_SIZE_RATIO = 3
 """The minimum ratio of the largest size to the smallest. From 17 to 32, ⌈log₂ n⌉ is constant."""
 MIN_SIZE_RATIO_POLYNOMIAL = 2
 """The minimum ratio for an exact line or parabola. In any such range, n⌈log₂ n⌉ has a step."""
-P_REJECTED = 0.0005
-"""The p-value below which a rival growth rate is ruled out."""
 P_SUSPECT = 0.01
 """The p-value below which a better-fitting curve prevents a growth rate from being reported."""
 P_TREND = 0.025
@@ -78,10 +88,6 @@ STEEPER_MISFIT_RATIO = 4
 """A decoy steeper than n² is named as the rival if its misfit is this many times smaller."""
 PERFECT_FIT_TOLERANCE = 1e-4
 """The relative error within which a curve between two rates must fit in order to refute both."""
-MAX_ADVICE_FACTOR = 100
-"""The advice never suggests a size beyond this multiple of the largest measured size."""
-ADVICE_MARGIN = 1.15
-"""The advice aims at this multiple of the gap that just rejects a rival, so it usually suffices."""
 
 _GROWING_RATES = RATE_INDICES[1:]
 _MAX_LISTED_RATES = 3
@@ -106,17 +112,8 @@ class GrowthFit(NamedTuple):
 
 
 class _FittedDecoy(NamedTuple):
-    """A decoy, and the result of fitting it to the means."""
-
     decoy: Decoy
     curve: FittedCurve
-
-
-class _Objection(NamedTuple):
-    """A curve that the favorite cannot be told from, and the rates that then remain possible."""
-
-    alternative: str
-    possible_rates: Sequence[int]
 
 
 def fit_growth_rate(
@@ -150,44 +147,28 @@ def _fit_table(sizes: Array, runs: Array) -> GrowthFit:
     # Noisy means of integers can lie on a line by chance, but hardly at many sizes.
     may_be_chance = sample.is_noisy and len(sizes) < len(formula) + MIN_SIZES
     is_exact = bool(formula) and not may_be_chance
-
     has_enough_sizes = len(sizes) >= MIN_SIZES
-    is_polynomial = is_exact and _is_polynomial(formula) and has_enough_sizes
-    min_ratio = MIN_SIZE_RATIO_POLYNOMIAL if is_polynomial else MIN_SIZE_RATIO
+
+    powers = (BASIC_TERMS[QUADRATIC], BASIC_TERMS[LINEAR], BASIC_TERMS[CONSTANT])
+    is_line_or_parabola = len(formula) > 1 and all(term in powers for _, term in formula)
+    min_ratio = MIN_SIZE_RATIO
+    if is_exact and is_line_or_parabola and has_enough_sizes:
+        min_ratio = MIN_SIZE_RATIO_POLYNOMIAL
     if sizes[-1] < min_ratio * sizes[0]:
-        return _report_narrow_range(sizes)
+        advice = f"up to {list_round_sizes(2 * MIN_SIZE_RATIO * sizes[0])[0]}"
+        if not has_enough_sizes:
+            advice = f"{MIN_SIZES} sizes or more, {advice}"
+        doubt = f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}"
+        return _cannot_tell(doubt, RATE_INDICES)
+
     if is_exact:
-        return _classify_exact_formula(formula, sample)
+        return _fit_exact_means(sample, formula)
     if not has_enough_sizes:
         return _report_too_few_sizes(len(sizes))
     return _fit_inexact_means(sample)
 
 
-def _report_too_few_sizes(count: int) -> GrowthFit:
-    """Return the inconclusive result for an experiment that has only `count` sizes."""
-    noun = "size" if count == 1 else "sizes"
-    return _cannot_tell(f"from {count} {noun}: measure at least {MIN_SIZES}", RATE_INDICES)
-
-
-def _report_narrow_range(sizes: Array) -> GrowthFit:
-    """Return the result for sizes that are too close together, with a range that would do."""
-    target = _list_round_sizes(2 * MIN_SIZE_RATIO * sizes[0])[0]
-    advice = f"up to {target}"
-    if len(sizes) < MIN_SIZES:
-        advice = f"{MIN_SIZES} sizes or more, {advice}"
-    doubt = f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}"
-    return _cannot_tell(doubt, RATE_INDICES)
-
-
-def _is_polynomial(formula: formulas.Formula) -> bool:
-    """Return whether a formula is a line or a parabola."""
-    powers = (BASIC_TERMS[QUADRATIC], BASIC_TERMS[LINEAR], BASIC_TERMS[CONSTANT])
-    is_constant = len(formula) <= 1
-    return not is_constant and all(term in powers for _, term in formula)
-
-
-def _classify_exact_formula(formula: formulas.Formula, sample: NoisyMeans) -> GrowthFit:
-    """Report the rate of the formula's leading term, unless it is negative or steeper than n²."""
+def _fit_exact_means(sample: NoisyMeans, formula: formulas.Formula) -> GrowthFit:
     coefficient, leading_term = formula[0]
     if coefficient < 0 and leading_term.growth_rate != CONSTANT:
         has_fallen = sample.means[-1] < sample.means.max()
@@ -198,10 +179,6 @@ def _classify_exact_formula(formula: formulas.Formula, sample: NoisyMeans) -> Gr
 
 
 def _fit_inexact_means(sample: NoisyMeans) -> GrowthFit:
-    """Return the growth rate of means that follow no exact formula.
-
-    Means that fall steadily have no rate. Any others go through the statistical tests.
-    """
     if _moves_steadily(sample, sign=-1):
         if sample.is_repeated:
             return _no_rate_fits("it decreases")
@@ -213,7 +190,7 @@ def _fit_inexact_means(sample: NoisyMeans) -> GrowthFit:
     if doubt_mentions_constant and _moves_steadily(sample, sign=1):
         # "Cannot tell a constant from ..." would be misleading for means that plainly rise.
         rates = _GROWING_RATES if sample.is_repeated else RATE_INDICES
-        return _cannot_tell(f"how fast it grows: {_advise_more_data(sample)}", rates)
+        return _cannot_tell(f"how fast it grows: {advise_more_data(sample)}", rates)
     return fit
 
 
@@ -247,7 +224,7 @@ def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
     favorite = min(_GROWING_RATES, key=lambda rate: curves[rate].misfit)
     best = curves[favorite]
     decoys = _fit_decoys(sample)
-    closest_decoy = decoys[0]  # the closest fit comes first
+    closest_decoy = decoys[0]
 
     if reason := _find_refutation(sample, best, closest_decoy):
         return _no_rate_fits(reason)
@@ -258,15 +235,13 @@ def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
     for rate in RATE_INDICES:
         if rate == favorite:
             continue
-        if sample.p_value(best, _rival_family(rate, favorite, sizes)) > P_REJECTED:
+        if sample.p_value(best, rival_family(rate, favorite, sizes)) > P_REJECTED:
             contenders[rate] = curves[rate]
     if len(contenders) > 1:
         return _report_contenders(sample, favorite, contenders, closest_decoy)
 
     if objection := _find_objection(sample, favorite, best, decoys):
-        advice = _advise_larger_sizes(sample)
-        doubt = f"{GROWTH_SYMBOLS[favorite]} from {objection.alternative}: {advice}"
-        return _cannot_tell(doubt, objection.possible_rates)
+        return objection
     fit = _report_formula(_approximate_formula(sample, favorite, best), sample, exactly=False)
     if favorite == SQUARE_ROOT:
         return _check_square_root(sample, best, fit)
@@ -274,14 +249,10 @@ def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
 
 
 def _fit_decoys(sample: NoisyMeans) -> list[_FittedDecoy]:
-    """Fit each decoy to the means, and return them with the closest fit first."""
-    decoys = [*decoy_curves(sample.sizes), _best_power_decoy(sample)]
-    fitted = [_FittedDecoy(decoy, sample.fit([decoy.curve])) for decoy in decoys]
-    return sorted(fitted, key=lambda candidate: candidate.curve.misfit)
+    """Fit each decoy to the means, and return them with the closest fit first.
 
-
-def _best_power_decoy(sample: NoisyMeans) -> Decoy:
-    """Find the exponent p for which n^p fits the means best, and return that curve as a decoy."""
+    One of the decoys is n^p, with the exponent p that fits best.
+    """
     sizes = sample.sizes / sample.sizes[-1]
 
     def misfit(exponent: float) -> float:
@@ -290,17 +261,21 @@ def _best_power_decoy(sample: NoisyMeans) -> Decoy:
 
     exponent = optimize.minimize_scalar(misfit, bounds=_EXPONENT_BOUNDS).x
     if exponent < 0:
-        return Decoy("a curve that levels off", "it levels off", -(sizes**exponent))
-    symbol = f"#^{exponent:.2f}".rstrip("0").rstrip(".")
-    reason = GROWS_FASTER if exponent > MAX_QUADRATIC_POWER else f"{GROWS_LIKE} {symbol}"
-    return Decoy(symbol, reason, sizes**exponent)
+        power = Decoy("a curve that levels off", "it levels off", -(sizes**exponent))
+    else:
+        symbol = f"#^{exponent:.2f}".rstrip("0").rstrip(".")
+        reason = GROWS_FASTER if exponent > MAX_QUADRATIC_POWER else f"{GROWS_LIKE} {symbol}"
+        power = Decoy(symbol, reason, sizes**exponent)
+
+    decoys = [*decoy_curves(sample.sizes), power]
+    fitted = [_FittedDecoy(decoy, sample.fit([decoy.curve])) for decoy in decoys]
+    return sorted(fitted, key=lambda candidate: candidate.curve.misfit)
 
 
-def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDecoy) -> str:
-    """Return why no growth rate fits the means, or an empty string if one still might.
+def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDecoy) -> str | None:
+    """Return why no growth rate fits the means, or None if one still might.
 
-    `best` is the best fit among the growth rates. `closest` is the best among the decoys, the
-    curves that have none of these rates.
+    `best` is the best fit among the growth rates, and `closest` the best among the decoys.
     """
     sizes = sample.sizes
     falling_fits = [sample.fit([curve]) for curve in (1 / sizes, -np.log(sizes), -sizes)]
@@ -314,13 +289,13 @@ def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDeco
         closest.curve.values, sample.weighted_means, rtol=PERFECT_FIT_TOLERANCE, atol=EPSILON
     )
     lies_between_rates = reason.startswith(GROWS_LIKE)
-    if lies_between_rates and not is_perfect:
-        return ""
+    if not reason or (lies_between_rates and not is_perfect):
+        return None
     # No rate is the favorite here. Passing `CONSTANT` gives each rate its widest family.
-    families = (_rival_family(rate, CONSTANT, sizes) for rate in RATE_INDICES)
+    families = (rival_family(rate, CONSTANT, sizes) for rate in RATE_INDICES)
     if all(sample.p_value(closest.curve, family) < P_REFUTED for family in families):
         return reason
-    return ""
+    return None
 
 
 def _shows_no_trend(sample: NoisyMeans, closest_decoy: FittedCurve) -> bool:
@@ -332,62 +307,44 @@ def _shows_no_trend(sample: NoisyMeans, closest_decoy: FittedCurve) -> bool:
     return trend_p_value > P_TREND and sample.p_value(closest_decoy, rival=[]) > P_REFUTED
 
 
-def _rival_family(rate: int, favorite: int, sizes: Array) -> list[Array]:
-    """Return the curves that represent `rate` when it is tested against the `favorite` rate.
-
-    A superlinear rival may add any multiple of n, which makes it harder to reject. That is not
-    allowed against a linear favorite, which the rival could then imitate exactly.
-    """
-    family = curve_family(rate, sizes)
-    if rate > LINEAR and favorite != LINEAR:
-        family.append(sizes)
-    return family
-
-
 def _report_contenders(
     sample: NoisyMeans, favorite: int, contenders: dict[int, FittedCurve], closest: _FittedDecoy
 ) -> GrowthFit:
-    """Return an inconclusive result that names the remaining rates, and what to measure next.
+    """Name the rates that were not rejected, and what to measure next.
 
-    `contenders` has the fitted curves of the `favorite` rate and of the rivals that were not
-    rejected. `closest` is the best-fitting curve that has none of the rates. If it is steeper than
-    n² and fits much better, it is named as the rival instead.
+    If the `closest` decoy is steeper than n² and fits much better, it is named as the rival.
     """
     is_much_closer = STEEPER_MISFIT_RATIO * closest.curve.misfit < contenders[favorite].misfit
     if closest.decoy.rejection_reason == GROWS_FASTER and is_much_closer:
         # With such steep growth, larger sizes would be expensive to run.
         advice = "use more seeds" if sample.is_noisy else "measure more sizes"
-        question = f"{GROWTH_SYMBOLS[favorite]} from {closest.decoy.symbol}"
+        doubt = f"{GROWTH_SYMBOLS[favorite]} from {closest.decoy.symbol}: {advice}"
+        return _cannot_tell(doubt, contenders)
+
+    symbols = [GROWTH_SYMBOLS[rate] for rate in sorted(contenders)]
+    if len(symbols) > _MAX_LISTED_RATES:  # A partial list could omit the true rate.
+        question = "which growth rate it is"
     else:
-        advice = _advise_separating_size(sample, contenders)
-        question = _describe_contenders(contenders)
-    return _cannot_tell(f"{question}: {advice}", contenders)
-
-
-def _describe_contenders(rates: Iterable[int]) -> str:
-    """Return the words that follow "cannot tell", such as "# from # log #".
-
-    If there are too many `rates` to list, none is named, because a partial list could omit the true
-    rate. ``#`` stands for the variable.
-    """
-    symbols = [GROWTH_SYMBOLS[rate] for rate in sorted(rates)]
-    if len(symbols) > _MAX_LISTED_RATES:
-        return "which growth rate it is"
-    return f"{symbols[0]} from {' or '.join(symbols[1:])}"
+        question = f"{symbols[0]} from {' or '.join(symbols[1:])}"
+    return _cannot_tell(f"{question}: {advise_separating_size(sample, contenders)}", contenders)
 
 
 def _find_objection(
     sample: NoisyMeans, rate: int, best: FittedCurve, decoys: Sequence[_FittedDecoy]
-) -> _Objection | None:
-    """Look for a reason not to report the only remaining `rate`, whose fitted curve is `best`.
+) -> GrowthFit | None:
+    """Return "cannot tell" if something speaks against the only remaining `rate`, fitted as `best`.
 
-    The reason can be a higher term or a decoy that fits better, a decoy that is not ruled out, or
-    large unexplained residuals. A decoy is a curve that has none of the growth rates. The result is
-    None if there is no such reason.
+    That can be a higher term or a decoy that fits better, a decoy that is not ruled out, or large
+    unexplained residuals. Without this, 1 - 1/n is often called logarithmic.
     """
     sizes = sample.sizes
     family = curve_family(rate, sizes)
-    with_lower_term = _fit_with_free_lower_term(sample, rate)
+
+    # The best fit of the rate plus any multiple of one slower term. Coefficients are non-negative,
+    # so that term needs both signs.
+    lower_curves = [1 / sizes] + [term.evaluate(sizes) for term in BASIC_TERMS[LOGARITHMIC:rate]]
+    fits = [sample.fit([*family, lower, -lower]) for lower in lower_curves]
+    with_lower_term = min(fits, key=lambda curve: curve.misfit)
 
     def fits_better(curves: list[Array]) -> bool:
         """Return whether `curves` beat the rate, and a missing lower term does not explain it."""
@@ -397,33 +354,26 @@ def _find_objection(
         )
         return beats_rate and sample.p_value(with_lower_term, curves) > DISTANT_DECOY_LEVEL
 
+    def cannot_tell_from(alternative: str, possible_rates: Iterable[int]) -> GrowthFit:
+        doubt = f"{GROWTH_SYMBOLS[rate]} from {alternative}: {advise_larger_sizes(sample)}"
+        return _cannot_tell(doubt, possible_rates)
+
     higher_terms = HIGHER_TERMS if rate == QUADRATIC else BASIC_TERMS[rate + 1 :]
     for term in higher_terms:
         if fits_better([*family, term.evaluate(sizes)]):
             without_log_base = term.text.replace("₂", "")
-            return _Objection(without_log_base, RATE_INDICES[rate:])
+            return cannot_tell_from(without_log_base, RATE_INDICES[rate:])
     for decoy, _ in decoys:
         if fits_better([decoy.curve]):
             neighboring_rates = RATE_INDICES[rate - 1 : rate + 2]
-            return _Objection(decoy.symbol, neighboring_rates)
+            return cannot_tell_from(decoy.symbol, neighboring_rates)
         must_be_rejected = decoy.significance < 1
         if must_be_rejected and sample.p_value(best, [decoy.curve]) > decoy.significance:
-            return _Objection(decoy.symbol, [rate])
+            return cannot_tell_from(decoy.symbol, [rate])
     total_growth = float(np.ptp(best.values / sample.weights))
     if _has_large_ripples(sample, best, scale=total_growth / 2):
-        return _Objection("an irregular curve", RATE_INDICES)
+        return cannot_tell_from("an irregular curve", RATE_INDICES)
     return None
-
-
-def _fit_with_free_lower_term(sample: NoisyMeans, rate: int) -> FittedCurve:
-    """Return the best fit of a growth rate plus any multiple of one slower-growing term."""
-    sizes = sample.sizes
-    family = curve_family(rate, sizes)
-    slower_terms = BASIC_TERMS[LOGARITHMIC:rate]  # The terms are indexed by their growth rate.
-    lower_curves = [1 / sizes] + [term.evaluate(sizes) for term in slower_terms]
-    # Coefficients are non-negative, so a term needs both signs to be unconstrained.
-    fits = [sample.fit([*family, lower, -lower]) for lower in lower_curves]
-    return min(fits, key=lambda curve: curve.misfit)
 
 
 def _check_square_root(sample: NoisyMeans, best: FittedCurve, fit: GrowthFit) -> GrowthFit:
@@ -438,7 +388,7 @@ def _check_square_root(sample: NoisyMeans, best: FittedCurve, fit: GrowthFit) ->
     linear_part = LINEAR_SHARE * line / np.ptp(line)
     logarithmic_part = (1 - LINEAR_SHARE) * logarithm / np.ptp(logarithm)
     if sample.p_value(best, [line, linear_part + logarithmic_part]) > P_SUSPECT:
-        doubt = f"√# from # + log #: {_advise_larger_sizes(sample)}"
+        doubt = f"√# from # + log #: {advise_larger_sizes(sample)}"
         return _cannot_tell(doubt, [SQUARE_ROOT, LINEAR])
 
     # Test the plain √n, because stepped variants such as ⌈√n⌉ may only be following the noise.
@@ -462,7 +412,7 @@ def _fit_constant(sample: NoisyMeans, best: FittedCurve) -> GrowthFit:
             return _no_rate_fits("it goes up and down")
         return _cannot_tell("a constant from an irregular curve: use more seeds", RATE_INDICES)
 
-    advice = _advise_more_data(sample)
+    advice = advise_more_data(sample)
     loosest_bound = FLATNESS_BOUNDS[-1]
     if hidden_rates := _rates_hidden_by_noise(sample, flat_curve, loosest_bound * abs(level)):
         return _cannot_tell(f"a constant from slow growth: {advice}", [CONSTANT, *hidden_rates])
@@ -531,89 +481,7 @@ def _approximate_formula(sample: NoisyMeans, rate: int, best: FittedCurve) -> fo
         del terms[1 + int(np.argmax(p_values))]  # The leading term has no p-value.
 
 
-def _advise_separating_size(sample: NoisyMeans, contenders: dict[int, FittedCurve]) -> str:
-    """Return advice on how to tell the remaining rates apart, such as "measure up to 200".
-
-    `contenders` maps each rate to its fitted curve. The advised size is large enough whichever rate
-    is the true one. If there is no such size, the advice is to collect more data.
-    """
-    if CONSTANT in contenders:
-        return _advise_more_data(sample)
-    largest = sample.sizes[-1]
-    for size in _list_round_sizes(2 * largest):
-        if size > MAX_ADVICE_FACTOR * largest:
-            break
-        if all(
-            _would_reject_rival(sample, size, rate, contenders[rate], rival)
-            for rate, rival in permutations(contenders, 2)
-        ):
-            return f"measure up to {size}"
-    return _advise_more_data(sample)
-
-
-def _stretch_sizes(sizes: Array, max_size: int) -> Array:
-    """Return equally many sizes that reach up to `max_size`, with a similar kind of spacing."""
-    # Even spacing puts the median near half the largest size, and geometric spacing far below it.
-    is_evenly_spaced = np.median(sizes) > sizes[-1] / 3
-    spread = np.linspace if is_evenly_spaced else np.geomspace
-    stretched: Array = spread(sizes[0], max_size, len(sizes)).round()
-    return stretched
-
-
-def _would_reject_rival(
-    sample: NoisyMeans, max_size: int, rate: int, curve: FittedCurve, rival: int
-) -> bool:
-    """Predict whether measuring up to `max_size` would rule out the `rival` growth rate.
-
-    This is a power analysis. It assumes that `curve`, the fit of `rate`, is the truth, and that the
-    new experiment has the same number of sizes, similar spacing and the same relative noise.
-    """
-    sizes = sample.sizes
-    new_sizes = _stretch_sizes(sizes, max_size)
-
-    # Extrapolate the fitted curve to the new sizes.
-    old_values = curve.values / sample.weights
-    term_changes = np.subtract(curve_family(rate, new_sizes, sizes), curve_family(rate, sizes))
-    new_values = old_values + curve.factors @ term_changes
-    # The floor keeps the weights finite for a curve that passes through zero.
-    floor = np.abs(old_values).max() / MAX_ADVICE_FACTOR
-    weights = sample.weights * (np.abs(old_values) + floor) / (np.abs(new_values) + floor)
-
-    # Test whether the rival's best imitation would miss it by more than the noise explains.
-    imitation = fit_nonnegative(
-        new_values * weights, _rival_family(rival, rate, new_sizes), weights
-    )
-    expected_distance = np.sqrt(imitation.misfit) / ADVICE_MARGIN
-    gap = sample.gap(curve, _rival_family(rival, rate, sizes))
-    direction = gap / np.linalg.norm(gap)
-    return sample.tail_probability(expected_distance, direction, curve) < P_REJECTED
-
-
-def _advise_more_data(sample: NoisyMeans) -> str:
-    """Advise more seeds, or larger sizes if all seeds give the same values."""
-    if sample.is_repeated and not sample.is_noisy:
-        return _advise_larger_sizes(sample)
-    return "use more seeds"
-
-
-def _advise_larger_sizes(sample: NoisyMeans) -> str:
-    """Return advice such as "measure up to 200", for at least four times the largest size."""
-    target = _list_round_sizes(4 * sample.sizes[-1])[0]
-    return f"measure up to {target}"
-
-
-def _list_round_sizes(minimum: float) -> list[int]:
-    """Return the round sizes (1, 2, 5, 10, 20, 50 and so on) that are at least `minimum`.
-
-    The list is ascending, and spans up to four powers of ten.
-    """
-    decade = int(np.log10(minimum))
-    sizes = (digit * 10**power for power in range(decade, decade + 4) for digit in (1, 2, 5))
-    return [size for size in sizes if size >= minimum]
-
-
 def _report_formula(formula: formulas.Formula, sample: NoisyMeans, *, exactly: bool) -> GrowthFit:
-    """Return the result that reports a formula and the growth rate of its leading term."""
     growth = GROWTH_RATES[formulas.leading_rate(formula)]
     text = formulas.format_formula(formula, sample.unit, sample.sizes, exactly=exactly)
     return GrowthFit(growth=growth, formula=text, doubt="", possible_growths=(growth,))
@@ -625,7 +493,11 @@ def _cannot_tell(doubt: str, possible_rates: Iterable[int]) -> GrowthFit:
     return GrowthFit(growth="", formula="", doubt=f"cannot tell {doubt}", possible_growths=growths)
 
 
+def _report_too_few_sizes(count: int) -> GrowthFit:
+    noun = "size" if count == 1 else "sizes"
+    return _cannot_tell(f"from {count} {noun}: measure at least {MIN_SIZES}", RATE_INDICES)
+
+
 def _no_rate_fits(reason: str) -> GrowthFit:
-    """Return the result for data that rules out every growth rate."""
     doubt = f"no growth rate fits: {reason}"
     return GrowthFit(growth="", formula="", doubt=doubt, possible_growths=())

@@ -139,6 +139,18 @@ def curve_family(law: int, sizes: Array, measured: Array | None = None) -> list[
     ]
 
 
+def rival_family(rate: int, favorite: int, sizes: Array) -> list[Array]:
+    """Return the curves that represent `rate` when it is tested against the `favorite` rate.
+
+    A superlinear rival may add any multiple of n, which makes it harder to reject. That is not
+    allowed against a linear favorite, which the rival could then imitate exactly.
+    """
+    family = curve_family(rate, sizes)
+    if rate > LINEAR and favorite != LINEAR:
+        family.append(sizes)
+    return family
+
+
 class Decoy(NamedTuple):
     """A curve that has none of the six growth rates.
 
@@ -193,25 +205,20 @@ def decoy_curves(n: Array) -> list[Decoy]:
         Decoy("#² log #", GROWS_FASTER, n * n * np.ceil(clamped_log2(n))),
     ]
     decoys += [Decoy(symbol, f"{GROWS_LIKE} {symbol}", curve) for symbol, curve in between_rates]
-    decoys += [_plateau_decoy(n, size) for size in breakpoints]
-    decoys += [_jump_decoy(n, size) for size in (n[0], *breakpoints)]
+
+    # A plateau rises linearly up to its knee, and is flat from there on. With a knee beyond two
+    # thirds of the logarithmic range, too little of it is flat to reject it.
+    last_testable_knee = np.cbrt(n[0] * n[-1] ** 2)
+    for knee in breakpoints:
+        significance = DISTANT_DECOY_LEVEL if knee <= last_testable_knee else 1
+        plateau = np.minimum(n, knee)
+        decoys.append(Decoy("a curve that levels off", "it levels off", plateau, significance))
+
+    # If both flat stretches are short, a jump may be one step of a rounded logarithm. It is then no
+    # reason to reject all growth rates.
+    for threshold in (n[0], *breakpoints):
+        longest_flat_ratio = max(threshold / n[0], n[-1] / threshold)
+        rejection_reason = "it jumps" if longest_flat_ratio > MAX_STEP_RATIO else ""
+        jump = (n > threshold).astype(float)
+        decoys.append(Decoy("a jump", rejection_reason, jump, DISTANT_DECOY_LEVEL))
     return decoys
-
-
-def _plateau_decoy(sizes: Array, knee: float) -> Decoy:
-    """Return a curve that rises linearly up to the size `knee`, and is flat from there on."""
-    # Beyond two thirds of the logarithmic range, too little of the curve is flat to reject it.
-    last_testable_knee = np.cbrt(sizes[0] * sizes[-1] ** 2)
-    # At a significance level of 1, a decoy need not be rejected.
-    significance = DISTANT_DECOY_LEVEL if knee <= last_testable_knee else 1
-    return Decoy("a curve that levels off", "it levels off", np.minimum(sizes, knee), significance)
-
-
-def _jump_decoy(sizes: Array, threshold: float) -> Decoy:
-    """Return a curve that is 0 up to the size `threshold`, and 1 above it."""
-    longest_flat_ratio = max(threshold / sizes[0], sizes[-1] / threshold)
-    # If both flat stretches are short, the jump may be one step of a rounded logarithm. It is then
-    # no reason to reject all growth rates.
-    rejection_reason = "it jumps" if longest_flat_ratio > MAX_STEP_RATIO else ""
-    curve = (sizes > threshold).astype(float)
-    return Decoy("a jump", rejection_reason, curve, DISTANT_DECOY_LEVEL)

@@ -7,27 +7,28 @@ of one message class (``messages.Vote``), an aggregate over the devices (``max:t
 
 from __future__ import annotations
 
+import contextlib
 import math
 import statistics
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from decimal import Decimal
 from functools import cached_property
 from numbers import Real
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.base.errors import Unresponsive
 from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
-from emulators.course.declaration import Measure, MeasuredRun
+from emulators.course.declaration import Measure, MeasuredRun, Picture
 from emulators.course.layout import LectureLayout
 from emulators.events.model import Trace
-from emulators.experiments.device_numbers import (
-    as_finite_number,
-    as_number,
-    read_device_numbers,
-    read_public_number,
-)
 from emulators.experiments.meters import CausalChainMeter, EntryCostMeter, RequestMeter
 from emulators.inspection.attributes import has_static_attribute
+from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
+from emulators.properties.guarded_calls import interrupt_endless_loop
+from emulators.simulation.read_only import only_reading
+from emulators.visualization.annotations import get_kind, parse_annotations
 
 if TYPE_CHECKING:
     from emulators.events.statistics import Statistics
@@ -128,10 +129,6 @@ class MeasureReader:
     chains: CausalChainMeter
 
     def __init__(self, measures: Sequence[str], own: Mapping[str, Measure]) -> None:
-        """Prepare the observers and checks that the `measures` need.
-
-        `own` has the measures that the lecture declares, by name.
-        """
         self._measures = measures
         self._lecture_measures = own
         self._trace = Trace()
@@ -174,7 +171,8 @@ class MeasureReader:
             if value is not None and not math.isfinite(value):
                 self.warnings[measure] = NOT_FINITE_WARNING
             elif (number := as_finite_number(value)) is not None:
-                finite_values[measure] = _round_off_float_error(number)
+                # Rounding keeps floating-point error from looking like noise between seeds.
+                finite_values[measure] = number if number.is_integer() else float(f"{number:.13g}")
         return finite_values
 
     def available_measures(self) -> list[str]:
@@ -225,12 +223,14 @@ class MeasureReader:
             if name in self._message_class_names():
                 return self.totals.by_type().get(name, 0)
 
-        values = [] if measure in _NEVER_SHADOWED else self._read_public_attribute(name)
+        values = []
+        if measure not in _NEVER_SHADOWED:
+            attributes = (read_public_number(device, name) for device in self._devices)
+            values = [number for number in attributes if number is not None]
         bare_name = name.lstrip("_")
         if not values:
             if measure in self._lecture_measures:
-                value = self._read_lecture_measure(self._lecture_measures[measure])
-                return _require_number(measure, value)
+                return self._read_lecture_measure(measure)
             if measure in BUILTIN_MEASURES:
                 return BUILTIN_MEASURES[measure].read(self)
             values = [
@@ -241,24 +241,22 @@ class MeasureReader:
         if not values or aggregate not in _AGGREGATES:
             self.unknown_measures.append(measure)
             return None
-        # Warn if some devices have not contributed a value.
-        if self._count_devices_with_attribute(bare_name) > len(values):
+
+        devices_with_attribute = sum(
+            has_static_attribute(device, bare_name) or has_static_attribute(device, f"_{bare_name}")
+            for device in self._devices
+        )
+        if devices_with_attribute > len(values):
             self.warnings[measure] = "leaves out devices whose value is not a number"
         elif aggregate != "sum" and len(values) < len(self._devices):
             self.warnings[measure] = "leaves out devices that have no such number"
-        return _aggregate(_AGGREGATES[aggregate], values)
 
-    def _read_public_attribute(self, name: str) -> list[float]:
-        """Return the values of a public attribute from those devices where it is a number."""
-        numbers = (read_public_number(device, name) for device in self._devices)
-        return [number for number in numbers if number is not None]
-
-    def _count_devices_with_attribute(self, name: str) -> int:
-        """Count the devices that have an attribute, with or without a leading underscore."""
-        return sum(
-            has_static_attribute(device, name) or has_static_attribute(device, f"_{name}")
-            for device in self._devices
-        )
+        if any(math.isnan(value) for value in values):
+            return math.nan
+        try:
+            return _AGGREGATES[aggregate](values)
+        except (OverflowError, ValueError):  # from fmean, for huge numbers or opposite infinities
+            return math.nan
 
     @cached_property
     def _devices(self) -> list[Any]:
@@ -279,10 +277,11 @@ class MeasureReader:
                 names.add(value.__name__)
         return names
 
-    def _read_lecture_measure(self, measure: Measure) -> float | None:
-        """Evaluate a measure that the lecture declares. An unfinished program has no value."""
-        if self.result.todos:
+    def _read_lecture_measure(self, name: str) -> float | None:
+        """Evaluate a measure that the lecture declares. Raises `UsageError` if it is no number."""
+        if self.result.todos:  # An unfinished program has no value.
             return None
+        measure = self._lecture_measures[name]
         checkers = (checker for checker in self.result.properties if checker.name == measure.checks)
         run = MeasuredRun(
             devices=self._devices,
@@ -292,33 +291,94 @@ class MeasureReader:
             judge=next(checkers, None),
         )
         try:
-            return measure.read(run)
+            value: object = measure.read(run)
         except Exception:
             if self.result.ended == "failed":  # The devices may be only half built.
                 return None
             raise
+        if value is not None and not isinstance(value, Real):
+            type_name = type(value).__name__
+            raise UsageError(
+                f"your declaration: the measure {name} must be a number, not {type_name}"
+            )
+        return as_number(value)
 
 
-def _require_number(measure: str, value: object) -> float | None:
-    """Convert the value of a lecture's measure. Raises `UsageError` if it is of the wrong type."""
-    if value is not None and not isinstance(value, Real):
-        type_name = type(value).__name__
-        raise UsageError(
-            f"your declaration: the measure {measure} must be a number, not {type_name}"
-        )
-    return as_number(value)
+# Numbers that a device has after a run
 
 
-def _aggregate(combine: Callable[[Sequence[float]], float], numbers: Sequence[float]) -> float:
-    """Apply an aggregate such as `sum` or `max`, and return NaN if the result is undefined."""
-    if any(math.isnan(number) for number in numbers):
-        return math.nan
+def as_number(value: object) -> float | None:
+    """Convert a value to a float, which may be infinite. Return None if it is not a number."""
+    if not isinstance(value, (Real, Decimal)):
+        return None
     try:
-        return combine(numbers)
-    except (OverflowError, ValueError):  # from fmean, for huge numbers or opposite infinities
-        return math.nan
+        return float(value)
+    except OverflowError:
+        return -math.inf if value < 0 else math.inf
 
 
-def _round_off_float_error(number: float) -> float:
-    """Round to 13 digits, so that floating-point error does not look like noise between seeds."""
-    return number if number.is_integer() else float(f"{number:.13g}")
+def as_finite_number(value: object) -> float | None:
+    """Convert a value to a float. Return None if it is not a finite number."""
+    number = as_number(value)
+    return number if number is not None and math.isfinite(number) else None
+
+
+def read_public_number(device: object, name: str) -> float | None:
+    """Return a public attribute or property of a device, or None if it is not a readable number."""
+    if not name.startswith("_") and has_static_attribute(device, name):
+        with _guarded_read(device):
+            return as_number(getattr(device, name))
+    return None
+
+
+def read_device_numbers(device: Any, picture: Picture) -> dict[str, float]:
+    """Return the numbers in a device's annotations and attributes, by measure name.
+
+    Attribute names lose their leading underscores, and spaces become underscores. An attribute
+    takes precedence over an annotation of the same name.
+    """
+    values: dict[str, object] = {}
+    # Both the lecture's picture and the device's own class can annotate a device.
+    for get_appearance in (picture.marks, type(device).appearance):
+        if get_appearance:
+            with _guarded_read(device):
+                values |= _annotation_values(get_appearance(device) or {})
+    attributes = OwnAttributes(type(device)).of(device)
+    for name, value in sorted(attributes.items()):
+        if as_number(value) is not None:
+            values[name.lstrip("_")] = value
+
+    numbers = {}
+    for name, value in values.items():
+        number = as_number(value)
+        if number is not None:
+            numbers[name.replace(" ", "_")] = number
+    return numbers
+
+
+def _annotation_values(appearance: Any) -> dict[str, object]:
+    """Return the ``values`` of an appearance, and the numbers of its other annotations, by name.
+
+    Each kind decides what its number is. For example, pips that show "2 of 5" count as 2.
+    """
+    declared_values = appearance.get("values") or {}
+    values = {str(name): value for name, value in declared_values.items()}
+    for mark in parse_annotations(appearance):
+        number = get_kind(mark).measure(mark)
+        if number is not None:
+            values[mark.name] = number
+    return values
+
+
+@contextlib.contextmanager
+def _guarded_read(device: object) -> Iterator[None]:
+    """Run student code that reads a device, and skip the rest of the block if it fails or hangs.
+
+    The error is not reported here, because an ordinary run of the program shows it.
+    """
+    with (
+        contextlib.suppress(Exception, Unresponsive, SystemExit),
+        interrupt_endless_loop(),
+        only_reading(device),
+    ):
+        yield

@@ -33,6 +33,8 @@ NOISE_POWERS = np.linspace(-1, 4, 21)
 """The candidate exponents for how the variance grows with the size. A noisy factor of n² has 4."""
 CORRELATION_THRESHOLD = 1.5
 """The z-score above which a seed's errors at neighboring sizes are treated as correlated."""
+P_REJECTED = 0.0005
+"""The p-value below which a rival growth rate is ruled out."""
 P_MISFIT = 0.02
 """The p-value below which residuals count as more than the noise between seeds."""
 MAX_AUTOCORRELATION = 0.8
@@ -64,8 +66,6 @@ class FittedCurve(NamedTuple):
 
 
 class _VarianceEstimate(NamedTuple):
-    """An estimated variance, and the degrees of freedom for a t-test that uses it."""
-
     variance: float
     degrees_of_freedom: float
 
@@ -132,7 +132,6 @@ class NoisyMeans:
     """
 
     def __init__(self, sizes: Array, runs: Array) -> None:
-        """Model the noise of `runs`, which has a row per size, a column per seed, and NaN gaps."""
         self.sizes = sizes
         self.unit = float(np.nanmax(np.abs(runs))) or 1.0
         self.granularity = _find_granularity(np.nanmean(runs, axis=1)) / self.unit
@@ -259,7 +258,6 @@ class NoisyMeans:
         return bool(curve.misfit > critical_ratio * self._expected_misfit(curve))
 
     def _residual_degrees_of_freedom(self, curve: FittedCurve) -> int:
-        """Return the number of sizes minus the number of parameters that the fit used."""
         return len(self.sizes) - int(curve.basis.shape[1])
 
     def _expected_misfit(self, curve: FittedCurve) -> float:

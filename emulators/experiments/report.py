@@ -55,32 +55,29 @@ def table_cells(results: ExperimentResults) -> list[list[str]]:
         for name in option_columns(results)
     ]
     for measure in (*results.measures, *results.properties):
-        columns += _measure_columns(results, measure)
-    columns += [
-        ("failed", [_format_failed_count(row) for row in rows]),
-        ("cut short", [_format_cut_short_count(results, row) for row in rows]),
-        ("published", [_format_published_values(row) for row in rows]),
-    ]
+        if measure in results.properties:
+            title = describe_holds(measure)
+        else:
+            title = measure.removeprefix(MESSAGE_CLASS_PREFIX)
+        summaries = [row.summary(measure) for row in rows]
+        pairs = zip(rows, summaries, strict=True)
+        columns.append((title, [_format_mean(row, measure, summary) for row, summary in pairs]))
+        is_proportion = any(row.is_proportion(measure) for row in rows)
+        if len(results.measures) <= _MAX_MEASURES_WITH_RANGES and not is_proportion:
+            columns.append(("range", [_format_range(summary) for summary in summaries]))
+
+    failed, cut_short, published = [], [], []
+    for row in rows:
+        runs = len(row.samples)
+        failed.append(f"{row.failed_count} of {runs}" if row.failed_count else "")
+        stopped_count = sum(1 for sample in row.samples.values() if sample.limit)
+        cut_short.append(f"{stopped_count} of {runs}" if results.is_cut_short(row) else "")
+        values = row.point.published_values
+        published.append(", ".join(f"{value:g} {measure}" for measure, value in values.items()))
+    columns += [("failed", failed), ("cut short", cut_short), ("published", published)]
+
     non_empty = [[title, *cells] for title, cells in columns if any(cells)]
     return [[replace_unprintable(cell) for cell in line] for line in zip(*non_empty, strict=True)]
-
-
-def _measure_columns(results: ExperimentResults, measure: str) -> list[tuple[str, list[str]]]:
-    """Return the title and cells of a measure's column, and of its range column if it has one."""
-    if measure in results.properties:
-        title = describe_holds(measure)
-    else:
-        title = measure.removeprefix(MESSAGE_CLASS_PREFIX)
-    summaries = [row.summary(measure) for row in results.rows]
-    means = [
-        _format_mean(row, measure, summary)
-        for row, summary in zip(results.rows, summaries, strict=True)
-    ]
-    columns = [(title, means)]
-    is_proportion = any(row.is_proportion(measure) for row in results.rows)
-    if len(results.measures) <= _MAX_MEASURES_WITH_RANGES and not is_proportion:
-        columns.append(("range", [_format_range(summary) for summary in summaries]))
-    return columns
 
 
 def align_columns(cells: Sequence[Sequence[str]], to_the_left: bool = False) -> Iterator[str]:
@@ -120,31 +117,9 @@ def _format_number(value: float) -> str:
 
 
 def _format_range(summary: Summary | None) -> str:
-    """Format the smallest and the largest value, or return an empty cell if they are the same."""
     if summary is not None and summary.min < summary.max:
         return f"{_format_number(summary.min)} to {_format_number(summary.max)}"
     return ""
-
-
-def _format_failed_count(row: PointResults) -> str:
-    """Return a cell such as "3 of 10", or an empty cell if no run of the row has failed."""
-    return f"{row.failed_count} of {len(row.samples)}" if row.failed_count else ""
-
-
-def _format_cut_short_count(results: ExperimentResults, row: PointResults) -> str:
-    """Return a cell such as "3 of 10": how many runs of a row a limit has stopped.
-
-    The cell is empty if the limit distorts no measure.
-    """
-    if not results.is_cut_short(row):
-        return ""
-    count = sum(1 for sample in row.samples.values() if sample.limit)
-    return f"{count} of {len(row.samples)}"
-
-
-def _format_published_values(row: PointResults) -> str:
-    published = row.point.published_values
-    return ", ".join(f"{value:g} {measure}" for measure, value in published.items())
 
 
 def verdict_lines(results: ExperimentResults) -> Iterator[str]:
@@ -183,48 +158,45 @@ def growth_rate_lines(
         labels.append([name, finding.curve.measure if has_several_measures else ""])
         notes = [note for note in (finding.doubt, finding.theory, finding.caveat) if note]
         details.append([finding.formula, finding.growth, "; ".join(notes)])
-    yield from _align_labeled_rows(labels, details)
-    if findings and has_size_axis(plan) and not needs_fit(plan):
-        count = len(plan.values[plan.axis])
-        yield f"Growth rate: {UNDECIDED} from {count} values of {plan.axis}; measure at least 5"
 
-
-def _align_labeled_rows(labels: list[list[str]], details: list[list[str]]) -> Iterator[str]:
-    """Yield the lines of two aligned tables, with `labels` on the left and `details` on the right.
-
-    If a row of `details` starts with empty cells, its text follows the label without that gap.
-    """
-    # A temporary last column keeps `align_columns` from stripping the padding after the labels.
+    # Labels and details are aligned apart, so that details which start with empty cells follow
+    # their label without a gap. A temporary last column keeps the padding after the labels.
     end_marker = "."
     label_lines = align_columns([[*row, end_marker] for row in labels], to_the_left=True)
     detail_lines = align_columns(details, to_the_left=True)
     for label, detail in zip(label_lines, detail_lines, strict=True):
         yield label.removesuffix(end_marker) + detail.lstrip()
 
+    if findings and has_size_axis(plan) and not needs_fit(plan):
+        count = len(plan.values[plan.axis])
+        yield f"Growth rate: {UNDECIDED} from {count} values of {plan.axis}; measure at least 5"
+
 
 def warning_lines(results: ExperimentResults) -> Iterator[str]:
     """Yield what a reader of the table needs to know: what is missing from it, and why."""
-    runs = len(results.rows) * len(results.plan.seeds)
-    warning_counts: Counter[tuple[str, str]] = Counter()
-    for sample in results.samples:
-        if not sample.failure:
-            warning_counts.update(sample.flaws.items())
-    for (measure, warning), count in warning_counts.items():
-        yield f"In {count:,} of {runs:,} runs {measure} {warning}"
+    plan = results.plan
+    runs = len(results.rows) * len(plan.seeds)
+    yield from _warn_about_missing_values(results, runs)
 
-    if not all(row.all_failed for row in results.rows):
-        already_explained = {measure for measure, _ in warning_counts}
-        yield from _absent_measure_warnings(results, already_explained)
-    for measure in results.measures:
-        missing_count = sum(row.count_missing(measure) for row in results.rows)
-        reported_count = warning_counts[measure, NOT_FINITE_WARNING]
-        if missing_count > reported_count:
+    is_at_low_load = plan.points[0].config.load == "low" and results.has_load
+    if "load" in plan.values:
+        if not results.has_load:
+            yield "--load makes no difference: no device called has_work"
+    elif is_at_low_load and len(results.measures) + len(results.properties) > 1:
+        yield (
+            f"All columns are at low load, because of {MESSAGES_PER_ENTRY}; "
+            "--load high changes that"
+        )
+
+    declared_measures = {name for row in results.rows for name in row.point.declared.laws}
+    known_measures = {*BUILTIN_MEASURES, *plan.lecture_measures, *results.measures}
+    for name in sorted(declared_measures - known_measures):
+        if suggestion := closest_match(name, results.measures, cutoff=0.85):
             yield (
-                f"{missing_count:,} of {runs:,} runs have no {measure}, "
-                "and do not count toward its mean"
+                f"The lecture declares an expected cost for {name!r}, which is not measured; is "
+                f"it {suggestion}?"
             )
-    yield from _warnings_about_load_option(results)
-    yield from _misspelled_law_warnings(results)
+
     for todo in results.todos:
         yield format_not_implemented(todo)
     if failed_count := sum(row.failed_count for row in results.rows):
@@ -234,52 +206,34 @@ def warning_lines(results: ExperimentResults) -> Iterator[str]:
         yield line
 
 
-def _absent_measure_warnings(
-    results: ExperimentResults, already_explained: set[str]
-) -> Iterator[str]:
-    """Yield a warning for each requested measure that the table does not show.
-
-    Such a measure either has no value, or is hidden by a property of the same name. A measure
-    without a value is skipped if it is in `already_explained`.
-    """
-    accounted_for = {*results.measures, MESSAGES_BY_CLASS, *already_explained}
-    for measure in results.plan.measures:
-        if measure in results.properties and measure in results.measures:
-            yield f"{measure} shows the property of that name; the attribute is sum:{measure}"
-        if measure in accounted_for:
-            continue
-        is_builtin = measure in BUILTIN_MEASURES and measure not in results.plan.lecture_measures
-        requirement = BUILTIN_MEASURES[measure].requirement if is_builtin else ""
-        reason = f"it needs {requirement}" if requirement else "no run has a value"
-        yield f"{measure} is left out: {reason}"
-
-
-def _warnings_about_load_option(results: ExperimentResults) -> Iterator[str]:
-    """Warn if ``--load`` has no effect, or if the load is low without the user asking for that.
-
-    Measuring the messages per entry implies low load, which affects all other columns too.
-    """
+def _warn_about_missing_values(results: ExperimentResults, runs: int) -> Iterator[str]:
     plan = results.plan
-    if "load" in plan.values:
-        if not results.has_load:
-            yield "--load makes no difference: no device called has_work"
-        return
-    column_count = len(results.measures) + len(results.properties)
-    is_at_low_load = plan.points[0].config.load == "low" and results.has_load
-    if is_at_low_load and column_count > 1:
-        yield (
-            f"All columns are at low load, because of {MESSAGES_PER_ENTRY}; "
-            "--load high changes that"
-        )
+    warning_counts: Counter[tuple[str, str]] = Counter()
+    for sample in results.samples:
+        if not sample.failure:
+            warning_counts.update(sample.flaws.items())
+    for (measure, warning), count in warning_counts.items():
+        yield f"In {count:,} of {runs:,} runs {measure} {warning}"
 
+    # A measure has no column if it has no value, or is hidden by a property of the same name.
+    if not all(row.all_failed for row in results.rows):
+        already_explained = {measure for measure, _ in warning_counts}
+        accounted_for = {*results.measures, MESSAGES_BY_CLASS, *already_explained}
+        for measure in plan.measures:
+            if measure in results.properties and measure in results.measures:
+                yield f"{measure} shows the property of that name; the attribute is sum:{measure}"
+            if measure in accounted_for:
+                continue
+            is_builtin = measure in BUILTIN_MEASURES and measure not in plan.lecture_measures
+            requirement = BUILTIN_MEASURES[measure].requirement if is_builtin else None
+            reason = f"it needs {requirement}" if requirement else "no run has a value"
+            yield f"{measure} is left out: {reason}"
 
-def _misspelled_law_warnings(results: ExperimentResults) -> Iterator[str]:
-    """Warn if the lecture declares a cost for an unknown measure that resembles a measured one."""
-    declared_measures = {name for row in results.rows for name in row.point.declared.laws}
-    known_measures = {*BUILTIN_MEASURES, *results.plan.lecture_measures, *results.measures}
-    for name in sorted(declared_measures - known_measures):
-        if suggestion := closest_match(name, results.measures, cutoff=0.85):
+    for measure in results.measures:
+        missing_count = sum(row.count_missing(measure) for row in results.rows)
+        reported_count = warning_counts[measure, NOT_FINITE_WARNING]
+        if missing_count > reported_count:
             yield (
-                f"The lecture declares an expected cost for {name!r}, which is not measured; is "
-                f"it {suggestion}?"
+                f"{missing_count:,} of {runs:,} runs have no {measure}, "
+                "and do not count toward its mean"
             )

@@ -23,6 +23,7 @@ from emulators.experiments.plan import (
     PROGRAM_OPTIONS,
     ExperimentPlan,
     SweepPoint,
+    distinct,
     format_option_value,
     is_number,
 )
@@ -122,24 +123,26 @@ class PointResults:
         if measure == FAILURE_RATE:
             return [1.0 if sample.failure else 0.0 for sample in samples]
         if measure in self.tallies:
-            return self._property_values(measure)
-        return [
-            None if sample.failure and not self.all_failed else _read_value(sample, measure)
-            for sample in samples
-        ]
+            outcomes = []
+            for sample in samples:
+                outcome_by_name = {vote.name: vote.outcome for vote in sample.votes}
+                outcomes.append(outcome_by_name.get(measure))
+            was_checked = any(outcome in (HOLDS, VIOLATED, BLOCKED) for outcome in outcomes)
+            if not was_checked:
+                return [None] * len(outcomes)
+            return [1.0 if outcome == HOLDS else 0.0 for outcome in outcomes]
 
-    def _property_values(self, name: str) -> list[float | None]:
-        """Return 1 for each run in which a property holds, and 0 for each other run.
-
-        If no run has checked the property, all values are None.
-        """
-        outcomes = []
-        for sample in self.samples.values():
-            outcome_by_name = {vote.name: vote.outcome for vote in sample.votes}
-            outcomes.append(outcome_by_name.get(name))
-        if not any(outcome in (HOLDS, VIOLATED, BLOCKED) for outcome in outcomes):
-            return [None] * len(outcomes)
-        return [1.0 if outcome == HOLDS else 0.0 for outcome in outcomes]
+        values: list[float | None] = []
+        for sample in samples:
+            if sample.failure and not self.all_failed:
+                values.append(None)
+            elif counts_message_class(measure) and measure not in sample.unknown:
+                values.append(
+                    sample.values.get(measure, 0.0)
+                )  # The class may never have been sent.
+            else:
+                values.append(sample.values.get(measure))
+        return values
 
     def count_missing(self, measure: str) -> int:
         """Count the runs that did not fail, but have no value for a measure.
@@ -159,13 +162,6 @@ class PointResults:
         if self.is_proportion(measure):
             return summarize_proportion(values)
         return summarize_values(values)
-
-
-def _read_value(sample: Sample, measure: str) -> float | None:
-    """Return a sample's value for a measure. A message class that was never sent counts as 0."""
-    if counts_message_class(measure) and measure not in sample.unknown:
-        return sample.values.get(measure, 0.0)
-    return sample.values.get(measure)
 
 
 @dataclass(frozen=True)
@@ -277,7 +273,7 @@ class ExperimentResults:
     @property
     def todos(self) -> list[str]:
         """The parts of the exercise that are not implemented yet."""
-        return list(dict.fromkeys(todo for sample in self.samples for todo in sample.todos))
+        return distinct(todo for sample in self.samples for todo in sample.todos)
 
     @property
     def bad_runs(self) -> list[BadRun]:
@@ -311,21 +307,20 @@ class ExperimentResults:
     @cached_property
     def properties(self) -> list[str]:
         """The names of the properties that were checked."""
-        return list(dict.fromkeys(name for row in self.rows for name in row.tallies))
+        return distinct(name for row in self.rows for name in row.tallies)
 
     @cached_property
     def measures(self) -> list[str]:
         """The requested measures that have a value, with ``messages_by_class`` expanded."""
-        available_measures = {name for sample in self.samples for name in sample.values} | {
-            FAILURE_RATE
-        }
+        available_measures = {name for sample in self.samples for name in sample.values}
+        available_measures.add(FAILURE_RATE)
         measures: list[str] = []
         for name in self.plan.measures:
             if name == MESSAGES_BY_CLASS:
                 measures += sorted(filter(counts_message_class, available_measures))
             elif name in available_measures:
                 measures.append(name)
-        return list(dict.fromkeys(measures))
+        return distinct(measures)
 
     @cached_property
     def curves(self) -> list[MeasuredCurve]:
@@ -351,27 +346,23 @@ class ExperimentResults:
     @property
     def heading(self) -> str:
         """What was run, as in ``Lecture 42, Largest: sync network``."""
-        config = self.plan.points[0].config
+        points = self.plan.points
+        if points[0].command:
+            programs = distinct(point.config.heading for point in points)
+            if len(programs) > 1:  # A heading such as "Lecture 42, Largest" loses its algorithm.
+                programs = distinct(program.rpartition(", ")[0] for program in programs)
+        else:  # The classes are defined in a notebook.
+            programs = self.plan.values["algorithm"]
+
+        config = points[0].config
         varied_options = self.plan.varied_options
         conditions = []
         if "type" not in varied_options:
             conditions.append(f"{config.type} network")
         if self.has_load and "load" not in varied_options:
             conditions.append(_LOAD_DESCRIPTIONS[config.load])
-        parts = (self._describe_programs(), ", ".join(conditions))
+        parts = (", ".join(programs), ", ".join(conditions))
         return ": ".join(part for part in parts if part)
-
-    def _describe_programs(self) -> str:
-        """Name the program that was run or, if there are several, their lectures or files."""
-        points = self.plan.points
-        if not points[0].command:  # The classes are defined in a notebook.
-            return ", ".join(self.plan.values["algorithm"])
-        headings = list(dict.fromkeys(point.config.heading for point in points))
-        if len(headings) == 1:
-            return headings[0]
-        # A heading such as "Lecture 42, Largest" ends with the algorithm.
-        without_algorithm = (heading.rpartition(", ")[0] for heading in headings)
-        return ", ".join(dict.fromkeys(without_algorithm))
 
 
 def describe_point(point: SweepPoint, options: Sequence[str]) -> str:

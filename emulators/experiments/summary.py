@@ -55,7 +55,12 @@ def summarize_values(values: Sequence[float]) -> Summary:
         return Summary(mean=value, sd=0.0, min=value, max=value, low=None, high=None, runs=1)
     mean = statistics.mean(values)
     deviation = statistics.stdev(values)
-    margin = _critical_t(count - 1) * deviation / math.sqrt(count)
+    degrees_of_freedom = count - 1
+    if degrees_of_freedom <= len(_T_95):
+        critical_t = _T_95[degrees_of_freedom - 1]
+    else:  # Interpolate in 1 / degrees of freedom toward the normal distribution.
+        critical_t = _Z_95 + (_T_95[-1] - _Z_95) * len(_T_95) / degrees_of_freedom
+    margin = critical_t * deviation / math.sqrt(count)
     return Summary(mean, deviation, min(values), max(values), mean - margin, mean + margin, count)
 
 
@@ -73,11 +78,3 @@ def summarize_proportion(values: Sequence[float]) -> Summary:
     high = min(1.0, center + margin)
     # At 0 and 1, floating-point error could put the proportion just outside the interval.
     return summary._replace(low=min(low, proportion), high=max(high, proportion))
-
-
-def _critical_t(degrees_of_freedom: int) -> float:
-    """Return the critical value of Student's t for a two-sided 95% interval."""
-    if degrees_of_freedom <= len(_T_95):
-        return _T_95[degrees_of_freedom - 1]
-    # Beyond the table, interpolate in 1 / degrees of freedom toward the normal distribution.
-    return _Z_95 + (_T_95[-1] - _Z_95) * len(_T_95) / degrees_of_freedom

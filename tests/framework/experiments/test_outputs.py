@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.experiments.labels import shorten_labels
+from emulators.experiments.figure import shorten_labels
 from emulators.MessageStub import MessageStub
 from emulators.sweep import sweep as measure
 from tests.framework.command_line import process
