@@ -24,7 +24,6 @@ _MESSAGE_GROUPINGS = (
 """Ways to group messages by their `MessageOrigin`, those that give the largest groups first."""
 _STRETCH_LENGTHS = (2, 3, 5)
 """How many consecutive moves `drop_small_parts` tries to remove at once."""
-_MIN_TAIL_GROWTH = 8
 
 
 def causal_past(moves: list[Move]) -> list[Move]:
@@ -64,7 +63,10 @@ def drop_switches(moves: list[Move]) -> Iterator[list[Move]]:
 
 
 def drop_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without receipts of repeated messages, and then without timeouts."""
+    """Propose the run without receipts of repeated messages, and then without timeouts.
+
+    These are spread over the whole run, so removing chunks of a long run would use up the budget.
+    """
     yield from _drop_idle_moves(moves, lambda move: move.repeats_message)
     yield from _drop_idle_moves(moves, lambda move: move.kind == "wake" and move.wait > 0)
 
@@ -118,22 +120,6 @@ def _without_idle_moves(
 def drop_waits(moves: list[Move]) -> Iterator[list[Move]]:
     """Propose the run with time passing only where a device waits for a timeout."""
     yield [move if move.kind == "wake" else move._replace(wait=0) for move in moves]
-
-
-def drop_beginning(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose only the end of the run, starting at the first move that shows the violation.
-
-    Longer and longer ends follow, up to two thirds of the run, until the shrinker accepts one. The
-    first move is a placeholder for the construction of the devices, and always stays.
-    """
-    length = len(moves)
-    offending_indices = [index for index, move in enumerate(moves) if move.shows_violation]
-    tail_length = length - offending_indices[0] if offending_indices else 1
-    while 3 * tail_length < 2 * length:
-        yield [moves[0], *moves[-tail_length:]]
-        if len(moves) != length:  # the shrinker has accepted it, and shortened `moves` in place
-            return
-        tail_length += max(_MIN_TAIL_GROWTH, tail_length // 2)
 
 
 def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:

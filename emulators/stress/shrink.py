@@ -45,7 +45,6 @@ from emulators.stress.causes import (
 )
 from emulators.stress.channels import UNLIMITED_TIME
 from emulators.stress.move_reductions import (
-    drop_beginning,
     drop_heartbeats,
     drop_message_groups,
     drop_small_parts,
@@ -485,7 +484,6 @@ def _move_reductions(loose: bool) -> list[_Reduction]:
         drop_switches,
         drop_heartbeats,
         drop_waits,
-        drop_beginning,
         drop_message_groups,
         shorter_variants,
         keep_causal_past,
