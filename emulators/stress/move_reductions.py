@@ -22,8 +22,6 @@ _MESSAGE_GROUPINGS = (
     attrgetter("sender", "destination", "kind"),
 )
 """Ways to group messages by their `MessageOrigin`, those that give the largest groups first."""
-_STRETCH_LENGTHS = (2, 3, 5)
-"""How many consecutive moves `drop_small_parts` tries to remove at once."""
 
 
 def causal_past(moves: list[Move]) -> list[Move]:
@@ -146,38 +144,20 @@ def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:
                 yield from keep_causal_past(moves)
 
 
-def drop_small_parts(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without one small part at a time, from its end to its beginning.
-
-    Such a part is a crash with its restart, a thread switch, a few consecutive moves, or two
-    consecutive moves of one device. The first move is a placeholder, and always stays.
-    """
+def drop_single_faults(moves: list[Move]) -> Iterator[list[Move]]:
+    """Propose the run without one crash or one thread switch at a time, starting at its end."""
     for index in reversed(range(1, len(moves))):
         if index >= len(moves):  # the shrinker shortens `moves` in place if it accepts a proposal
             continue
-        move = moves[index]
-        yield from _drop_faults_of_move(moves[:index], move, moves[index + 1 :])
-        for length in _STRETCH_LENGTHS:
-            if index + length < len(moves):
-                yield moves[:index] + moves[index + length :]
-        numbers_of_device = [later.number for later in moves[index:] if later.device == move.device]
-        dropped_numbers = numbers_of_device[:2]  # this move and the next one of its device
-        yield [other for other in moves if other.number not in dropped_numbers]
-
-
-def _drop_faults_of_move(before: list[Move], move: Move, after: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without the crash of `move`, and then without each of its thread switches.
-
-    `before` and `after` are the moves of the run that precede and follow `move`.
-    """
-    if move.crash_after_sends or move.kind == "crash":
-        # The next move of a crashed device is its restart, which has to go too.
-        restart = next((later for later in after if later.device == move.device), None)
-        without_restart = [later for later in after if later is not restart]
-        if move.crash_after_sends:
-            yield [*before, move._replace(crash_after_sends=0), *without_restart]
-        else:
-            yield before + without_restart
-    for switch in move.switches:
-        other_switches = tuple(other for other in move.switches if other != switch)
-        yield [*before, move._replace(switches=other_switches), *after]
+        before, move, after = moves[:index], moves[index], moves[index + 1 :]
+        if move.crash_after_sends or move.kind == "crash":
+            # The next move of a crashed device is its restart, which has to go too.
+            restart = next((later for later in after if later.device == move.device), None)
+            without_restart = [later for later in after if later is not restart]
+            if move.crash_after_sends:
+                yield [*before, move._replace(crash_after_sends=0), *without_restart]
+            else:
+                yield before + without_restart
+        for switch in move.switches:
+            other_switches = tuple(other for other in move.switches if other != switch)
+            yield [*before, move._replace(switches=other_switches), *after]

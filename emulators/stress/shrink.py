@@ -47,7 +47,7 @@ from emulators.stress.channels import UNLIMITED_TIME
 from emulators.stress.move_reductions import (
     drop_heartbeats,
     drop_message_groups,
-    drop_small_parts,
+    drop_single_faults,
     drop_switches,
     drop_waits,
     keep_causal_past,
@@ -487,7 +487,7 @@ def _move_reductions(loose: bool) -> list[_Reduction]:
         drop_message_groups,
         shorter_variants,
         keep_causal_past,
-        drop_small_parts,
+        drop_single_faults,
         shorter_variants,
     ]
     if not loose:
