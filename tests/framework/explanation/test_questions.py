@@ -420,3 +420,28 @@ def test_an_earlier_message_stands_for_one_that_is_late_in_a_flood(tmp_path, mon
     why = explain(config_of(tmp_path, text), violation)
     assert line_with(why, "medium.send").values.startswith("afterward: sends Note")
     assert "traced" not in " ".join(why.text())
+
+
+NEVER_RISES = """
+class Node(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.best = 0
+        self.rounds = 0
+
+    def run(self):
+        self.medium.send(Note(self.index, 1 - self.index, 7))
+        self.take(self.medium.wait_for_message())
+        for _ in range(3):
+            self.medium.wait_for_next_round()
+            self.rounds += 1
+
+    def take(self, note):
+        self.best = min(self.best, note.number)
+"""
+
+
+def test_a_wrong_value_leads_to_the_write_that_left_it_as_it_was(tmp_path):
+    violation = Violation("largest", "", "", at_end=True, about=(about.value(0, "best"),))
+    why = explain(config_of(tmp_path, NEVER_RISES), violation)
+    assert line_with(why, "min(self.best").values.endswith("best stays 0")
