@@ -66,7 +66,9 @@ def table_cells(results: ExperimentResults) -> list[list[str]]:
         if len(results.measures) <= _MAX_MEASURES_WITH_RANGES and not is_proportion:
             columns.append(("range", [_format_range(summary) for summary in summaries]))
 
-    failed, cut_short, published = [], [], []
+    failed = []
+    cut_short = []
+    published = []
     for row in rows:
         runs = len(row.samples)
         failed.append(f"{row.failed_count} of {runs}" if row.failed_count else "")
