@@ -2,6 +2,9 @@
 
 A class that is still the template's is known to be correct, so testing it in full would only make
 the student wait. The shortcut must never hide a mistake: when in doubt, a class counts as changed.
+
+`find_unchanged_classes` recognizes these classes. Their cases then receive a `BriefTest` in place
+of the submission. Either half gives up on the shortcut by raising `NeedsFullTest`.
 """
 
 from __future__ import annotations
@@ -22,7 +25,7 @@ from emulators.grading.series.stress_runs import Stress
 from emulators.grading.submission import Submission
 from emulators.inspection.comparison import are_alike
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import activate_scheduler
+from emulators.kernel.scheduler import Scheduler, activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.run_network import build_network
 from emulators.simulation.watchdog import Watchdog
@@ -41,17 +44,15 @@ class NeedsFullTest(Exception):
     """Raised if a brief test is not enough, or if we cannot tell whether it is."""
 
 
+# -- comparing the classes with those of the template
+
+
 class _LoadedExercise(NamedTuple):
+    """An exercise file that has been executed."""
+
     module: ModuleType
     lecture_inputs: list[object]
     """What the lecture takes from it besides a class: the network, and the names that it reads."""
-
-
-class _NamespaceSnapshot(NamedTuple):
-    """A module or a class, and the members that it had at some time."""
-
-    owner: Any
-    members: dict[str, Any]
 
 
 def find_unchanged_classes(submission: Submission, names: Iterable[str]) -> list[str]:
@@ -70,40 +71,53 @@ def find_unchanged_classes(submission: Submission, names: Iterable[str]) -> list
     with suppress(Exception, SystemExit, Unresponsive):
         student_file = submission.file
         with capture_output(), activate_scheduler(scheduler), Watchdog(import_monitor):
-            provided_code = _ProvidedCodeTable(submission.lecture, student_file.parent)
-            template_loader = Loader(template_file.parent, provided_code)
-            template = _load_exercise(template_loader, template_file, config)
+            template = _load_template(template_file, student_file.parent, config)
             snapshots = _snapshot_shared_namespaces()
             work = _load_exercise(Loader(student_file.parent), student_file, config)
-
-            # After a random draw, the next load may differ. Threads, timers and patches can affect
-            # a class without being reachable from it.
-            has_side_effects = scheduler.input_count or scheduler.tasks or scheduler.timers
-            if has_side_effects or any(_was_patched(snapshot) for snapshot in snapshots):
+            if _has_side_effects(scheduler, snapshots):
                 return []
-
-            unchanged = []
-            for name in names:
-                student_name = submission.name_of(name)
-                provided_class = getattr(template.module, name, None)
-                student_class = getattr(work.module, student_name, None)
-                if provided_class is not None and are_alike(
-                    (provided_class, template.lecture_inputs), (student_class, work.lecture_inputs)
-                ):
-                    unchanged.append(name)
-            return unchanged
+            return [name for name in names if _is_unchanged(name, submission, template, work)]
     return []
+
+
+def _is_unchanged(
+    name: str, submission: Submission, template: _LoadedExercise, work: _LoadedExercise
+) -> bool:
+    """Return whether a class of the template would run the same in the student's `work`."""
+    student_name = submission.name_of(name)
+    provided_class = getattr(template.module, name, None)
+    student_class = getattr(work.module, student_name, None)
+    if provided_class is None:
+        return False
+    return are_alike(
+        (provided_class, template.lecture_inputs), (student_class, work.lecture_inputs)
+    )
+
+
+# -- loading the two files
+
+
+def _load_template(file: Path, student_folder: Path, config: RunConfig) -> _LoadedExercise:
+    """Execute a template in the edition that the student was given."""
+    provided_code = _ProvidedCodeTable(config.lecture, student_folder)
+    return _load_exercise(Loader(file.parent, provided_code), file, config)
 
 
 def _load_exercise(loader: Loader, file: Path, config: RunConfig) -> _LoadedExercise:
     """Execute an exercise file, and collect what the lecture would take from it for a run."""
     module = loader.load(file.stem)
     modules = list(loader.modules())
-    lecture_inputs: list[object] = [build_network(config, loader)]
-    for name in config.declared_lecture.reads:
-        values = (vars(other)[name] for other in modules if name in vars(other))
-        lecture_inputs.append(next(values, None))
-    return _LoadedExercise(module, lecture_inputs)
+    network = build_network(config, loader)
+    values = [_find_global(modules, name) for name in config.declared_lecture.reads]
+    return _LoadedExercise(module, [network, *values])
+
+
+def _find_global(modules: Iterable[ModuleType], name: str) -> object:
+    """Return the value of a name in the first module that has it, or None if none does."""
+    for module in modules:
+        if name in vars(module):
+            return vars(module)[name]
+    return None
 
 
 class _ProvidedCodeTable(dict[Path, CodeType]):
@@ -125,15 +139,40 @@ class _ProvidedCodeTable(dict[Path, CodeType]):
         for root in current_course().roots:
             exercises_folder = Path(root, "exercises").resolve()
             if path.is_relative_to(exercises_folder):
-                # The student's file shows which edition of the template it was made from.
-                name = path.relative_to(exercises_folder).as_posix()
-                student_file = self._student_folder / name
-                location = student_file if student_file.exists() else self._student_folder
-                text = provided_template_text(name, location, self._lecture_roots)
-                if text is None:  # The student's edited file may be the only copy that is left.
-                    raise NeedsFullTest
+                text = self._read_provided_text(path.relative_to(exercises_folder).as_posix())
                 self[path] = compile(text, path, "exec", dont_inherit=True, optimize=0)
         return super().__contains__(path)
+
+    def _read_provided_text(self, name: str) -> bytes:
+        """Return the edition of an exercise file that the student started from."""
+        # The student's file shows which edition it was made from.
+        student_file = self._student_folder / name
+        location = student_file if student_file.exists() else self._student_folder
+        text = provided_template_text(name, location, self._lecture_roots)
+        if text is None:  # The student's edited file may be the only copy that is left.
+            raise NeedsFullTest
+        return text
+
+
+# -- noticing side effects of loading
+
+
+class _NamespaceSnapshot(NamedTuple):
+    """A module or a class, and the members that it had at some time."""
+
+    owner: Any
+    members: dict[str, Any]
+
+
+def _has_side_effects(scheduler: Scheduler, snapshots: Iterable[_NamespaceSnapshot]) -> bool:
+    """Return whether loading has done something that a comparison of classes would miss.
+
+    After a random draw, the next load may differ. Threads, timers and patches can affect a class
+    without being reachable from it.
+    """
+    if scheduler.input_count or scheduler.tasks or scheduler.timers:
+        return True
+    return any(_was_patched(snapshot) for snapshot in snapshots)
 
 
 def _snapshot_shared_namespaces() -> list[_NamespaceSnapshot]:
@@ -161,6 +200,9 @@ def _was_patched(snapshot: _NamespaceSnapshot) -> bool:
         elif type(value) is not ModuleType:  # An import adds a submodule to its package.
             return True
     return False
+
+
+# -- testing briefly
 
 
 @dataclass(frozen=True)

@@ -2,6 +2,10 @@
 
 Every front end grades through this class, so they all give the same points. It also decides which
 failures are mere consequences of earlier ones. `verdicts.single_case` does the actual testing.
+
+The class has four layers, from top to bottom: the methods that front ends call, the policy that
+weighs a case against the earlier ones, the ways to test one case, and the constructor's search for
+unchanged and renamed classes.
 """
 
 from __future__ import annotations
@@ -92,7 +96,7 @@ class Grader:
         note = describe_provided_changes(self.submission, self.cases.values())
         return add_misfit_note(note, self.known_verdicts.values())
 
-    # -- grading
+    # -- what front ends call
 
     def grade_all(self) -> Iterator[Verdict]:
         """Yield the verdict on each case that `is_asked_for`, in the order of the suite."""
@@ -130,19 +134,21 @@ class Grader:
         """Return whether a case belongs in the report.
 
         If the user has named algorithms, only the cases about these do. Otherwise all do, except
-        for those about a provided class that the student has not changed, or may not be blamed for.
+        for those about a provided class for which the student is not responsible.
         """
         named_algorithms = dict(self.submission.names)
         if named_algorithms:
             return case.algorithm in named_algorithms
-        if not case.given:
-            return True
+        return not case.given or self._is_student_responsible(case.algorithm)
+
+    def _is_student_responsible(self, algorithm: str) -> bool:
+        """Return whether the student has changed a provided class, and may be blamed for it."""
         try:
             file = self.submission.file
             return (
-                self.submission.has(case.algorithm)
-                and not is_unchanged_class(file, case.algorithm)
-                and not has_provided_mistake(file, case.algorithm)
+                self.submission.has(algorithm)
+                and not is_unchanged_class(file, algorithm)
+                and not has_provided_mistake(file, algorithm)
             )
         except NotPassed:
             return True  # The verdict will say why the file cannot be read.
@@ -166,12 +172,13 @@ class Grader:
         graded_names = predecessors & self.known_verdicts.keys()
         return [self.known_verdicts[name] for name in self.cases if name in graded_names]
 
+    # -- weighing a case against the earlier ones
+
     def _decide(self, case: Case) -> Verdict:
         """Return the verdict on a case whose predecessors have been graded.
 
-        A case that a predecessor blocks is not tested. Any other case is tested, and its failure
-        may then be marked as a consequence of an earlier failure. `only_rule` means that a program
-        works, but breaks a rule of the task. Such a failure can only explain another broken rule.
+        A case that a predecessor blocks is not tested. Any other case is, and an earlier loss of
+        points may then explain why it fails, or why it has nothing to test.
         """
         for name in case.needs:
             if self.known_verdicts[name].blocks(case):
@@ -179,32 +186,54 @@ class Grader:
 
         earlier_verdicts = self.list_earlier_verdicts(case)
         losses = [earlier for earlier in earlier_verdicts if not earlier.has_full_points]
-        failures = [loss for loss in losses if loss.outcome is Outcome.FAILED]
-        harmful_failures = [failure for failure in failures if not failure.only_rule]
-        if harmful_failures:
-            verdict = self._test_after_failures(case, harmful_failures)
-        else:
-            verdict = self._test(case)
-            if verdict.only_rule and failures:
-                verdict = _mark_as_consequence(verdict, cause=failures[0])
+        verdict = self._test_after_losses(case, losses)
         if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED and self._tries_without_todos:
-            verdict = name_leftover_todos(
-                verdict, self.submission, partial(self._passes_task, case)
-            )
+            passes_task = partial(self._passes_task, case)
+            verdict = name_leftover_todos(verdict, self.submission, passes_task)
 
-        # If the case has tested nothing, an earlier loss may explain why.
         for loss in losses:
-            if loss.only_rule:
-                continue
-            if verdict.outcome is Outcome.COULD_NOT_RUN:
-                return _build_blocked_verdict(case, loss)
-            # A case that was not asked gets its points for free, which must not offset a failure.
-            if verdict.outcome is Outcome.NOT_ASKED and loss.case.name in verdict.case.needs:
+            if _explains_untested_case(loss, verdict):
                 return _build_blocked_verdict(case, loss)
         return verdict
 
-    def _grade_case(self, case: Case, submission: Submission) -> Verdict:
-        return self._judge(case, replace(submission, endless_pilots=self._endless_pilots))
+    def _test_after_losses(self, case: Case, losses: Sequence[Verdict]) -> Verdict:
+        """Test a case, and mark its failure as a consequence if one of the `losses` explains it.
+
+        `only_rule` means that a program works, but breaks a rule of the task. Such a failure can
+        only explain another broken rule.
+        """
+        failures = [loss for loss in losses if loss.outcome is Outcome.FAILED]
+        harmful_failures = [failure for failure in failures if not failure.only_rule]
+        if harmful_failures:
+            return self._test_after_harmful_failures(case, harmful_failures)
+        verdict = self._test(case)
+        if verdict.only_rule and failures:
+            return _mark_as_consequence(verdict, cause=failures[0])
+        return verdict
+
+    def _test_after_harmful_failures(self, case: Case, failures: Sequence[Verdict]) -> Verdict:
+        """Test a case whose predecessors include the given `failures`.
+
+        If the case fails too, it usually counts as a consequence of the most basic of these
+        failures, and gets no evidence. It is reported in its own right if the report shows none of
+        the earlier failures, or if its own failure points more directly at the bug.
+        """
+        reported_failures = [failure for failure in failures if self.is_asked_for(failure.case)]
+        # A lower `failure_kind` is nearer to the bug, as an exception is nearer than a timeout.
+        cause = min(reported_failures or failures, key=lambda failure: failure.failure_kind)
+        verdict = self._test_without_evidence(case)
+        if verdict.outcome is not Outcome.FAILED:
+            return verdict
+
+        is_first_in_report = not reported_failures and self.is_asked_for(case)
+        is_nearer_to_bug = (
+            case.task == cause.case.task and verdict.failure_kind < cause.failure_kind
+        )
+        if is_first_in_report or is_nearer_to_bug:
+            return self._add_evidence(verdict)
+        return _mark_as_consequence(verdict, cause)
+
+    # -- the ways to test one case
 
     def _test(self, case: Case) -> Verdict:
         """Test a case. A brief test counts only if it passes; otherwise a full one follows."""
@@ -218,35 +247,17 @@ class Grader:
                 return replace(verdict, looked_at=looked_at)
         return self._grade_case(case, self.submission)
 
-    def _test_after_failures(self, case: Case, failures: Sequence[Verdict]) -> Verdict:
-        """Test a case whose predecessors include the given `failures`.
+    def _test_without_evidence(self, case: Case) -> Verdict:
+        """Test a case only for its points, which is faster if it fails."""
+        early_verdict = self._early_verdicts.get(case.name)
+        if early_verdict is not None and early_verdict.outcome is not Outcome.FAILED:
+            return early_verdict
+        return self._grade_case(case, replace(self.submission, evidence=False, until_failure=True))
 
-        If the case fails too, it usually counts as a consequence of the most basic of these
-        failures, and gets no evidence. It is reported in its own right if the report shows none of
-        the earlier failures, or if its own failure points more directly at the bug.
-        """
-        reported_failures = [failure for failure in failures if self.is_asked_for(failure.case)]
-        # A lower `failure_kind` is nearer to the bug, as an exception is nearer than a timeout.
-        cause = min(reported_failures or failures, key=lambda failure: failure.failure_kind)
-
-        # At first, the case is tested only for its points, which is faster if it fails.
-        verdict = self._early_verdicts.get(case.name)
-        if verdict is None or verdict.outcome is Outcome.FAILED:
-            points_only = replace(self.submission, evidence=False, until_failure=True)
-            verdict = self._grade_case(case, points_only)
-        if verdict.outcome is not Outcome.FAILED:
-            return verdict
-
-        is_first_in_report = not reported_failures and self.is_asked_for(case)
-        is_nearer_to_bug = (
-            case.task == cause.case.task and verdict.failure_kind < cause.failure_kind
-        )
-        if not is_first_in_report and not is_nearer_to_bug:
-            return _mark_as_consequence(verdict, cause)
+    def _add_evidence(self, verdict: Verdict) -> Verdict:
+        """Test a case again that has failed without evidence. Its points never change."""
         if not self.submission.evidence:
             return verdict
-
-        # A second test adds the evidence, but must never change the points.
         retest = self._test(verdict.case)
         is_same_grade = retest.outcome is verdict.outcome and retest.points == verdict.points
         return retest if is_same_grade else verdict
@@ -265,23 +276,10 @@ class Grader:
                 return False
         return True
 
+    def _grade_case(self, case: Case, submission: Submission) -> Verdict:
+        return self._judge(case, replace(submission, endless_pilots=self._endless_pilots))
+
     # -- finding out which class is which
-
-    def _ask_as_case(
-        self, question: Callable[[Submission], _Answer], case: Case, submission: Submission
-    ) -> _Answer | None:
-        """Call `question` in place of a case's function. Return its result, or None if it raises.
-
-        Whatever runs the student's code has to do so as a case, to be in the same sandbox.
-        """
-        answer = None
-
-        def store_answer(submission: Submission) -> None:  # A case cannot return a value.
-            nonlocal answer
-            answer = question(submission)
-
-        self._grade_case(replace(case, function=store_answer), submission)
-        return answer
 
     def _find_unchanged_classes(self) -> list[str]:
         """Return the provided classes that behave as they do in the template."""
@@ -363,6 +361,32 @@ class Grader:
             candidate,
         )
         return ratings or {}
+
+    def _ask_as_case(
+        self, question: Callable[[Submission], _Answer], case: Case, submission: Submission
+    ) -> _Answer | None:
+        """Call `question` in place of a case's function. Return its result, or None if it raises.
+
+        Whatever runs the student's code has to do so as a case, to be in the same sandbox.
+        """
+        answer = None
+
+        def store_answer(submission: Submission) -> None:  # A case cannot return a value.
+            nonlocal answer
+            answer = question(submission)
+
+        self._grade_case(replace(case, function=store_answer), submission)
+        return answer
+
+
+def _explains_untested_case(loss: Verdict, verdict: Verdict) -> bool:
+    """Return whether a case has tested nothing, and the `loss` in an earlier case is the reason."""
+    if loss.only_rule:
+        return False
+    if verdict.outcome is Outcome.NOT_ASKED:
+        # Such a case gets its points for free, which must not offset a failure.
+        return loss.case.name in verdict.case.needs
+    return verdict.outcome is Outcome.COULD_NOT_RUN
 
 
 def _mark_as_consequence(verdict: Verdict, cause: Verdict) -> Verdict:

@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 _MAX_TRIED_CLASSES = 8
 ClassTrial = Callable[[str, str], float]
 """Takes an algorithm and a student's class, and returns the share of its points that it earns."""
+_Shares = Mapping[str, Mapping[str, float]]
+"""The results of such trials, as ``shares[algorithm][class_name]``."""
 
 
 class ClassProvider(Protocol):
@@ -68,21 +70,10 @@ def assign_stand_ins(
         return submission
 
     student_classes = [name for name in submission.list_student_classes() if name not in algorithms]
-    runnable_classes = [
-        name for name in student_classes if is_runnable_class(submission.file, name)
-    ]
-    shares = {}
-    for algorithm in missing_algorithms:
-        shares[algorithm] = {
-            name: trial(algorithm, name) for name in runnable_classes[:_MAX_TRIED_CLASSES]
-        }
+    shares = _try_classes(submission, student_classes, missing_algorithms, trial)
     stand_ins = _find_best_assignment(missing_algorithms, shares).class_by_algorithm
 
-    # A class that another one extends or uses is not left over.
-    classes_in_use = set(stand_ins.values())
-    for device_class in submission.list_classes():
-        classes_in_use |= used_classes(submission.file, device_class)
-    spare_classes = [name for name in student_classes if name not in classes_in_use]
+    spare_classes = _list_spare_classes(submission, student_classes, stand_ins)
     unmatched_algorithms = set(missing_algorithms) - stand_ins.keys()
     first_task = next((case.algorithm for case in task_cases if not case.bonus), "")
     if first_task in unmatched_algorithms and len(spare_classes) == 1:
@@ -92,14 +83,24 @@ def assign_stand_ins(
     return submission.with_stand_ins(stand_ins, spare_classes if unmatched_algorithms else ())
 
 
+def _try_classes(
+    submission: ClassProvider, classes: Sequence[str], algorithms: Sequence[str], trial: ClassTrial
+) -> _Shares:
+    """Try the first few classes that can be run on each of the algorithms."""
+    runnable_classes = [name for name in classes if is_runnable_class(submission.file, name)]
+    candidates = runnable_classes[:_MAX_TRIED_CLASSES]
+    shares = {}
+    for algorithm in algorithms:
+        shares[algorithm] = {name: trial(algorithm, name) for name in candidates}
+    return shares
+
+
 def _find_best_assignment(
-    algorithms: Sequence[str],
-    shares: Mapping[str, Mapping[str, float]],
-    busy_classes: frozenset[str] = frozenset(),
+    algorithms: Sequence[str], shares: _Shares, busy_classes: frozenset[str] = frozenset()
 ) -> _Assignment:
     """Try all ways to give algorithms distinct classes, and return the one that earns the most.
 
-    ``shares[algorithm][class_name]`` is what a class earns. In a tie, the earlier class wins.
+    In a tie, the earlier class wins.
     """
     if not algorithms:
         return _Assignment(0, {})
@@ -113,3 +114,13 @@ def _find_best_assignment(
     # The algorithm may also go without a class.
     assignments.append(_find_best_assignment(remaining_algorithms, shares, busy_classes))
     return max(assignments, key=lambda assignment: assignment.total_share)
+
+
+def _list_spare_classes(
+    submission: ClassProvider, classes: Sequence[str], stand_ins: Mapping[str, str]
+) -> list[str]:
+    """Return the `classes` that are not stand-ins, and that no other class extends or uses."""
+    classes_in_use = set(stand_ins.values())
+    for device_class in submission.list_classes():
+        classes_in_use |= used_classes(submission.file, device_class)
+    return [name for name in classes if name not in classes_in_use]
