@@ -29,6 +29,7 @@ MUTANTS = Path(PROVIDED_COURSE_DIR, "tests", "mutants")
 SOLUTIONS = Path(PROVIDED_COURSE_DIR, "tests", "solutions")
 """The folder with the reference solutions of these lectures."""
 _REQUIRED_KEYS = {"mistake", "edits", "old", "new", "caught_by", "reason"}
+_FINAL_SEED_LINE = re.compile(r"\nseed = \d+\s*\Z")
 
 
 @dataclass(frozen=True)
@@ -110,17 +111,19 @@ def write_seed(mutant: Mutant, seed: int, folder: Path | None = None) -> None:
     """
     path = _find_lecture_folder(mutant.lecture, folder) / f"{mutant.name}.toml"
     text = path.read_text(encoding="utf-8")
-    text_without_seed = re.sub(r"\nseed = \d+\s*\Z", "", text).rstrip("\n")
+    text_without_seed = _FINAL_SEED_LINE.sub("", text).rstrip("\n")
     write_atomically(path, f"{text_without_seed}\nseed = {seed}\n".encode())
 
 
 def _find_lecture_folder(lecture: int, mutants_folder: Path | None) -> Path:
+    """Return the folder with a lecture's mutants, inside `mutants_folder` or else in the course."""
     if mutants_folder is None:
         return current_course().mutants_folder(lecture)
     return mutants_folder / f"lecture{lecture}"
 
 
 def _read_mutant(lecture: int, path: Path) -> Mutant:
+    """Read the TOML file of a mutant. Raises `UsageError` if it has the wrong keys."""
     table = read_toml(path, "mutant")
     has_right_keys = set(table) - {"seed"} == _REQUIRED_KEYS
     if not has_right_keys or table["edits"] not in ("template", "solution"):

@@ -69,16 +69,21 @@ class WorkBeside(Observer):
         if self._simulation.ports[device].main_task in self._entry_times:
             self.listens = True
 
-    def _note_step(self, task: Task) -> None:
+    def _note_step(self, task: Any) -> None:
         """Set `goes_on` if a device's main task has taken a step during the critical section.
 
         The scheduler calls this after each step of any `task`. A step does not count if it is at
-        the time of entering, or if the task is still inside `do_work`, where it may poll for its
-        thread.
+        the time of entering, or if the task is still inside `do_work`.
         """
         entry_time = self._entry_times.get(task)
         if entry_time is None or self._simulation.time <= entry_time:
             return
-        frames = task.coroutine.frames() if task.coroutine else ()
-        if not any(frame.f_code.co_name == "do_work" for frame in frames):
+        if not _is_in_do_work(task):
             self.goes_on = True
+
+
+def _is_in_do_work(task: Task) -> bool:
+    """Return whether a task has yet to return from `do_work`, where it may poll for its thread."""
+    if not task.coroutine:
+        return False
+    return any(frame.f_code.co_name == "do_work" for frame in task.coroutine.frames())

@@ -64,34 +64,13 @@ def run_for_case(
         gc.collect()  # The garbage of such a long run has reached the oldest generation.
 
     failures = [failure for failure in run.failures if _is_mistake(failure, run, judged_apart)]
-    failures_of_case = failures
-    if case is not None and case.parts and not run.violations and not run.hangs:
-        # The case is about certain methods and all its checks hold, so an exception elsewhere is
-        # left to the other cases.
-        failures_of_case = [failure for failure in failures if _may_be_in(case.parts, failure)]
-    for failure in failures_of_case:
+    for failure in _select_failures_of_case(failures, run, case):
         run.violations.append(_convert_to_violation(failure, run))
     run.violations.sort(key=_rank_violation)
     raise_if_unfinished(run, failures, case, repair)
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
-
-
-def _rank_violation(violation: Violation) -> tuple[bool, bool, float]:
-    """Return a key that sorts the violations of one run, the likeliest cause first.
-
-    Violations at a certain step come first, in the order of time. Omissions follow, because
-    something may be missing only as a consequence. A violation of termination says the least about
-    the cause, so it comes last in its group.
-    """
-    last_time = max((time for _, time, _, _ in violation.events), default=inf)
-    return is_omission(violation), violation.property == "termination", last_time
-
-
-def is_omission(violation: Violation) -> bool:
-    """Return whether a violation shows only at the end of its run, and not in a certain step."""
-    return violation.at_end or not violation.events
 
 
 def explain_silence(run: GradedRun) -> Violation:
@@ -112,8 +91,14 @@ def explain_silence(run: GradedRun) -> Violation:
     return Violation(MESSAGES_CHECK, SOME_MESSAGES, "no device sends a message", hint=hint)
 
 
+# -- which failures of devices count
+
+
 def _is_mistake(failure: Failure, run: GradedRun, judged_apart: str = "") -> bool:
-    """Return whether a failure that the simulator has reported makes a graded run fail."""
+    """Return whether a failure that the simulator has reported makes a graded run fail.
+
+    `judged_apart` names a function of the program whose exceptions do not count.
+    """
     if failure.when.startswith("in print_result") and not run.prints_matter:
         return False  # No check has looked at what the devices print.
     if judged_apart and failure.raised_in == judged_apart:
@@ -123,7 +108,20 @@ def _is_mistake(failure: Failure, run: GradedRun, judged_apart: str = "") -> boo
     return failure.fatal or not failure.tolerated
 
 
-def _may_be_in(methods: Sequence[str], failure: Failure) -> bool:
+def _select_failures_of_case(
+    failures: list[Failure], run: GradedRun, case: CurrentCase | None
+) -> list[Failure]:
+    """Return those failures of a run for which its case loses points.
+
+    If a case is about certain methods and all its checks hold, an exception elsewhere is left to
+    the other cases.
+    """
+    if case is None or not case.parts or run.violations or run.hangs:
+        return failures
+    return [failure for failure in failures if _may_be_in_methods(failure, case.parts)]
+
+
+def _may_be_in_methods(failure: Failure, methods: Sequence[str]) -> bool:
     """Return whether a failure is in one of `methods` (``Class.method``), or has no location."""
     if failure.place is None:
         return True
@@ -136,3 +134,22 @@ def _convert_to_violation(failure: Failure, run: GradedRun) -> Violation:
     if failure.place:
         reason += f", at {failure.place}"
     return Violation(NO_FAILURE_CHECK, NO_FAILURE, reason, events, failure.hint)
+
+
+# -- which violation comes first
+
+
+def _rank_violation(violation: Violation) -> tuple[bool, bool, float]:
+    """Return a key that sorts the violations of one run, the likeliest cause first.
+
+    Violations at a certain step come first, in the order of time. Omissions follow, because
+    something may be missing only as a consequence. A violation of termination says the least about
+    the cause, so it comes last in its group.
+    """
+    last_time = max((time for _, time, _, _ in violation.events), default=inf)
+    return is_omission(violation), violation.property == "termination", last_time
+
+
+def is_omission(violation: Violation) -> bool:
+    """Return whether a violation shows only at the end of its run, and not in a certain step."""
+    return violation.at_end or not violation.events

@@ -47,6 +47,7 @@ _ASIDE_PATTERNS = (
     r"\(.*?\)",
 )
 """Phrases whose numbers are not a result, such as "3 rounds", "proposed 7" or any parenthesis."""
+_NEGATION_PATTERN = r"\b(no|not|none|nobody|unknown)\b"
 
 
 @dataclass(frozen=True)
@@ -310,7 +311,7 @@ def result_in(text: str, device: int) -> int | None:
     "unknown", the index is the result.
     """
     text = text.lower()
-    is_negated = re.search(r"\b(no|not|none|nobody|unknown)\b", text) is not None
+    is_negated = re.search(_NEGATION_PATTERN, text) is not None
     versions = [text]
     for pattern in _ASIDE_PATTERNS:
         versions.append(re.sub(pattern, "", versions[-1]))
@@ -364,8 +365,15 @@ def _is_visible_in(module: ModuleType, name: str) -> bool:
     for value in vars(module).values():
         if isinstance(value, ModuleType) and name in vars(value):
             return True
-        if isinstance(value, type):
-            members = (member for base in value.__mro__ for member in vars(base).values())
-            if any(name in getattr(member, "__globals__", ()) for member in members):
+        if isinstance(value, type) and _is_visible_to_methods(value, name):
+            return True
+    return False
+
+
+def _is_visible_to_methods(cls: type, name: str) -> bool:
+    """Return whether a global name exists for any method that a class defines or inherits."""
+    for base in cls.__mro__:
+        for member in vars(base).values():
+            if name in getattr(member, "__globals__", ()):
                 return True
     return False

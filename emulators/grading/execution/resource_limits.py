@@ -35,6 +35,7 @@ VIOLATION_CHECK_INTERVAL = 2_000
 """Each time a run has sent this many more messages, it is stopped if it has already failed."""
 _SAMPLE_INTERVAL = 0.02
 """Real seconds between two measurements of CPU time and memory."""
+_BYTES_PER_MEGABYTE = 1_000_000
 
 
 class ResourceLimiter(Observer):
@@ -115,7 +116,7 @@ class ResourceLimiter(Observer):
         """
         if self._measure_memory_growth() > MAX_MEMORY_GROWTH:
             self._fail_run(
-                f"a run takes more than {MAX_MEMORY_GROWTH // 1_000_000} MB of memory",
+                f"a run takes more than {MAX_MEMORY_GROWTH // _BYTES_PER_MEGABYTE} MB of memory",
                 "does a device store something that keeps growing?",
                 *events,
             )

@@ -1,6 +1,8 @@
 """Performs one run of a submission within the resource limits, and applies checks to it.
 
-The result is a `GradedRun`, which holds the violations and the captured output.
+The result is a `GradedRun`, which holds the violations and the captured output. `graded_run`
+sets the run up and performs it, adds what was found while it went on, and, unless the limiter has
+stopped it, applies the checks that need a finished run. The helpers follow in that order.
 """
 
 from __future__ import annotations
@@ -118,25 +120,16 @@ def graded_run(
 
         run = _build_graded_run(prepared_run, result, output)
         run.judgements = judgements
-        run.hangs = limiter.is_over_limit
-        is_exhausted = run.stopped_by == "messages" or limiter.violation is not None
-        run.flood = check_backlog(result, is_exhausted)
-        is_cut_off = limiter.has_stopped_failed_run and result.ended == "interrupted"
-        for checker in result.properties:
-            may_be_undone = is_cut_off and not checker.final  # by the rest of the run
-            if checker.violation is not None and not may_be_undone:
-                run.violations.append(checker.violation)
-        if limiter.violation is not None:
-            run.violations.append(limiter.violation)
-        elif is_cut_off:
-            # With this limit, a repetition of the run ends at the same point.
-            run.config = replace(run.config, max_messages=prepared_run.emulator.sent)
-        else:
+        _add_live_findings(run, result, limiter)
+        if limiter.violation is None and not _is_cut_off(result, limiter):
             function_errors = _check_finished_run(run, result, functions, adversary)
             run.doubt = _select_doubt([*property_errors, *function_errors], run)
             # The events that occur while the devices are shut down are not part of the run.
             prepared_run.emulator.observers.clear()
     return run
+
+
+# -- performing the run
 
 
 def _sort_checks(
@@ -150,12 +143,16 @@ def _sort_checks(
         if isinstance(judgement, str):
             names.append(judgement)
             continue
-        check: Any = judgement
+
+        check: Any
         if isinstance(judgement, Property):
             check = judgement.fork()
         elif isinstance(judgement, type):
             with errors_as_mistakes(judgement):
                 check = judgement()
+        else:
+            check = judgement
+
         if isinstance(check, Property):
             reject_misspelled_handlers(check)
             properties.append(check)
@@ -193,17 +190,7 @@ def _build_graded_run(prepared_run: Run, result: Result, output: BoundedText) ->
     has_failed_device = any(
         failure.fatal and failure.device is not None for failure in result.failures
     )
-    streams = [BoundedText() for _ in result.devices]
-
-    def redirect_each_device() -> Iterator[Device]:
-        # This generator is paused inside the `with` block while the emulator calls the device's
-        # `print_result`, so the output goes to that device's stream.
-        for device, stream in zip(result.devices, streams, strict=True):
-            with contextlib.redirect_stdout(stream):
-                yield device
-
-    result.emulator.print_result(redirect_each_device())
-    printed_results = [stream.getvalue() for stream in streams]
+    printed_results = _capture_printed_results(result)
     raise_if_framework_fault(result.failures)
     assert prepared_run.trace is not None
     return GradedRun(
@@ -222,6 +209,61 @@ def _build_graded_run(prepared_run: Run, result: Result, output: BoundedText) ->
         clocks=result.emulator.clocks,
         has_failed_device=has_failed_device,
     )
+
+
+def _capture_printed_results(result: Result) -> list[str]:
+    """Call `print_result` of each device, and return separately what each has printed."""
+    streams = [BoundedText() for _ in result.devices]
+
+    def redirect_each_device() -> Iterator[Device]:
+        # This generator is paused inside the `with` block while the emulator calls the device's
+        # `print_result`, so the output goes to that device's stream.
+        for device, stream in zip(result.devices, streams, strict=True):
+            with contextlib.redirect_stdout(stream):
+                yield device
+
+    result.emulator.print_result(redirect_each_device())
+    return [stream.getvalue() for stream in streams]
+
+
+# -- what was found while the run went on
+
+
+def _add_live_findings(run: GradedRun, result: Result, limiter: ResourceLimiter) -> None:
+    """Add to `run` what its properties and the limiter have found."""
+    run.hangs = limiter.is_over_limit
+    is_exhausted = run.stopped_by == "messages" or limiter.violation is not None
+    run.flood = check_backlog(result, is_exhausted)
+
+    is_cut_off = _is_cut_off(result, limiter)
+    run.violations += _list_property_violations(result, is_cut_off)
+    if limiter.violation is not None:
+        run.violations.append(limiter.violation)
+    elif is_cut_off:
+        # With this limit, a repetition of the run ends at the same point.
+        run.config = replace(run.config, max_messages=result.emulator.sent)
+
+
+def _is_cut_off(result: Result, limiter: ResourceLimiter) -> bool:
+    """Return whether the limiter has ended a run early, because it had already failed."""
+    return limiter.has_stopped_failed_run and result.ended == "interrupted"
+
+
+def _list_property_violations(result: Result, is_cut_off: bool) -> list[Violation]:
+    """Return the violations that the properties of a run have found.
+
+    If the run `is_cut_off` before its end, this leaves out the violations that the rest of the run
+    could still have undone.
+    """
+    violations = []
+    for checker in result.properties:
+        may_be_premature = is_cut_off and not checker.final
+        if checker.violation is not None and not may_be_premature:
+            violations.append(checker.violation)
+    return violations
+
+
+# -- the checks of a finished run
 
 
 def _check_finished_run(

@@ -1,6 +1,8 @@
 """Tells work that is not done yet from work that is wrong.
 
 A case that meets a missing class, a `todo` or an empty method ends as *not implemented yet*.
+`raise_if_unfinished` looks for unfinished methods after a run, and `build_missing_class_error`
+reports a class that is not there at all.
 """
 
 from __future__ import annotations
@@ -24,6 +26,8 @@ from emulators.runs.config import RunConfig, exercise_file
 
 
 class _UnfinishedPart(NamedTuple):
+    """A part of an exercise that is not implemented yet."""
+
     text: str
     """What is missing, and where."""
     gist: str
@@ -46,33 +50,29 @@ def raise_if_unfinished(
     an empty method that a failed run has called. Finding empty methods repeats the run, which needs
     the same `repair` function as the original run.
     """
-    parts = []
+    parts = _list_todos(run, case)
+    if not parts:
+        parts = _list_not_implemented_errors(failures)
+    is_provided_class = case is not None and case.given  # Its methods may be empty on purpose.
+    if not parts and run.violations and not is_provided_class:
+        parts = _find_empty_methods_to_blame(run, case, repair)
+    if parts:
+        text = "; ".join(part.text for part in parts)
+        raise NotYetImplemented(text, gist=parts[0].gist, place=parts[0].location)
+
+
+# -- code that says that it is unfinished
+
+
+def _list_todos(run: GradedRun, case: CurrentCase | None) -> list[_UnfinishedPart]:
+    """Return the calls of `todo` in a run that concern its case."""
+    todos = []
     for event in run.trace.of("todo"):
         gist, file, line = event.subject
         todo = _UnfinishedPart.from_line(gist, file, line)
         if is_todo_of_case(todo.text, case):
-            parts.append(todo)
-
-    if not parts:
-        errors = [
-            _UnfinishedPart(f"{failure.problem} ({failure.place})", failure.problem, failure.place)
-            for failure in failures
-            if failure.problem.startswith("NotImplementedError")
-        ]
-        parts = list(dict.fromkeys(errors))  # Several devices may fail in the same line.
-
-    is_provided_class = case is not None and case.given  # Its methods may be empty on purpose.
-    if not parts and run.violations and not is_provided_class:
-        empty_methods = _list_empty_methods(run.config, case)
-        if empty_methods:
-            # They explain the failure only if the run has called one. Then all are reported.
-            called_functions = trace_called_functions(run.config, repair)
-            if _list_empty_methods(run.config, case, called_functions):
-                parts = empty_methods
-
-    if parts:
-        text = "; ".join(part.text for part in parts)
-        raise NotYetImplemented(text, gist=parts[0].gist, place=parts[0].location)
+            todos.append(todo)
+    return todos
 
 
 def is_todo_of_case(text: str, case: CurrentCase | None) -> bool:
@@ -83,12 +83,84 @@ def is_todo_of_case(text: str, case: CurrentCase | None) -> bool:
     return any(part in method for part in case.parts)
 
 
+def _list_not_implemented_errors(failures: Sequence[Failure]) -> list[_UnfinishedPart]:
+    """Return the places where devices have raised `NotImplementedError`, each only once."""
+    parts = [
+        _UnfinishedPart(f"{failure.problem} ({failure.place})", failure.problem, failure.place)
+        for failure in failures
+        if failure.problem.startswith("NotImplementedError")
+    ]
+    return list(dict.fromkeys(parts))
+
+
+# -- empty methods
+
+
+def _find_empty_methods_to_blame(
+    run: GradedRun, case: CurrentCase | None, repair: Repair | None
+) -> list[_UnfinishedPart]:
+    """Return all unwritten methods that a case is about, if its failed run has called any of them.
+
+    An empty method that was never called cannot explain the failure, so the result is then empty.
+    """
+    empty_methods = _list_empty_methods(run.config, case)
+    if not empty_methods:
+        return []
+    called_functions = trace_called_functions(run.config, repair)  # This repeats the run.
+    if not _list_empty_methods(run.config, case, called_functions):
+        return []
+    return empty_methods
+
+
+def _list_empty_methods(
+    config: RunConfig, case: CurrentCase | None, first_lines: set[int] | None = None
+) -> list[_UnfinishedPart]:
+    """Return the methods that the student still has to write, as far as they concern a case.
+
+    With `first_lines`, only the methods that begin in one of these lines are considered.
+    """
+    file = exercise_file(config)
+    template = find_template(config.lecture, file)
+    methods_of_case = case.parts if case else ()
+    parts = []
+    for text, line in unfinished_parts_with_lines(file, config.algorithm, template, first_lines):
+        method = text.split()[0]
+        is_of_case = not methods_of_case or any(name in method for name in methods_of_case)
+        if is_of_case or UNTOUCHED in text:
+            parts.append(_UnfinishedPart.from_line(text, file, line))
+    return parts
+
+
 def find_template(lecture: int, file: Path) -> Path:
     """Return the path of the template from which a student's file was made."""
     course = current_course()
     if lecture in course:
         return provided_template_path(lecture, file)
     return course.exercises_folder / file.name
+
+
+def trace_called_functions(config: RunConfig, repair: Repair | None = None) -> set[int]:
+    """Repeat a run, and return the first line of each function that it calls in the exercise file.
+
+    `repair` is passed on to the run.
+    """
+    function_locations: set[tuple[str, int]] = set()
+
+    def record_call(frame: FrameType, event: str, argument: object) -> None:
+        # This returns None, so Python reports only calls, and not the lines within them.
+        function_locations.add((frame.f_code.co_filename, frame.f_code.co_firstlineno))
+
+    previous_tracer = sys.gettrace()
+    sys.settrace(record_call)
+    try:
+        graded_run(config, repair=repair)
+    finally:
+        sys.settrace(previous_tracer)
+    file_name = exercise_file(config).name
+    return {line for path, line in function_locations if Path(path).name == file_name}
+
+
+# -- missing classes
 
 
 def build_missing_class_error(
@@ -111,43 +183,3 @@ def describe_missing_class(file: Path, name: str, others: Sequence[str] = ()) ->
     elif others:
         problem += f"; there are {', '.join(others)}"
     return f"{problem}. Called yours differently? --algorithm {name}={suggestion}"
-
-
-def _list_empty_methods(
-    config: RunConfig, case: CurrentCase | None, first_lines: set[int] | None = None
-) -> list[_UnfinishedPart]:
-    """Return the methods that the student still has to write, as far as they concern a case.
-
-    With `first_lines`, only the methods that begin in one of these lines are considered.
-    """
-    file = exercise_file(config)
-    template = find_template(config.lecture, file)
-    methods_of_case = case.parts if case else ()
-    parts = []
-    for text, line in unfinished_parts_with_lines(file, config.algorithm, template, first_lines):
-        method = text.split()[0]
-        is_of_case = not methods_of_case or any(name in method for name in methods_of_case)
-        if is_of_case or UNTOUCHED in text:
-            parts.append(_UnfinishedPart.from_line(text, file, line))
-    return parts
-
-
-def trace_called_functions(config: RunConfig, repair: Repair | None = None) -> set[int]:
-    """Repeat a run, and return the first line of each function that it calls in the exercise file.
-
-    `repair` is passed on to the run.
-    """
-    function_locations: set[tuple[str, int]] = set()
-
-    def record_call(frame: FrameType, event: str, argument: object) -> None:
-        # This returns None, so Python reports only calls, and not the lines within them.
-        function_locations.add((frame.f_code.co_filename, frame.f_code.co_firstlineno))
-
-    previous_tracer = sys.gettrace()
-    sys.settrace(record_call)
-    try:
-        graded_run(config, repair=repair)
-    finally:
-        sys.settrace(previous_tracer)
-    file_name = exercise_file(config).name
-    return {line for path, line in function_locations if Path(path).name == file_name}

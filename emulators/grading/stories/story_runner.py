@@ -35,6 +35,7 @@ STORY = "story"
 """The name of a story among the checks of its run."""
 MAX_STORY_SECONDS = 600
 """The virtual time after which a story counts as endless, unless its case sets a limit."""
+_ASSERTIONS_HOLD = "The run goes as the story of the case demands."
 _MAX_REPORTED_STEPS = 24
 """How many of a story's last steps a report shows."""
 
@@ -166,8 +167,7 @@ class StoryRunner(Adversary):
         if self._is_over:  # The story was cut short, and has asserted on its way out.
             return
         violation = build_violation(error, self.devices)
-        sentence = "The run goes as the story of the case demands."
-        self.violation = replace(violation, property=STORY, sentence=sentence)
+        self.violation = replace(violation, property=STORY, sentence=_ASSERTIONS_HOLD)
         self.is_silent = False
         first_line, _, _ = violation.reason.partition("\n")
         self.report_step(f"but {first_line}")
@@ -282,18 +282,22 @@ class StoryRunner(Adversary):
         if self._has_device_failed():
             self.violation = Violation(STORY, "No device fails.", "a device fails", at_end=True)
         elif self.run.stopped_by == "messages":
-            last_message = (subjects.message(self.sent[-1]),) if self.sent else ()
-            self.violation = Violation(
-                STORY,
-                sentence=f"The devices need at most {self.run.limits.messages:,} messages.",
-                reason=f"the devices have sent {self.run.sent:,} messages, which is the limit, "
-                f"after {seconds(self.run.scheduler.now):.2f} s",
-                about=last_message,
-            )
+            self.violation = self._describe_flood()
         elif self.run.stopped_by in ("time", "rounds"):
             raise mistake_at_definition(
                 "the story is not over when its run reaches the time limit", self._story
             )
+
+    def _describe_flood(self) -> Violation:
+        """Return the violation of a run that has reached its limit on messages during the story."""
+        last_message = (subjects.message(self.sent[-1]),) if self.sent else ()
+        return Violation(
+            STORY,
+            sentence=f"The devices need at most {self.run.limits.messages:,} messages.",
+            reason=f"the devices have sent {self.run.sent:,} messages, which is the limit, "
+            f"after {seconds(self.run.scheduler.now):.2f} s",
+            about=last_message,
+        )
 
     @property
     def drop_filter(self) -> MessageFilter | None:
