@@ -25,7 +25,7 @@ from emulators.grading.execution.unfinished_parts import build_missing_class_err
 from emulators.grading.failures.evidence import build_recording_name
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.series.coverage import Coverage
-from emulators.grading.series.run_limits import Budget, build_limit_options, build_limited_models
+from emulators.grading.series.run_limits import Budget, build_limited_models, has_duration_limit
 from emulators.grading.series.run_matrix import (
     DecisionSource,
     ScenarioSource,
@@ -33,6 +33,7 @@ from emulators.grading.series.run_matrix import (
     apply_random_mixes,
     build_configs,
     build_network,
+    iter_combinations,
 )
 from emulators.grading.series.runs import Runs
 from emulators.grading.series.stress_runs import Stress
@@ -176,6 +177,8 @@ class Submission(StudentProgram):
         """
         self.coverage.activity.has_described = True
         sizes = sorted(devices)
+
+        # The smaller runs are built only after a failure, by another call with these arguments.
         arguments = {
             "types": types,
             "devices": sizes,
@@ -191,21 +194,19 @@ class Submission(StudentProgram):
             partial(self._build_smaller_runs, algorithm, arguments, changes) for changes in smaller
         ]
 
+        # A story is played by an adversary, and needs a limit in case it never ends.
         if story is not None:
             if adversary is not None:
                 raise ValueError("a run has a story or an adversary, not both")
             adversary = partial(StoryRunner, story, Stage)
-            stated_options = {**build_limit_options(limits, max(sizes, default=0)), **options}
-            if "max_rounds" not in stated_options and "max_time" not in stated_options:
+            if not has_duration_limit(limits, options, devices=max(sizes, default=0)):
                 options["max_time"] = MAX_STORY_SECONDS
 
+        seed_range = range(self.first, self.first + (self.seeds or seeds))
         configs = build_configs(
             self,
             algorithm or self.algorithm,
-            types=types,
-            sizes=sizes,
-            seeds=range(self.first, self.first + (self.seeds or seeds)),
-            in_turns=self.in_turns,
+            iter_combinations(sizes, seed_range, types, self.in_turns),
             limits=limits,
             network=network,
             decisions=decisions,
@@ -646,6 +647,7 @@ class Submission(StudentProgram):
             raise self._excuse_stand_in(given, failure) from None
 
     def _excuse_stand_in(self, given: str, failure: NotPassed) -> NotYetImplemented:
+        """Return the outcome for a provided class that has failed in place of the case's class."""
         return NotYetImplemented(
             f"{self.file.name} has no class {self.algorithm}; "
             f"with {given} in its place, {failure.happened}"

@@ -12,6 +12,10 @@ from emulators.inspection.check_code import RAISE, find_reachable_names
 from emulators.properties.property import Property
 from emulators.runs.config import NO_CHECKS, RunConfig
 
+_NO_CHECKS_PROBLEM = (
+    'satisfy() has nothing to check: pass it checks, or "all" for the promised properties, or '
+    f'"{NO_CHECKS}" if it is enough that no device fails'
+)
 STORY_DEMANDS = frozenset({RAISE, "until", "throughout", "expect", "fail"})
 """A story can fail only if its code uses one of these names."""
 
@@ -21,12 +25,7 @@ def explain_idle_checks(
 ) -> str | None:
     """Return why neither the checks nor the story, which may be None, can fail; or else None."""
     if story is None:
-        if checks:
-            return None
-        return (
-            'satisfy() has nothing to check: pass it checks, or "all" for the promised properties, '
-            f'or "{NO_CHECKS}" if it is enough that no device fails'
-        )
+        return None if checks else _NO_CHECKS_PROBLEM
     if NO_CHECKS in checks or not all(map(_needs_end_of_run, _resolve(checks, config))):
         return None
     if STORY_DEMANDS & find_reachable_names(story):

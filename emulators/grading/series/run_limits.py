@@ -7,7 +7,7 @@ larger network, the budget may also be a function of the number of devices.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -33,6 +33,12 @@ def build_limit_options(budget: Budget | None, devices: int) -> dict[str, Any]:
     return {name: limit for name, limit in options.items() if limit is not None}
 
 
+def has_duration_limit(budget: Budget | None, options: Mapping[str, Any], devices: int) -> bool:
+    """Return whether a budget or some fields of `RunConfig` say how long a run may last."""
+    all_options = {**build_limit_options(budget, devices), **options}
+    return "max_rounds" in all_options or "max_time" in all_options
+
+
 def build_limited_models(config: RunConfig, **bounds: Any) -> list[FailureModel]:
     """Return the failure models for `bounds`, in which `limits` may depend on the network's size.
 
@@ -42,16 +48,17 @@ def build_limited_models(config: RunConfig, **bounds: Any) -> list[FailureModel]
     if not callable(budget):
         return models_of(config, **bounds)
     bounds["limits"] = None
-    models = []
-    for model in models_of(config, **bounds):
-        # A corner case may enlarge the network, and its runs get the limits of this model.
-        devices = max([model.config.devices, *model.by_device_count])
-        limits = budget(devices)
-        # The adversary counts either rounds or seconds, as it does with constant limits.
-        if model.config.type == "sync":
-            limits = limits._replace(time=None)
-        else:
-            limits = limits._replace(rounds=None)
-        limited_config = replace(model.config, **build_limit_options(limits, devices))
-        models.append(replace(model, config=limited_config))
-    return models
+    return [_limit_model(model, budget) for model in models_of(config, **bounds)]
+
+
+def _limit_model(model: FailureModel, budget: Callable[[int], Limits]) -> FailureModel:
+    """Return a failure model whose runs have the limits for its largest number of devices."""
+    # A corner case may enlarge the network, and its runs get the limits of this model.
+    devices = max([model.config.devices, *model.by_device_count])
+    limits = budget(devices)
+    # The adversary counts either rounds or seconds, as it does with constant limits.
+    if model.config.type == "sync":
+        limits = limits._replace(time=None)
+    else:
+        limits = limits._replace(rounds=None)
+    return replace(model, config=replace(model.config, **build_limit_options(limits, devices)))

@@ -1,8 +1,12 @@
-"""Works out the runs of a case: their sizes, seeds, network types, scenarios and corner cases."""
+"""Works out the runs of a case: their sizes, seeds, network types, scenarios and corner cases.
+
+`Submission.runs` takes three steps. `iter_combinations` says which runs there are, `build_configs`
+configures each of them, and `apply_mix` or `apply_random_mixes` adds the corner cases.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 from typing import Any
@@ -22,34 +26,51 @@ DecisionSource = Callable[[int, int], Iterable[float]]
 """A function of the number of devices and the seed that returns a run's first random numbers."""
 
 
+def iter_combinations(
+    sizes: Sequence[int], seeds: range, types: Sequence[str], in_turns: bool
+) -> Iterator[tuple[int, int, str]]:
+    """Yield the number of devices, the seed and the network type of each run, the smallest first.
+
+    The `sizes` must be ascending. With `in_turns`, each seed gets only one run, with the next pair
+    of size and type.
+    """
+    if not in_turns:
+        yield from product(sizes, seeds, types)
+        return
+    shapes = list(product(sizes, types))
+    if not shapes:
+        return
+    combinations = []
+    for seed in seeds:
+        devices, network_type = shapes[(seed - 1) % len(shapes)]
+        combinations.append((devices, seed, network_type))
+    yield from sorted(combinations)
+
+
 def build_configs(
     program: StudentProgram,
     algorithm: str,
+    combinations: Iterable[tuple[int, int, str]],
     *,
-    types: Sequence[str],
-    sizes: Sequence[int],
-    seeds: range,
-    in_turns: bool,
     limits: Budget | None,
     network: ScenarioSource | None,
     decisions: DecisionSource | None,
     options: Mapping[str, Any],
 ) -> list[RunConfig]:
-    """Return the configuration of each run of a published algorithm, the smallest first.
+    """Return the configuration of a published algorithm for each of the `combinations`.
 
-    `Submission.runs` explains the arguments. The `sizes` must be ascending, and `options` override
-    `limits`. With `in_turns`, each seed gets only one run, with the next pair of size and type.
-
-    Raises `ValueError` if there is no run, `UsageError` if the options are invalid, and `NotPassed`
-    if the program cannot run the algorithm.
+    `Submission.runs` explains the keyword arguments. Raises `ValueError` if there is no run,
+    `UsageError` if the options are invalid, and `NotPassed` if the program cannot run the
+    algorithm.
     """
     class_name = program.name_of(algorithm)
     template = program.template_name
     configs = []
-    for devices, seed, network_type in _list_combinations(sizes, seeds, types, in_turns):
+    for devices, seed, network_type in combinations:
         run_network = build_network(network, devices, seed)
         run_decisions = tuple(decisions(devices, seed)) if decisions else ()
-        run_options = {**build_limit_options(limits, devices), **options}
+        run_options = build_limit_options(limits, devices)
+        run_options.update(options)  # An option such as `max_time` overrides the limits.
         config = RunConfig(
             program.lecture,
             class_name,
@@ -64,32 +85,21 @@ def build_configs(
             **run_options,
         )
         configs.append(config)
+    _validate_configs(configs, options)
+    program.require_runnable(configs[0])
+    return configs
+
+
+def _validate_configs(configs: Sequence[RunConfig], options: Mapping[str, Any]) -> None:
+    """Raise or warn if the suite has asked for runs that make no sense."""
     if not configs:
         raise ValueError("there is no run: devices, seeds or types is empty")
     if "latency" in options and all(config.type == "sync" for config in configs):
         # Refusing or applying it would change the results of released suites.
         warn('a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}')
-
     config_of_each_shape = {(config.type, config.devices): config for config in configs}
     for config in config_of_each_shape.values():
         validate_options(config)
-    program.require_runnable(configs[0])
-    return configs
-
-
-def _list_combinations(
-    sizes: Sequence[int], seeds: range, types: Sequence[str], in_turns: bool
-) -> list[tuple[int, int, str]]:
-    if not in_turns:
-        return list(product(sizes, seeds, types))
-    shapes = list(product(sizes, types))
-    if not shapes:
-        return []
-    combinations = []
-    for seed in seeds:
-        devices, network_type = shapes[(seed - 1) % len(shapes)]
-        combinations.append((devices, seed, network_type))
-    return sorted(combinations)
 
 
 def build_network(scenario: ScenarioSource | None, devices: int, seed: int) -> Network | None:

@@ -1,5 +1,9 @@
 """`Runs`: a series of runs of a submission, and the ways in which a test case checks them.
 
+The class begins with the methods that suites call. The main one is `satisfy`: `_check_series`
+performs its runs in batches of one size, and picks the best failure of the first batch that has
+one. `_blame_in_comparison` compares that run with others, and `blame` turns it into a `Failed`.
+
 The time limits know this file by its path: see `_RUNNING_PARTS` in simulation/suite_time.py.
 """
 
@@ -44,9 +48,8 @@ from emulators.grading.failures.short_runs import ShrinkFunction, estimate_shown
 from emulators.grading.outcome import Evidence, Failed, FailureKind, NothingToCheck, NotPassed
 from emulators.grading.series.coverage import Coverage, explain_lack_of_checks
 from emulators.grading.series.idle_checks import explain_idle_checks, list_checks_of_end
-from emulators.grading.series.long_runs import LongRuns
 from emulators.grading.series.rules import list_violation_names
-from emulators.grading.series.run_batches import run_batch
+from emulators.grading.series.run_batches import EconomicalRunner, run_batch
 from emulators.grading.series.run_limits import Budget, build_limit_options
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
@@ -121,8 +124,7 @@ class Runs:
             seen.in_loop_until = 0
 
     def _iter_passing_runs(self) -> Iterator[GradedRun]:
-        perform_run = partial(self.run_with_adversary, judgements=tuple(self.always))
-        for run in run_batch(self.configs, perform_run, self.coverage):
+        for run in run_batch(self.configs, self._bind_checks(()), self.coverage):
             if run.violations:
                 raise self.blame(run)
             yield run
@@ -348,6 +350,10 @@ class Runs:
                 for config in series.configs:
                     yield series.run_with_adversary(config, judgements), series
 
+    def _bind_checks(self, judgements: Sequence[Judgement]) -> Callable[[RunConfig], GradedRun]:
+        """Return a function that performs one run, with the `judgements` and those of `always`."""
+        return partial(self.run_with_adversary, judgements=(*judgements, *self.always))
+
     def _create_adversary(self, config: RunConfig) -> Adversary | None:
         return None if self.adversary is None else self.adversary(config)
 
@@ -387,19 +393,10 @@ class Runs:
         # Raise for an unknown name here, where it counts as a suite error.
         self.configs[0].chosen_properties(name for name in judgements if isinstance(name, str))
 
-        tally = _SeriesTally(self._has_scenario)
-        if self.case is not None and self.case.given:
-            # Provided code may be stuck by design in some series. It is then enough that an earlier
-            # series of the case has given a check something to examine.
-            for judgement in judgements:
-                name = judgement if isinstance(judgement, str) else getattr(judgement, "name", "")
-                if name in self.coverage.judged:
-                    tally.judged.add(name)
-
-        perform_run = partial(self.run_with_adversary, judgements=(*judgements, *self.always))
-        long_runs = LongRuns(len(self))
+        tally = _SeriesTally(self._has_scenario, judged=self._find_credited_checks(judgements))
+        runner = EconomicalRunner(self._bind_checks(judgements), self.coverage, len(self))
         for batch in self._iter_batches(tally.situations):
-            runs = run_batch(batch, perform_run, self.coverage, long_runs)
+            runs = run_batch(batch, runner.run, self.coverage)
             failed_run = self._find_best_failure(runs, tally)
             if failed_run is not None:
                 raise self._blame_in_comparison(failed_run, tally, judgements)
@@ -412,6 +409,20 @@ class Runs:
             raise NothingToCheck(idle_reason)
         self._get_passed_runs(judgements).extend(tally.runs)
 
+    def _find_credited_checks(self, judgements: Sequence[Judgement]) -> set[str]:
+        """Return the names of the `judgements` that need not find anything to check in this series.
+
+        This applies only to provided code, which may be stuck by design in some series. It is then
+        enough that an earlier series of the case has given the check something to examine.
+        """
+        if self.case is None or not self.case.given:
+            return set()
+        names = {
+            judgement if isinstance(judgement, str) else getattr(judgement, "name", "")
+            for judgement in judgements
+        }
+        return names & self.coverage.judged
+
     def _iter_batches(self, situations: Situations) -> Iterator[list[RunConfig]]:
         """Yield the runs of each size together, and then extra runs while a situation is missed."""
         for _, same_size in groupby(self.configs, key=lambda config: config.devices):
@@ -423,12 +434,6 @@ class Runs:
         self, runs: Iterator[GradedRun], tally: _SeriesTally
     ) -> GradedRun | None:
         """Add the runs to `tally`, and return the failing one that is best to report, if any."""
-
-        def rank(run: GradedRun) -> tuple[FailureKind, int]:
-            # The kind counts even if no run is shown, because a case may award points by it.
-            length = estimate_shown_length(run) if self.shown else run.length
-            return classify_failed_run(run), length
-
         best_run = None
         for run in runs:
             tally.add(run)
@@ -436,9 +441,17 @@ class Runs:
                 continue
             if self.until_failure:
                 return run
-            if best_run is None or rank(run) < rank(best_run):
+            if best_run is None or self._rank_failure(run) < self._rank_failure(best_run):
                 best_run = run
         return best_run
+
+    def _rank_failure(self, run: GradedRun) -> tuple[FailureKind, int]:
+        """Return a key by which to choose the failing run that is blamed: the lower, the better.
+
+        The kind counts even if no run is shown, because a case may award points by what has failed.
+        """
+        length = estimate_shown_length(run) if self.shown else run.length
+        return classify_failed_run(run), length
 
     def _get_passed_runs(self, judgements: Sequence[Judgement]) -> list[TriedRun]:
         """Return the list of the case's passed runs that can be compared with this series."""
@@ -466,6 +479,19 @@ class Runs:
         raise_if_unfinished(run, run.failures, self.case, self.repair)
         return self.blame(run, "the failed check uses this run", shortens=False)
 
+    def blame_silence(self, run: GradedRun) -> Failed:
+        """Return the failure of a series in which no run sends a message, with `run` as an example.
+
+        Raises `NotYetImplemented` instead if an empty method explains the silence.
+        """
+        run.violations.append(explain_silence(run))
+        raise_if_unfinished(run, failures=[], case=self.case, repair=self.repair)
+        if run.violations[0].property == NO_FAILURE_CHECK:
+            context = "no run sends a message"
+        else:
+            context = "nor in any other run"  # This continues "no device sends a message".
+        return self.blame(run, context, share=(len(self), len(self)))
+
     def _blame_in_comparison(
         self, run: GradedRun, tally: _SeriesTally, judgements: Sequence[Judgement]
     ) -> Failed:
@@ -479,18 +505,7 @@ class Runs:
         is_silent = self._must_send and not tally.has_sent and not is_error
         silence = explain_silence(run) if is_silent else None
 
-        # Compare with this series, with similar earlier ones, and with a few runs tried now.
-        if run.story:  # Each story checks something else.
-            tried = list(tally.runs)
-        else:
-            tried = self._get_passed_runs(judgements) + tally.runs
-            if self._needs_evidence:
-                checks = (*judgements, *self.always)
-                perform_run = partial(self.run_with_adversary, judgements=checks)
-                tried += FurtherRuns(run, perform_run).try_variants(
-                    self.configs, tried, has_adversary=self.adversary is not None
-                )
-
+        tried = self._collect_comparable_runs(run, tally, judgements)
         shown_run = run
         shortening_note = ""
         if not is_silent:
@@ -504,26 +519,29 @@ class Runs:
             shortens=False,
             share=(count_failures(tried), len(tried)),
         )
+        self._add_hint_of_case(failure, tried)
+        return failure
 
-        # A case's hint is about its special network, so it helps only if that network is to blame.
+    def _collect_comparable_runs(
+        self, failed_run: GradedRun, tally: _SeriesTally, judgements: Sequence[Judgement]
+    ) -> list[TriedRun]:
+        """Return the runs of this series, of similar earlier ones, and a few that are tried now."""
+        if failed_run.story:  # Each story checks something else.
+            return list(tally.runs)
+        tried = self._get_passed_runs(judgements) + tally.runs
+        if self._needs_evidence:
+            perform_run = self._bind_checks(judgements)
+            tried += FurtherRuns(failed_run, perform_run).try_variants(
+                self.configs, tried, has_adversary=self.adversary is not None
+            )
+        return tried
+
+    def _add_hint_of_case(self, failure: Failed, tried: Sequence[TriedRun]) -> None:
+        """Add the case's hint, which is about its special network, if that network is to blame."""
         is_network_to_blame = self.adversary is None and is_due_to_scenario(tried)
         needs_hint = not failure.hint and failure.failure_kind is not FailureKind.ERROR
         if self.case is not None and is_network_to_blame and needs_hint:
             failure.hint = self.case.hint
-        return failure
-
-    def blame_silence(self, run: GradedRun) -> Failed:
-        """Return the failure of a series in which no run sends a message, with `run` as an example.
-
-        Raises `NotYetImplemented` instead if an empty method explains the silence.
-        """
-        run.violations.append(explain_silence(run))
-        raise_if_unfinished(run, failures=[], case=self.case, repair=self.repair)
-        if run.violations[0].property == NO_FAILURE_CHECK:
-            context = "no run sends a message"
-        else:
-            context = "nor in any other run"  # This continues "no device sends a message".
-        return self.blame(run, context, share=(len(self), len(self)))
 
     @property
     def _needs_evidence(self) -> bool:
@@ -570,7 +588,7 @@ class _SeriesTally:
     """What the runs of one call of `satisfy` have shown so far."""
 
     has_scenario: bool
-    judged: set[str] = field(default_factory=set)
+    judged: set[str]
     """The names of the checks that have had something to check."""
     unjudged: dict[str, str] = field(default_factory=dict)
     """For each check that had nothing to check in some run, the latest reason."""

@@ -1,4 +1,9 @@
-"""`Schedules`: a search through all orders of messages with the model checker, for a test case."""
+"""`Schedules`: a search through all orders of messages with the model checker, for a test case.
+
+`_check_schedules` decides where the search starts, or that ordinary runs have to replace it.
+`_search` then looks for violations and for goals. Its answers either end the case, or become notes
+in the case's coverage.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +11,7 @@ import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from emulators.base import outcomes
 from emulators.base.errors import UsageError
@@ -23,30 +28,21 @@ from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.report import format_state_count
 from emulators.explore.run_search import check_random_schedules, run_search
 from emulators.explore.search_options import SearchOptions
-from emulators.explore.situation import Situation
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import NO_FAILURE, NO_FAILURE_CHECK
-from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.execution.unfinished_parts import is_todo_of_case
 from emulators.grading.failures.evidence import format_recording_command
 from emulators.grading.failures.failure_order import classify_property
 from emulators.grading.failures.failure_tracing import add_story_note
-from emulators.grading.outcome import (
-    CouldNotRun,
-    Evidence,
-    Failed,
-    NothingToCheck,
-    NotYetImplemented,
-)
+from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotYetImplemented
 from emulators.grading.series.coverage import Coverage
 from emulators.grading.series.runs import Runs
 from emulators.grading.series.search_arguments import Goal
-from emulators.grading.stories.story_runner import StoryRunner
+from emulators.grading.series.story_ending import StoryEnding, tell_story
 from emulators.inspection.check_code import find_reachable_names
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
-from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.watchdog import strict_watchdog_for_search
 
 _SUBSTITUTE_RUNS = 10
@@ -54,13 +50,6 @@ _SUBSTITUTE_RUNS = 10
 _SAMPLED_SCHEDULES = 100
 _SAMPLED_OUTCOMES = 2**53
 """How many outcomes one draw can have in those schedules: as many as `random.random` has."""
-
-
-class _StoryEnding(NamedTuple):
-    """The situation at the end of a story, and the story's steps as text."""
-
-    situation: Situation
-    lines: list[str]
 
 
 @dataclass
@@ -107,15 +96,13 @@ class Schedules:
             self._check_ordinary_runs(properties)
         else:
             self._search(checks, ending=None)
-            # Only an ordinary run detects variables that the devices share, so add a short one.
-            with contextlib.suppress(UsageError):
-                graded_run(replace(self.config, max_time=10, max_messages=200))
+            self._probe_shared_variables()
 
     def _search_after_story(
         self, story: Runs, checks: tuple[str, ...], properties: Sequence[str]
     ) -> None:
         """Tell a story while checking `properties`, and search for `checks` from where it ends."""
-        endings = _tell_story(story, properties)
+        endings = tell_story(story, properties)
         if self.config.separate:
             # A search cannot give devices separate memory, and random schedules would not reach the
             # story's situation. So the story's own runs have to be enough.
@@ -132,27 +119,22 @@ class Schedules:
         for ending in endings:
             self._search(checks, ending)
 
-    def _check_ordinary_runs(self, properties: Sequence[str]) -> None:
-        """Check some ordinary runs instead of a search, as when devices need separate memory."""
-        with contextlib.suppress(CouldNotRun):  # An inconclusive search would pass too.
-            self._build_ordinary_runs().satisfy(*properties)
+    # -- one search
 
-    def _build_ordinary_runs(self) -> Runs:
-        configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]
-        return Runs(configs, self.recording, self.case, coverage=self.coverage)
-
-    def _search(self, checks: tuple[str, ...], ending: _StoryEnding | None) -> None:
+    def _search(self, checks: tuple[str, ...], ending: StoryEnding | None) -> None:
         """Search from the start or from the end of a story: for violations, and then for goals."""
         with _guard_search():
             options = self._build_options(checks, ending)
             _, answer = run_search(options)
         reasons = " ".join(answer.because)
-        if ending is None and (DRAWS_IN_VAIN in reasons or TOO_MANY_DRAWS in reasons):
+        is_stopped_by_draws = DRAWS_IN_VAIN in reasons or TOO_MANY_DRAWS in reasons
+        if ending is None and is_stopped_by_draws:
             self._raise_for_todos(answer.todos)
             self._sample_schedules(options)
         else:
             self._require_success(answer, options, ending)
             self.coverage.note(_describe_extent(answer, options))
+
         # Report the goals and invariants that could not be evaluated. Skip this if the program has
         # called `todo`, since its unwritten part may be what sets the attributes that they read.
         if not answer.todos:
@@ -168,6 +150,20 @@ class Schedules:
         for goal in self.goals:
             self._require_goal(goal, options, ending)
 
+    def _build_options(self, checks: tuple[str, ...], ending: StoryEnding | None) -> SearchOptions:
+        """Return the options of a search, and create the folder for its recording."""
+        if self.recording is not None:
+            with contextlib.suppress(OSError):  # In a read-only folder, the verdict is the same.
+                self.recording.parent.mkdir(parents=True, exist_ok=True)
+        # The recording of a broken rule is the one that the report shows, so it must stay.
+        recording = None if self.coverage.rules.broken else self.recording
+        if ending is None:
+            config = with_byzantine_devices(self.config, self.byzantine)
+            return SearchOptions(config, checks, save=recording, **self.options)
+        situation = ending.situation
+        config = situation.build_search_config(self.config.type)
+        return SearchOptions(config, checks, save=recording, situation=situation, **self.options)
+
     def _sample_schedules(self, options: SearchOptions) -> None:
         """Check random schedules, whose draws are not limited to a search's few outcomes."""
         options = replace(options, bounds=options.bounds._replace(most=_SAMPLED_OUTCOMES))
@@ -182,8 +178,28 @@ class Schedules:
             f"random draws stopped its search; {answer.walks} random schedules were checked"
         )
 
+    def _require_goal(self, goal: Goal, options: SearchOptions, ending: StoryEnding | None) -> None:
+        """Search for a goal, and raise `NotPassed` if it is out of reach or a `todo` is met."""
+        with _guard_search():
+            answer = search_for_goal(options, goal)
+        self._raise_for_todos(answer.todos)
+        if answer.counterexample is not None:
+            raise _build_failure(answer.counterexample, options, ending)
+        if answer.unevaluated is not None and not answer.todos:
+            self._report_unevaluated(answer.unevaluated, answer.is_complete)
+        if answer.is_reached:
+            self.coverage.note(f"some schedule reaches the goal: {answer.goal}")
+        elif answer.stop_reason in STATE_LIMITS:
+            self.coverage.add_caveat(
+                f"the search ran out of states before it reached the goal: {answer.goal}"
+            )
+        else:
+            self.coverage.add_caveat(f"an incomplete search did not reach the goal: {answer.goal}")
+
+    # -- what an answer means for the case
+
     def _require_success(
-        self, answer: ExploreAnswer, options: SearchOptions, ending: _StoryEnding | None
+        self, answer: ExploreAnswer, options: SearchOptions, ending: StoryEnding | None
     ) -> None:
         """End the case as `Runs.satisfy` would, if the program is unfinished, wrong or silent."""
         self._raise_for_todos(answer.todos)
@@ -214,26 +230,6 @@ class Schedules:
         if todos:
             raise NotYetImplemented("; ".join(todos), gist=todos[0])
 
-    def _require_goal(
-        self, goal: Goal, options: SearchOptions, ending: _StoryEnding | None
-    ) -> None:
-        """Search for a goal, and raise `NotPassed` if it is out of reach or a `todo` is met."""
-        with _guard_search():
-            answer = search_for_goal(options, goal)
-        self._raise_for_todos(answer.todos)
-        if answer.counterexample is not None:
-            raise _build_failure(answer.counterexample, options, ending)
-        if answer.unevaluated is not None and not answer.todos:
-            self._report_unevaluated(answer.unevaluated, answer.is_complete)
-        if answer.is_reached:
-            self.coverage.note(f"some schedule reaches the goal: {answer.goal}")
-        elif answer.stop_reason in STATE_LIMITS:
-            self.coverage.add_caveat(
-                f"the search ran out of states before it reached the goal: {answer.goal}"
-            )
-        else:
-            self.coverage.add_caveat(f"an incomplete search did not reach the goal: {answer.goal}")
-
     def _report_unevaluated(self, condition: UnevaluatedCondition, is_complete: bool) -> None:
         """Handle a goal or an invariant that could not be evaluated in any state of a search.
 
@@ -251,53 +247,21 @@ class Schedules:
                 raise error
         self.coverage.add_caveat(str(condition.error))
 
-    def _build_options(self, checks: tuple[str, ...], ending: _StoryEnding | None) -> SearchOptions:
-        """Return the options of a search, and create the folder for its recording."""
-        if self.recording is not None:
-            with contextlib.suppress(OSError):  # In a read-only folder, the verdict is the same.
-                self.recording.parent.mkdir(parents=True, exist_ok=True)
-        # The recording of a broken rule is the one that the report shows, so it must stay.
-        recording = None if self.coverage.rules.broken else self.recording
-        if ending is None:
-            config = with_byzantine_devices(self.config, self.byzantine)
-            return SearchOptions(config, checks, save=recording, **self.options)
-        situation = ending.situation
-        config = situation.build_search_config(self.config.type)
-        return SearchOptions(config, checks, save=recording, situation=situation, **self.options)
+    # -- ordinary runs, for what a search cannot show
 
+    def _check_ordinary_runs(self, properties: Sequence[str]) -> None:
+        """Check some ordinary runs instead of a search, as when devices need separate memory."""
+        with contextlib.suppress(CouldNotRun):  # An inconclusive search would pass too.
+            self._build_ordinary_runs().satisfy(*properties)
 
-def _tell_story(runs: Runs, checks: Sequence[str]) -> list[_StoryEnding]:
-    """Perform the runs of a story, and return the endings of those that reached its situation.
+    def _build_ordinary_runs(self) -> Runs:
+        configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]
+        return Runs(configs, self.recording, self.case, coverage=self.coverage)
 
-    The runs are checked like those of any story, so this raises `Failed` if an expectation or one
-    of the `checks` fails on the way.
-    """
-    create_runner = runs.adversary
-    assert create_runner is not None
-    current_runner: Adversary | None = None
-    endings: list[_StoryEnding] = []
-
-    def create_and_remember_runner(config: RunConfig) -> Adversary:
-        nonlocal current_runner
-        current_runner = create_runner(config)
-        return current_runner
-
-    def record_ending(run: GradedRun) -> None:
-        # This is passed to `satisfy` as a check that never fails. Checks are called right after
-        # each run, and only if its story has come to its end, which is when there is an ending.
-        assert isinstance(current_runner, StoryRunner)
-        if all(run.reached.values()):
-            situation = Situation.after_story(run.config, current_runner.drop_filter)
-            endings.append(_StoryEnding(situation, run.story))
-
-    # A finished run does not refer to its story's runner, but `record_ending` needs to know which
-    # messages that runner was still dropping. So the runner is remembered when it is created.
-    observed_runs = replace(runs, adversary=create_and_remember_runner, may_be_silent=True)
-    try:
-        observed_runs.satisfy(*checks, record_ending)
-    except NothingToCheck:
-        return []
-    return endings
+    def _probe_shared_variables(self) -> None:
+        """Perform a short ordinary run, since only in such a run are shared variables detected."""
+        with contextlib.suppress(UsageError):
+            graded_run(replace(self.config, max_time=10, max_messages=200))
 
 
 @contextlib.contextmanager
@@ -319,6 +283,9 @@ def _guard_search() -> Iterator[None]:
         raise CouldNotRun(str(error)) from None
 
 
+# -- what the report says
+
+
 def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
     """Return a phrase that says which schedules a search without a violation has covered."""
     schedules = f"schedules of {options.config.devices} devices"
@@ -336,14 +303,7 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
     states = format_state_count(answer.states)
     if answer.stop_reason == "work":
         return f"some {schedules} (the search ran out of steps after {states})"
-
-    if options.situation is None:
-        has_covered_all = answer.verdict == HOLDS
-    else:  # A search after a story always counts as bounded, so its verdict is of no use here.
-        has_covered_all = (
-            answer.is_complete and not options.prunes and not options.skipped_properties
-        )
-    if not has_covered_all:
+    if not _has_covered_all_schedules(answer, options):
         return f"some {schedules} ({states})"
     if options.timers is None:
         return f"all {schedules}"
@@ -352,9 +312,17 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
     return f"all {schedules} with at most {plural(options.timers, 'timeout')} per device"
 
 
+def _has_covered_all_schedules(answer: ExploreAnswer, options: SearchOptions) -> bool:
+    if options.situation is None:
+        return answer.verdict == HOLDS
+    # A search after a story always counts as bounded, so its verdict is of no use here.
+    return answer.is_complete and not options.prunes and not options.skipped_properties
+
+
 def _build_failure(
-    counterexample: Counterexample, options: SearchOptions, ending: _StoryEnding | None
+    counterexample: Counterexample, options: SearchOptions, ending: StoryEnding | None
 ) -> Failed:
+    """Return the exception that ends a case whose search has found a counterexample."""
     violation = counterexample.violation
     invariant_names = [condition.name for condition in options.conditions()]
     if violation.property in invariant_names:
@@ -364,11 +332,24 @@ def _build_failure(
         violation = replace(violation, reason=reason)
         counterexample = replace(counterexample, violation=violation)
 
+    failure = Failed(
+        violation.reason,
+        expected=NO_FAILURE if violation.property == NO_FAILURE_CHECK else violation.sentence,
+        hint=violation.hint,
+        evidence=_build_evidence(counterexample, ending),
+        check=violation.property,
+    )
+    failure.failure_kind = classify_property(violation.property)
+    return failure
+
+
+def _build_evidence(counterexample: Counterexample, ending: StoryEnding | None) -> Evidence:
+    """Return the evidence for a counterexample, which the search has already recorded."""
     config = counterexample.config
-    recording = counterexample.recording  # The search has already written it.
+    recording = counterexample.recording
     replay = format_recording_command(recording, config) if recording is not None else ""
     story = [] if ending is None else ending.lines
-    evidence = Evidence(
+    return Evidence(
         run=f"{config.algorithm}, {config.devices} devices, in an order of events found by search",
         recording=recording,
         replay=replay,
@@ -376,13 +357,3 @@ def _build_failure(
         checks=config.checks,
         trace=lambda: add_story_note(counterexample.trace_causes(), story),
     )
-
-    failure = Failed(
-        violation.reason,
-        expected=NO_FAILURE if violation.property == NO_FAILURE_CHECK else violation.sentence,
-        hint=violation.hint,
-        evidence=evidence,
-        check=violation.property,
-    )
-    failure.failure_kind = classify_property(violation.property)
-    return failure

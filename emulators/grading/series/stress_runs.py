@@ -1,4 +1,8 @@
-"""`Stress`: a series of runs against the adversary of the `stress` command, for a test case."""
+"""`Stress`: a series of runs against the adversary of the `stress` command, for a test case.
+
+Properties that are given by name meet the full adversary, as in that command. Any other check needs
+a `GradedRun`, and so gets ordinary runs against a milder adversary.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +12,7 @@ from functools import partial
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import listed
-from emulators.grading.execution.graded_run import Judgement
+from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.failures.closeness import FurtherRuns
 from emulators.grading.failures.short_runs import MAX_SHRINKABLE_MESSAGES
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
@@ -81,9 +85,17 @@ class Stress:
             raise CouldNotRun(str(error)) from None
 
     def _build_models(self, checks: tuple[str, ...]) -> list[FailureModel]:
+        """Return the failure models, with runs that check exactly these properties."""
         return [
             replace(model, config=replace(model.config, checks=checks)) for model in self.models
         ]
+
+    def _describe_adversary(self) -> str:
+        faults = sorted(self.models[0].faults)
+        fault_list = listed(faults) if faults else "no faults"
+        return f"against an adversary ({fault_list})"
+
+    # -- ordinary runs against a milder adversary
 
     def _check_timed_runs(self, judgements: Sequence[Judgement], each: bool) -> None:
         """Apply the checks to ordinary runs, against a milder adversary than that of `stress`.
@@ -107,6 +119,8 @@ class Stress:
         runs.satisfy(*judgements, each=each)
         self.plain.coverage.note(f"{len(configs)} of the runs {self._describe_adversary()}")
 
+    # -- runs against the full adversary
+
     def _try_full_adversary(self, properties: tuple[str, ...], each: bool) -> bool:
         """Check properties as the `stress` command does, and return whether that has decided them.
 
@@ -115,16 +129,7 @@ class Stress:
         not need the missing part, so the caller has to check ordinary runs instead.
         """
         models = self._build_models(properties)
-        # Long delays would replace some of the runs that a suite's points depend on.
-        runner = SeriesRunner(models, full_length=True, long_delays=False)
-        tally = StressTally()
-        long_runs = LongRuns(self.runs)
-        self._perform_remaining_runs(runner, tally, long_runs)
-        # If the runs are too costly, the call above stops early, and we go on with lower limits. If
-        # a run then fails, repeat it and perform the rest with the full limits.
-        if long_runs.should_lower_limits:
-            self._perform_with_lower_limits(runner, tally, long_runs)
-            self._perform_remaining_runs(runner, tally)
+        tally = self._perform_all_runs(models)
 
         case = self.plain.case
         if tally.todos and case is not None and case.parts:
@@ -136,18 +141,22 @@ class Stress:
             replace(self.plain, configs=[calm_config]).satisfy(*properties, each=each)
         if tally.todos:
             raise NotYetImplemented("; ".join(tally.todos))
-
-        coverage = self.plain.coverage
-        coverage.note(
-            f"{format_run_count(tally.runs)} of {format_size_range(tally.sizes)} devices "
-            f"{self._describe_adversary()}"
-        )
-        if tally.eased:
-            coverage.note(
-                f"in {tally.eased} of them it eased off so that there was something to judge"
-            )
-        coverage.add_judgements(tally.judged, tally.unjudged)
+        self._add_to_coverage(tally)
         return True
+
+    def _perform_all_runs(self, models: Sequence[FailureModel]) -> StressTally:
+        """Perform and count the runs, up to the first `todo`. Raises `Failed` if one fails."""
+        # Long delays would replace some of the runs that a suite's points depend on.
+        runner = SeriesRunner(models, full_length=True, long_delays=False)
+        tally = StressTally()
+        long_runs = LongRuns(self.runs)
+        self._perform_remaining_runs(runner, tally, long_runs)
+        # If the runs are too costly, the call above stops early, and we go on with lower limits. If
+        # a run then fails, repeat it and perform the rest with the full limits.
+        if long_runs.should_lower_limits:
+            self._perform_with_lower_limits(runner, tally, long_runs)
+            self._perform_remaining_runs(runner, tally)
+        return tally
 
     def _perform_remaining_runs(
         self, runner: SeriesRunner, tally: StressTally, long_runs: LongRuns | None = None
@@ -192,10 +201,19 @@ class Stress:
             tally.add(result.tally)
             self.plain.coverage.note(LOWER_LIMITS_NOTE)
 
-    def _describe_adversary(self) -> str:
-        faults = sorted(self.models[0].faults)
-        fault_list = listed(faults) if faults else "no faults"
-        return f"against an adversary ({fault_list})"
+    def _add_to_coverage(self, tally: StressTally) -> None:
+        coverage = self.plain.coverage
+        coverage.note(
+            f"{format_run_count(tally.runs)} of {format_size_range(tally.sizes)} devices "
+            f"{self._describe_adversary()}"
+        )
+        if tally.eased:
+            coverage.note(
+                f"in {tally.eased} of them it eased off so that there was something to judge"
+            )
+        coverage.add_judgements(tally.judged, tally.unjudged)
+
+    # -- reporting what the full adversary has found
 
     def _blame(
         self, failure: FoundFailure, defect: Defect, messages: int, runner: SeriesRunner
@@ -216,20 +234,24 @@ class Stress:
 
         checks = checks_that_detect(config.checks, defect)
         run = self.plain.run_without_adversary(replace(config, checks=()), checks)
-
-        context = f"fails in run {failure.run_number} against an adversary"
-        if self.plain.shown:
-            perform_run = partial(self.plain.run_without_adversary, judgements=run.judgements)
-            calm_config = replace(failure.model.config, checks=())
-            calm_runs = FurtherRuns(run, perform_run).try_without_scenario(calm_config)
-            if any(calm_run.has_failed for calm_run in calm_runs):
-                context += ", and also without one"
-            elif calm_runs:
-                context += f", passes {len(calm_runs)} runs without one"
         return self.plain.blame(
             run,
-            context,
+            context=self._describe_closeness(failure, run),
             violation=None if run.violations else defect.violation,
             share=(1, failure.run_number),
             shrink=partial(shrink_failure, failure, runner),
         )
+
+    def _describe_closeness(self, failure: FoundFailure, failed_run: GradedRun) -> str:
+        """Say in which run the program has failed, and whether it also fails with no adversary."""
+        text = f"fails in run {failure.run_number} against an adversary"
+        if not self.plain.shown:
+            return text
+        perform_run = partial(self.plain.run_without_adversary, judgements=failed_run.judgements)
+        calm_config = replace(failure.model.config, checks=())
+        calm_runs = FurtherRuns(failed_run, perform_run).try_without_scenario(calm_config)
+        if not calm_runs:
+            return text
+        if any(run.has_failed for run in calm_runs):
+            return f"{text}, and also without one"
+        return f"{text}, passes {len(calm_runs)} runs without one"
