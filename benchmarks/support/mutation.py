@@ -13,7 +13,8 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from emulators.grading.locating.edits import Edit, Part, generate_edits
+from emulators.grading.locating.edit_families import generate_edits
+from emulators.grading.locating.edits import Edit, Part
 from emulators.grading.locating.syntax import (
     ASSIGNMENTS,
     DEFINITIONS,

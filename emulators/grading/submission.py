@@ -22,7 +22,7 @@ from emulators.grading.current_case import CurrentCase
 from emulators.grading.dropped_results import UNUSED_ANSWER, UNUSED_COPY, UNUSED_RUNS, require_use
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.execution.unfinished_parts import build_missing_class_error
-from emulators.grading.failures.evidence import build_recording_name
+from emulators.grading.failures.replay_commands import build_recording_name
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.series.coverage import Coverage
 from emulators.grading.series.run_limits import Budget, build_limited_models, has_duration_limit

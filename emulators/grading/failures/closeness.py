@@ -1,7 +1,8 @@
 """Says how close a program is to passing: in which runs it fails, and in which it passes.
 
-Every statement rests on runs that have happened. A case stops at the smallest size that fails, so
-`FurtherRuns` tries a few more, within a budget that is the same on every machine.
+Every statement rests on runs that have happened, each summed up as a `TriedRun`. A case stops at
+the smallest size that fails, so `FurtherRuns` tries a few more, within a budget that is the same on
+every machine. `describe_closeness` then compares them all, and names what the failure depends on.
 """
 
 from __future__ import annotations
@@ -48,6 +49,9 @@ class TriedRun(NamedTuple):
         )
 
 
+# -- trying further runs
+
+
 class FurtherRuns:
     """Tries variants of a failed run, to find out what its failure depends on.
 
@@ -86,10 +90,7 @@ class FurtherRuns:
             # If the case uses several sizes, its checks should also work for sizes that it omits.
             has_several_sizes = len({config.devices for config in configs}) > 1
             if has_several_sizes and not has_scenario and not model.decisions:
-                covered_sizes = {config.devices for config in larger_runs}
-                for size in range(failed_size + 1, _LARGEST_ADDED_SIZE + 1):
-                    if size not in covered_sizes:
-                        larger_runs += _vary_seed(replace(model, devices=size))
+                larger_runs += _fill_in_sizes(model, larger_runs)
             results += self._try_each_size(larger_runs, has_scenario)
         return results
 
@@ -153,6 +154,16 @@ class FurtherRuns:
             return run
         has_checked_as_much = set(run.unjudged).issubset(self._failed_run.unjudged)
         return run if has_checked_as_much and run.statistics.sent else None
+
+
+def _fill_in_sizes(model: RunConfig, larger_runs: Sequence[RunConfig]) -> list[RunConfig]:
+    """Return runs like `model` for each larger number of devices that `larger_runs` leave out."""
+    covered_sizes = {config.devices for config in larger_runs}
+    configs = []
+    for size in range(model.devices + 1, _LARGEST_ADDED_SIZE + 1):
+        if size not in covered_sizes:
+            configs += _vary_seed(replace(model, devices=size))
+    return configs
 
 
 def _vary_seed(config: RunConfig) -> list[RunConfig]:
@@ -225,6 +236,9 @@ def count_failures(runs: Iterable[TriedRun]) -> int:
     return sum(1 for run in runs if run.has_failed)
 
 
+# -- the circumstances that may explain a failure
+
+
 class _Circumstance(NamedTuple):
     """A feature of a run on which a failure may depend, with phrases for it and for its absence."""
 
@@ -275,6 +289,9 @@ def _is_explained_by(circumstance: _Circumstance, runs: Sequence[TriedRun]) -> b
         return True
     # Any failing run has some corner cases by chance, so these need stronger evidence.
     return len(runs_with) > 1 and all(run.has_failed for run in runs_with)
+
+
+# -- numbers of devices
 
 
 def _split_sizes(runs: Sequence[TriedRun]) -> tuple[set[int], set[int]]:

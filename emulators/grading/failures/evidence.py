@@ -1,30 +1,29 @@
 """The evidence for a failed case: the recording of its run, a page, and a command to repeat it.
 
 The run is performed once more for the recording and the page. If it cannot be recorded, the command
-runs the program afresh, provided that options can express the run.
+runs the program afresh. `replay_commands` words both kinds of command.
 """
 
 from __future__ import annotations
 
 import contextlib
-import re
-import zlib
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.errors import UsageError
-from emulators.base.time_units import seconds
-from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import default_exercises_folder
 from emulators.events.recording_reader import Recorded
 from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
 from emulators.grading.execution.graded_run import GradedRun, format_exemptions
 from emulators.grading.execution.run_execution import graded_run
+from emulators.grading.failures.replay_commands import (
+    format_recording_command,
+    format_rerun_command,
+)
 from emulators.grading.outcome import Evidence
-from emulators.runs.config import RunConfig, exercise_arguments, exercise_file, program_digest
+from emulators.runs.config import RunConfig, exercise_file, program_digest
 from emulators.runs.recorded_violation import serialize_violation
-from emulators.runs.replay_hint import format_replay_command
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import describe_mix
 
@@ -35,11 +34,6 @@ MAX_PLAYED_EVENTS = 500
 """The page of a failed case plays at most this many events, the last ones before the violation."""
 MAX_REPEATED_MESSAGES = 50_000
 """A run with more messages than this is not repeated, so it has no recording and no page."""
-_MAX_NAME_LENGTH = 22
-"""The characters for the case in a recording's name. The line with the command is then 100 long."""
-_CHECKSUM_DIGITS = 4
-_BASIC_FIELDS = ("lecture", "algorithm", "type", "devices", "seed")
-_LIMIT_FIELDS = ("max_rounds", "max_time", "max_messages")
 
 
 class _Artifacts(NamedTuple):
@@ -65,7 +59,7 @@ def build_evidence(
     if artifacts.recording is not None:
         replay = format_recording_command(artifacts.recording, run.config)
     elif is_costly or recording is not None:  # The run could not be recorded.
-        replay = _format_rerun_command(run) or ""
+        replay = format_rerun_command(run) or ""
     else:
         replay = ""
     return Evidence(
@@ -87,47 +81,28 @@ def is_costly_to_repeat(run: GradedRun) -> bool:
 def describe_run(config: RunConfig) -> str:
     """Return a text that identifies a run, such as ``Gossip, async, 3 devices, seed 2``."""
     parts = [config.algorithm, config.type, f"{config.devices} devices"]
-    # The seed identifies only the run that it gives, or the beginning of that run.
-    attack = config.attack
-    if attack is None or (attack == Attack(end=attack.end or 0) and not config.decisions):
+    if _is_determined_by_seed(config):
         parts.append(f"seed {config.seed}")
     if mix := describe_mix(config.mix):
         parts.append(mix)
     return ", ".join(parts)
 
 
+def _is_determined_by_seed(config: RunConfig) -> bool:
+    """Return whether a run is the one that its seed gives, or the beginning of that one."""
+    attack = config.attack
+    if attack is None:
+        return True
+    only_ends_run = attack == Attack(end=attack.end or 0)
+    return only_ends_run and not config.decisions
+
+
 # -- the recording and the page
-
-
-def build_recording_name(lecture: int, case_name: str) -> str:
-    """Return a file name such as ``14-nobody-starves.jsonl``.
-
-    A long name is cut after a word. It then gets a checksum, since other cases may begin alike.
-    """
-    words = re.findall(r"[^\W_]+", case_name)
-    name = "-".join(words)
-    if len(name) > _MAX_NAME_LENGTH:
-        checksum = f"{zlib.crc32(case_name.encode()):08x}"[:_CHECKSUM_DIGITS]
-        prefix = name[: _MAX_NAME_LENGTH - _CHECKSUM_DIGITS]
-        stem, _, _ = prefix.rpartition("-")
-        if not stem:  # The first word is too long, so only make room for the hyphen.
-            stem = prefix[:-1]
-        name = f"{stem}-{checksum}"
-    return f"{lecture}-{name}.jsonl"
 
 
 def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifacts:
     """Repeat a failed run, to record it to `file` if there is one, and for the data of its page."""
-    recorder = None
-    if with_page:
-        from emulators.export.run_data import RunRecorder  # A correct solution does not need it.
-
-        length = run.length
-        played_events = min(length, MAX_PLAYED_EVENTS)
-        recorder = RunRecorder(skipped=length - played_events, most=played_events, explains=True)
-        # The page must not show the code of the suite.
-        recorder.show_only(exercise_file(run.config).parent, default_exercises_folder())
-
+    recorder = _create_page_recorder(run) if with_page else None
     recording = None
     if file is None:
         graded_run(run.config, recorder=recorder)
@@ -143,6 +118,18 @@ def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifact
     return _Artifacts(recording, recorder.build_data_with_violation(violation))
 
 
+def _create_page_recorder(run: GradedRun) -> RunRecorder:
+    """Return an observer that collects the events before a run's violation for an HTML page."""
+    from emulators.export.run_data import RunRecorder  # A correct solution does not need it.
+
+    length = run.length
+    played_events = min(length, MAX_PLAYED_EVENTS)
+    recorder = RunRecorder(skipped=length - played_events, most=played_events, explains=True)
+    # The page must not show the code of the suite.
+    recorder.show_only(exercise_file(run.config).parent, default_exercises_folder())
+    return recorder
+
+
 def _record_run(run: GradedRun, file: Path, recorder: RunRecorder | None) -> Path | None:
     """Repeat a run and write it to a file. Return that file, or None if it is incomplete."""
     file.parent.mkdir(parents=True, exist_ok=True)
@@ -154,59 +141,3 @@ def _record_run(run: GradedRun, file: Path, recorder: RunRecorder | None) -> Pat
     graded_run(config, record=file, recorder=recorder)
     with contextlib.closing(Recorded(file)) as recording:
         return None if recording.is_truncated else file
-
-
-# -- the command
-
-
-def format_recording_command(recording: Path, config: RunConfig) -> str:
-    """Return the command line that replays a recording, with the program and checks of `config`."""
-    return format_replay_command(recording, config.exercises, config.checks)
-
-
-def _format_rerun_command(run: GradedRun) -> str | None:
-    """Return a command line that shows the failure of a run without needing a recording.
-
-    Return None if there is none, because the run or its check exists only in the suite.
-    """
-    config = run.config
-    named_checks = [factory.kind.name for factory, _ in config.chosen_properties(config.checks)]
-    if run.violations[0].property not in (NO_FAILURE_CHECK, *named_checks):
-        return None
-
-    # Leave out the case's limits if neither they nor the lecture's default ones were reached.
-    if not run.ended.startswith("limit") and _is_within_limits(run, config):
-        with_defaults = replace(config, max_rounds=None, max_time=None, max_messages=None)
-        if _is_within_limits(run, with_defaults):
-            config = with_defaults
-
-    options = {name: getattr(config, name) for name in (*_BASIC_FIELDS, *_LIMIT_FIELDS)}
-    ordinary_config = RunConfig(
-        **options,
-        exercises=config.exercises,
-        checks=config.checks,
-        stands_for=config.stands_for,
-        template=config.template,
-    )
-    if config != ordinary_config:  # It has a scenario, a story or settings, say.
-        return None
-
-    arguments = []
-    for name, value in options.items():
-        if value or name in _BASIC_FIELDS:
-            arguments += [f"--{name.replace('_', '-')}", str(value)]
-    arguments += exercise_arguments(config.exercises)
-    if config.checks:
-        arguments += ["--check", ",".join(config.checks)]
-    return command(*arguments)
-
-
-def _is_within_limits(run: GradedRun, config: RunConfig) -> bool:
-    limits = config.limits
-    statistics = run.statistics
-    amounts_and_limits = [
-        (statistics.rounds, limits.rounds),
-        (seconds(statistics.time), limits.time),
-        (statistics.sent, limits.messages),
-    ]
-    return all(limit is None or amount < limit for amount, limit in amounts_and_limits)

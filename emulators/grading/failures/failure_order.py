@@ -1,7 +1,8 @@
 """Decides which of several failures a student should read first.
 
 An error in the program comes before what follows from it, and a broken rule comes before a run that
-merely does not end.
+merely does not end. Two causes may lie behind a violation: a flood of messages, and a message to a
+wrong address. `add_flood` and `add_wrong_address` put them at the front of its reason.
 """
 
 from __future__ import annotations
@@ -41,12 +42,17 @@ def classify_failed_run(run: GradedRun) -> FailureKind:
     return kind
 
 
+# -- a flood as the cause
+
+
 def get_flood_to_blame(run: GradedRun) -> Violation | None:
     """Return the flood of a failed run, unless something else has gone wrong before its end."""
     violation = run.violations[0]
     if run.flood is None or classify_failed_run(run) is FailureKind.ERROR:
         return None
-    return run.flood if is_omission(violation) or violation.property == EFFORT_CHECK else None
+    if is_omission(violation) or violation.property == EFFORT_CHECK:
+        return run.flood
+    return None
 
 
 def add_flood(run: GradedRun) -> Violation:
@@ -62,6 +68,9 @@ def add_flood(run: GradedRun) -> Violation:
     return replace(violation, reason=f"{flood.reason}; {violation.reason}", about=about)
 
 
+# -- a wrong address as the cause
+
+
 def add_wrong_address(run: GradedRun) -> Violation:
     """Return the first violation of a run, extended by a wrong address that may explain it.
 
@@ -72,21 +81,14 @@ def add_wrong_address(run: GradedRun) -> Violation:
     event = _find_wrong_address(run)
     if event is None or event in violation.events:
         return violation
-
-    hint = ""
-    if type(event.envelope.destination) is not int:  # The simulator has a hint for such a value.
-        for failure in run.failures:
-            if failure.device == event.device and not failure.fatal:
-                hint = failure.hint
-                break
+    cause = _describe_wrong_address(event, run.config.devices)
     return replace(
         violation,
-        reason=f"{_describe_wrong_address(event, run.config.devices)}; after that, "
-        f"{violation.reason}",
+        reason=f"{cause}; after that, {violation.reason}",
         events=(event, *violation.events),
         at_end=True,
         notes=(),
-        hint=hint,
+        hint=_find_address_hint(run, event),
         about=(subjects.message(event, "destination"), *violation.about),
     )
 
@@ -120,3 +122,13 @@ def _describe_wrong_address(event: Event, device_count: int) -> str:
         f"{sender} sends to device {destination}, which does not exist: "
         f"with {device_count} devices there are only {indices}"
     )
+
+
+def _find_address_hint(run: GradedRun, event: Event) -> str:
+    """Return the simulator's hint on a destination that is not a number, or an empty string."""
+    if type(event.envelope.destination) is int:
+        return ""
+    for failure in run.failures:
+        if failure.device == event.device and not failure.fatal:
+            return failure.hint
+    return ""

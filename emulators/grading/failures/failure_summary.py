@@ -6,8 +6,6 @@ and each is given only if the run shows that mistake.
 
 from __future__ import annotations
 
-from collections.abc import Collection
-
 from emulators.base.errors import Failure
 from emulators.base.phrases import devices
 from emulators.course.unchanged_code import UnchangedCode
@@ -34,9 +32,7 @@ def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
     if hint := _choose_hint(run):
         hints.append(hint)
     if run.warnings:
-        warning = run.warnings[0]
-        location = f" ({warning.place})" if warning.place else ""
-        hints.append(f"the run also warned: {warning.problem}{location}: {warning.hint}")
+        hints.append(_describe_warning(run.warnings[0]))
 
     failure = Failed(
         violation.reason,
@@ -49,10 +45,14 @@ def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
     if get_flood_to_blame(run):
         failure.failure_kind = FailureKind.NO_END  # A case about the flood itself says more.
     if device_failure := _find_device_failure(violation):
-        culprit = "the run" if device_failure.device is None else f"device {device_failure.device}"
-        failure.gist = device_failure.summary or f"{culprit} fails: {device_failure.problem}"
+        failure.gist = _summarize_device_failure(device_failure)
         failure.place = device_failure.place
     return failure
+
+
+def _describe_warning(warning: Failure) -> str:
+    location = f" ({warning.place})" if warning.place else ""
+    return f"the run also warned: {warning.problem}{location}: {warning.hint}"
 
 
 def _find_device_failure(violation: Violation) -> Failure | None:
@@ -66,10 +66,22 @@ def _find_device_failure(violation: Violation) -> Failure | None:
     return None
 
 
+def _summarize_device_failure(failure: Failure) -> str:
+    if failure.summary:
+        return failure.summary
+    culprit = "the run" if failure.device is None else f"device {failure.device}"
+    return f"{culprit} fails: {failure.problem}"
+
+
 # -- hints
 
 
 def _choose_hint(run: GradedRun) -> str:
+    """Return the hint for the first violation of a run, which is empty if nothing fits.
+
+    A specific hint of the check is best, then that of a flood, then a diagnosis of the run. Only
+    for the check of the effort does the flood come first.
+    """
     violation = run.violations[0]
     has_specific_hint = violation.hint and violation.property not in _WAITING_PROPERTIES
     flood = get_flood_to_blame(run)
@@ -113,7 +125,7 @@ def _diagnose_omission(run: GradedRun, violation: Violation) -> str | None:
     if device in return_times:
         return _diagnose_early_return(run, device, return_times[device])
     if violation.property in _WAITING_PROPERTIES:
-        return _diagnose_futile_wait(run, device, returned_devices=return_times)
+        return _diagnose_futile_wait(run, device, returned_devices=set(return_times))
     return None
 
 
@@ -136,9 +148,7 @@ def _diagnose_early_return(run: GradedRun, device: int, return_time: int) -> str
     )
 
 
-def _diagnose_futile_wait(
-    run: GradedRun, device: int, returned_devices: Collection[int]
-) -> str | None:
+def _diagnose_futile_wait(run: GradedRun, device: int, returned_devices: set[int]) -> str | None:
     """Return a hint if a device waits, although all that ever sent to it have returned."""
     senders = {send.device for send in _list_sends_to(device, run)} - {device}
     if _list_unread_messages(device, run) or not senders.issubset(returned_devices):
@@ -150,6 +160,9 @@ def _diagnose_futile_wait(
         f"{devices(senders)} {verb} returned, and device {device} has read all its mail: is a "
         "last message missing, or does it wait for too much?"
     )
+
+
+# -- what a run shows about a device
 
 
 def _find_suspect(run: GradedRun, violation: Violation) -> int | None:

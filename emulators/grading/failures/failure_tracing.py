@@ -1,4 +1,8 @@
-"""Traces the run of a failed case back to the lines of the program, once its verdict is fixed."""
+"""Traces the run of a failed case back to the lines of the program, once its verdict is fixed.
+
+`prepare_tracing` keeps only what it takes to repeat the run. The repetition, with a tracer, happens
+when the explanation is asked for.
+"""
 
 from __future__ import annotations
 
@@ -33,28 +37,11 @@ def prepare_tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[]
     return failed_run.explain
 
 
-def add_story_note(why: Why, story: Sequence[str]) -> Why:
-    """Return an explanation whose first note has the last steps of a story, if there are any.
-
-    `story` has the lines that `StoryRunner.format_steps` returns.
-    """
-    steps = []
-    for line in story:
-        _time, _, step = line.partition(" s  ")
-        is_failure = step.startswith("but ")  # The verdict already says that.
-        if step and not is_failure:
-            steps.append(step)
-    if not steps:
-        return why
-    note = f"The case so far: {'; '.join(steps[-_MAX_STORY_STEPS:])}."
-    return structs.replace(why, notes=(note, *why.notes))
-
-
 @dataclass(frozen=True)
 class _UntracedRun:
     """What it takes to trace a failed run later, without keeping its devices and events alive.
 
-    This is no closure, because a verdict may be pickled before it is traced.
+    A closure would not do, because a verdict may be pickled before it is traced.
     """
 
     config: RunConfig
@@ -93,3 +80,20 @@ class _UntracedRun:
             if is_property or (is_about_call and callable(judgement)):
                 checks.append(judgement)
         return checks
+
+
+def add_story_note(why: Why, story: Sequence[str]) -> Why:
+    """Return an explanation whose first note has the last steps of a story, if there are any.
+
+    `story` has the lines that `StoryRunner.format_steps` returns.
+    """
+    steps = []
+    for line in story:
+        _time, _, step = line.partition(" s  ")
+        is_failure = step.startswith("but ")  # The verdict already says that.
+        if step and not is_failure:
+            steps.append(step)
+    if not steps:
+        return why
+    note = f"The case so far: {'; '.join(steps[-_MAX_STORY_STEPS:])}."
+    return structs.replace(why, notes=(note, *why.notes))

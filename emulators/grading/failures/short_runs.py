@@ -6,6 +6,8 @@ The short run must still prove that the program is wrong, so it is one of three 
 - One of the smaller runs that the case declares, all of which a correct program passes.
 - A shrunk variant that breaks a promise of the algorithm, or raises in the same line.
 
+`shorten_run` tries them in this order, and each has its section below.
+
 No verdict depends on any of this, so an exception on the way only means that an attempt has failed.
 """
 
@@ -89,14 +91,6 @@ class _Candidate:
         return self.run.statistics.received
 
 
-class _SmallerFailure(NamedTuple):
-    """One of a case's smaller runs that has failed, its failing beginning, and its series."""
-
-    run: GradedRun
-    beginning: _Candidate
-    repeater: RunRepeater
-
-
 def shorten_run(
     run: GradedRun, repeater: RunRepeater, shrink: ShrinkFunction | None = None
 ) -> tuple[GradedRun, str]:
@@ -106,8 +100,7 @@ def shorten_run(
     If nothing helps, the result is `run` itself and an empty string. `shrink` replaces the default
     way of shrinking.
     """
-    messages = run.statistics.received
-    if is_costly_to_repeat(run) or messages <= _get_short_enough_length(run):
+    if is_costly_to_repeat(run) or run.statistics.received <= _get_short_enough_length(run):
         return run, ""
 
     beginning = _find_failing_beginning(run, repeater)
@@ -117,15 +110,19 @@ def shorten_run(
             if smaller := _search_smaller_runs(run, repeater, beginning.messages):
                 best = _choose_shorter(beginning, smaller)
     if best is beginning or best.messages > MAX_READABLE_MESSAGES:
-        best = _choose_shorter(_reduce_run(run, beginning, repeater, shrink), best)
+        best = _choose_shorter(_shrink_if_long(run, beginning, repeater, shrink), best)
+    return best.run, _describe_shortening(run, best)
 
-    if best.run is run:
-        return run, ""
-    if best.messages == messages:
-        return best.run, "; simplified"
-    if best.messages == 0:
-        return best.run, "; shrunk to a run in which no message has been received yet"
-    return best.run, f"; shrunk from {messages:,} deliveries to {best.messages:,}{best.note}"
+
+def _describe_shortening(run: GradedRun, shown: _Candidate) -> str:
+    messages = run.statistics.received
+    if shown.run is run:
+        return ""
+    if shown.messages == messages:
+        return "; simplified"
+    if shown.messages == 0:
+        return "; shrunk to a run in which no message has been received yet"
+    return f"; shrunk from {messages:,} deliveries to {shown.messages:,}{shown.note}"
 
 
 def estimate_shown_length(run: GradedRun) -> int:
@@ -149,54 +146,7 @@ def _choose_shorter(preferred: _Candidate, other: _Candidate) -> _Candidate:
     return other if other.messages < preferred.messages else preferred
 
 
-def _reduce_run(
-    run: GradedRun, beginning: _Candidate, repeater: RunRepeater, shrink: ShrinkFunction | None
-) -> _Candidate:
-    """Return the failing `beginning` of a run, or a shrunk variant unless that is longer."""
-    if beginning.note == REPETITION_NOTE:
-        # The variants of a run that repeats itself are long too, so little is to be gained.
-        short_enough = 2 * MAX_READABLE_MESSAGES
-    else:
-        short_enough = _get_short_enough_length(run)
-
-    if beginning.messages > short_enough:
-        with contextlib.suppress(Exception):
-            if variant := _find_shrunk_variant(run, beginning.run, repeater, shrink):
-                return _choose_shorter(_find_failing_beginning(variant, repeater), beginning)
-    return beginning
-
-
-def _search_smaller_runs(
-    run: GradedRun, repeater: RunRepeater, messages_to_beat: int
-) -> _Candidate | None:
-    """Return the shortest of a case's smaller runs that fails as `run` does.
-
-    Return None unless one of them has fewer than `messages_to_beat` messages.
-    """
-    signature = _build_signature(run.violations[0])
-    best: _SmallerFailure | None = None
-    work = 0
-    for small_run, small_repeater in repeater.iter_smaller_runs(run.judgements):
-        work += small_run.work
-        violations = small_run.violations
-        has_same_mistake = bool(violations) and _build_signature(violations[0]) == signature
-        if has_same_mistake and not is_costly_to_repeat(small_run):
-            beginning = _find_failing_beginning(small_run, small_repeater)
-            if beginning.messages < messages_to_beat:
-                best = _SmallerFailure(small_run, beginning, small_repeater)
-                messages_to_beat = beginning.messages
-        is_readable = messages_to_beat <= MAX_READABLE_MESSAGES
-        if is_readable or work > _SMALLER_RUNS_BUDGET or small_run.hangs:
-            break
-
-    if best is None:
-        return None
-    if best.beginning.messages <= MAX_READABLE_MESSAGES:
-        return best.beginning
-    return _reduce_run(best.run, best.beginning, best.repeater, shrink=None)
-
-
-# -- excerpts of a run
+# -- the beginning of the run
 
 
 def _find_failing_beginning(run: GradedRun, repeater: RunRepeater) -> _Candidate:
@@ -265,25 +215,62 @@ def _retell_story_until(run: GradedRun, deadline: int, repeater: RunRepeater) ->
     return None
 
 
-def _try_variant(run: GradedRun, config: RunConfig, repeater: RunRepeater) -> GradedRun | None:
-    """Perform the run of `config`, and return it if it has a violation like the first of `run`.
+# -- the smaller runs of the case
 
-    Any other violations are removed from the result.
+
+class _SmallerFailure(NamedTuple):
+    """One of a case's smaller runs that has failed, its failing beginning, and its series."""
+
+    run: GradedRun
+    beginning: _Candidate
+    repeater: RunRepeater
+
+
+def _search_smaller_runs(
+    run: GradedRun, repeater: RunRepeater, messages_to_beat: int
+) -> _Candidate | None:
+    """Return the shortest of a case's smaller runs that fails as `run` does.
+
+    Return None unless one of them has fewer than `messages_to_beat` messages.
     """
-    # The checks that are names of properties are part of the configuration.
-    checks = [judgement for judgement in run.judgements if not isinstance(judgement, str)]
-    try:
-        variant = repeater.run_without_adversary(config, checks)
-    except Exception:  # A check is written only for the runs of its case.
+    best: _SmallerFailure | None = None
+    work = 0
+    for small_run, small_repeater in repeater.iter_smaller_runs(run.judgements):
+        work += small_run.work
+        if _has_same_mistake(small_run, run) and not is_costly_to_repeat(small_run):
+            beginning = _find_failing_beginning(small_run, small_repeater)
+            if beginning.messages < messages_to_beat:
+                best = _SmallerFailure(small_run, beginning, small_repeater)
+                messages_to_beat = beginning.messages
+        is_readable = messages_to_beat <= MAX_READABLE_MESSAGES
+        if is_readable or work > _SMALLER_RUNS_BUDGET or small_run.hangs:
+            break
+
+    if best is None:
         return None
-    signature = _build_signature(run.violations[0])
-    variant.violations = [
-        violation for violation in variant.violations if _build_signature(violation) == signature
-    ]
-    return variant if variant.violations and not variant.hangs else None
+    if best.beginning.messages <= MAX_READABLE_MESSAGES:
+        return best.beginning
+    return _shrink_if_long(best.run, best.beginning, best.repeater, shrink=None)
 
 
-# -- shrinking
+# -- a shrunk variant
+
+
+def _shrink_if_long(
+    run: GradedRun, beginning: _Candidate, repeater: RunRepeater, shrink: ShrinkFunction | None
+) -> _Candidate:
+    """Return the failing `beginning` of a run, or a shrunk variant unless that is longer."""
+    if beginning.note == REPETITION_NOTE:
+        # The variants of a run that repeats itself are long too, so little is to be gained.
+        short_enough = 2 * MAX_READABLE_MESSAGES
+    else:
+        short_enough = _get_short_enough_length(run)
+
+    if beginning.messages > short_enough:
+        with contextlib.suppress(Exception):
+            if variant := _find_shrunk_variant(run, beginning.run, repeater, shrink):
+                return _choose_shorter(_find_failing_beginning(variant, repeater), beginning)
+    return beginning
 
 
 def _find_shrunk_variant(
@@ -310,14 +297,7 @@ def _find_shrunk_variant(
         shrink = _build_shrink_function(run, beginning, message_limit, confirm)
     if shrink is None:
         return None
-
-    if beginning.statistics.received <= MAX_READABLE_MESSAGES:
-        effort = _READABLE_RUN_EFFORT
-    elif _is_safety_violation(beginning):
-        effort = min(BASE_SHRINK_EFFORT + _AFFORDABLE_VARIANTS * beginning.work, _MAX_SHRINK_EFFORT)
-    else:
-        effort = BASE_SHRINK_EFFORT  # If something never happens, little can be left out.
-    counterexample = shrink(effort)
+    counterexample = shrink(_choose_shrink_effort(beginning))
     if counterexample is None or not counterexample.shrink_summary:
         return None
     return confirm(counterexample.run.config)
@@ -346,16 +326,32 @@ def _build_shrink_function(
 
     if not _is_safety_violation(run):
         return None
-    # Repeat the beginning with the promises as its checks, to see which one it breaks first.
-    promises_only = replace(beginning.config, checks=beginning.config.promises)
-    defect = Trial(promises_only, ProgramCode()).build().run()
-    if defect is None or not defect.is_safety:
-        return None
-    broken_promises = _select_by_name(beginning.config.promises, defect.signature[0])
+    broken_promises = _find_broken_promises(beginning.config)
     if not broken_promises:
         return None
     config = replace(beginning.config, checks=broken_promises, max_messages=message_limit)
     return partial(shrink_run, config, confirms=lambda variant: confirm(variant) is not None)
+
+
+def _find_broken_promises(config: RunConfig) -> tuple[str, ...]:
+    """Perform a run, and return the promised safety property that it violates first, if any.
+
+    The result has each form in which that property is promised, such as ``fairness=2``.
+    """
+    defect = Trial(replace(config, checks=config.promises), ProgramCode()).build().run()
+    if defect is None or not defect.is_safety:
+        return ()
+    property_name, *_ = defect.signature
+    return _select_by_name(config.promises, property_name)
+
+
+def _choose_shrink_effort(run: GradedRun) -> int:
+    """Return how many scheduler steps may be spent on shrinking a failed run."""
+    if run.statistics.received <= MAX_READABLE_MESSAGES:
+        return _READABLE_RUN_EFFORT
+    if not _is_safety_violation(run):
+        return BASE_SHRINK_EFFORT  # If something never happens, little of the run can be left out.
+    return min(BASE_SHRINK_EFFORT + _AFFORDABLE_VARIANTS * run.work, _MAX_SHRINK_EFFORT)
 
 
 def _select_by_name(checks: Iterable[str], property_name: str) -> tuple[str, ...]:
@@ -364,6 +360,24 @@ def _select_by_name(checks: Iterable[str], property_name: str) -> tuple[str, ...
 
 
 # -- comparing failures
+
+
+def _try_variant(run: GradedRun, config: RunConfig, repeater: RunRepeater) -> GradedRun | None:
+    """Perform the run of `config`, and return it if it has a violation like the first of `run`.
+
+    Any other violations are removed from the result.
+    """
+    # The checks that are names of properties are part of the configuration.
+    checks = [judgement for judgement in run.judgements if not isinstance(judgement, str)]
+    try:
+        variant = repeater.run_without_adversary(config, checks)
+    except Exception:  # A check is written only for the runs of its case.
+        return None
+    signature = _build_signature(run.violations[0])
+    variant.violations = [
+        violation for violation in variant.violations if _build_signature(violation) == signature
+    ]
+    return variant if variant.violations and not variant.hangs else None
 
 
 def _is_safety_violation(run: GradedRun) -> bool:
@@ -378,6 +392,13 @@ def _is_safety_violation(run: GradedRun) -> bool:
     # marked as being about something missing.
     is_about_omission = any(subject.kind == subjects.MISSING for subject in violation.about)
     return bool(violation.events) and not is_about_omission
+
+
+def _has_same_mistake(other: GradedRun, failed_run: GradedRun) -> bool:
+    """Return whether another run has failed too, and first of all by the same mistake."""
+    if not other.violations:
+        return False
+    return _build_signature(other.violations[0]) == _build_signature(failed_run.violations[0])
 
 
 def _build_signature(violation: Violation) -> tuple[str, str]:

@@ -9,7 +9,7 @@ import pytest
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.course.catalog import current_course
 from emulators.grading.cases.suites import load_cases
-from emulators.grading.failures.evidence import build_recording_name
+from emulators.grading.failures.replay_commands import build_recording_name
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.run_in_steps import open_recording
 from tests.framework.command_line import command, process, words_of
