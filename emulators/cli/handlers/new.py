@@ -175,7 +175,8 @@ def build_parser() -> CommandParser:
         "new",
         "Copies the lecture texts, the exercises with their data, and example networks into a "
         "folder, and lists the files in that folder for which a newer version is available. "
-        "Without --update, it never changes an existing file.",
+        "Without --update, it never changes an existing file. Only the installed package copies "
+        "the exercises, because the project and a handout have them already.",
         "0 success; 1 the update is done, but you still have to merge a FILE.new",
         "--update replaces the files that you have not changed. It merges the new version into "
         "files that you have changed, and keeps your previous version as FILE.old. If a file "
