@@ -13,6 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from emulators.base.phrases import plural
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.progress import Progress
@@ -226,7 +227,7 @@ def _search_with_progress(
         def show_progress(state_count: int, depth: int, frontier_size: int) -> None:
             progress.n = state_count
             progress.details = lambda: (
-                f"{frontier_size:,} of them still to explore, {depth:,} moves deep"
+                f"{frontier_size:,} of them still to explore, {plural(depth, 'move')} deep"
             )
 
         schedule = None if schedule_text is None else parse_schedule(schedule_text)

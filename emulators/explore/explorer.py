@@ -17,6 +17,7 @@ from emulators.base.clock import running_time
 from emulators.base.errors import UsageError
 from emulators.base.outcomes import HOLDS as PROPERTY_HOLDS
 from emulators.base.outcomes import NOTHING_TO_JUDGE, UNDECIDED
+from emulators.base.phrases import plural
 from emulators.explore import budget
 from emulators.explore.answer import (
     BOUNDED,
@@ -333,7 +334,8 @@ class Explorer:
             depth = search.result.depth
             if stop_reason != "depth":
                 depth = max(0, depth - 1)  # The last level is incomplete.
-            coverage = f"{_STOP_DESCRIPTIONS[stop_reason]}: all schedules of {depth} moves"
+            cause = _STOP_DESCRIPTIONS[stop_reason]
+            coverage = f"{cause}: all schedules of {plural(depth, 'move')}"
             return ExploreAnswer(BOUNDED, [coverage, *bounds])
 
         missed_goals = [

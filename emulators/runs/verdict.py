@@ -678,6 +678,8 @@ def _describe_outcome(result: Result) -> str:
     amount, _, unit = result.ended.removeprefix("limit: ").partition(" ")
     if amount.isdecimal():
         amount = f"{int(amount):,}"
+    if amount == "1":
+        unit = unit.removesuffix("s")
     # A live run waits for the user's requests, so it is not expected to end by itself.
     should_have_ended = result.config.promises_to_end and not result.config.is_live
     prefix = f"{NOT_FINISHED}: stopped" if should_have_ended else "Stopped"

@@ -10,6 +10,7 @@ from typing import Any, NoReturn
 
 from emulators.base.errors import UsageError
 from emulators.base.files import temporary_folder
+from emulators.base.phrases import plural
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
@@ -48,7 +49,7 @@ def print_mutant_table(lecture: int, seeds: int | None) -> int:
             if not is_caught:
                 survivors.append(mutant)
             progress.update()
-    print(f"\n{len(mutants)} mutants, {len(survivors)} survive{_format_names(survivors)}")
+    print(f"\n{_format_survival(mutants, survivors)}{_format_names(survivors)}")
     return 1 if survivors else 0
 
 
@@ -65,7 +66,7 @@ def write_seeds(lecture: int) -> int:
             survivors.append(mutant)
         else:
             write_seed(mutant, seed)
-    print(f"{len(mutants)} mutants, {len(survivors)} survive every seed{_format_names(survivors)}")
+    print(f"{_format_survival(mutants, survivors)} every seed{_format_names(survivors)}")
     return 1 if survivors else 0
 
 
@@ -128,6 +129,11 @@ def _format_row(mutant: Mutant, outcomes: dict[str, Outcome | None]) -> str:
         cell = f"[{symbol}]" if case_name in mutant.caught_by else f" {symbol} "
         cells.append(cell)
     return f"  {''.join(cells)}  {mutant.name}"
+
+
+def _format_survival(mutants: list[Mutant], survivors: list[Mutant]) -> str:
+    verb = "survives" if len(survivors) == 1 else "survive"
+    return f"{plural(len(mutants), 'mutant')}, {len(survivors)} {verb}"
 
 
 def _format_names(mutants: list[Mutant]) -> str:

@@ -15,7 +15,7 @@ from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any
 
-from emulators.base.phrases import devices, wait_or_waits
+from emulators.base.phrases import devices, plural, wait_or_waits
 from emulators.events.model import CALL
 from emulators.explore.search.global_states import Edge, TransitionSystem
 from emulators.explore.search.graphs import strong_components
@@ -95,7 +95,7 @@ def _build_livelock_violation(starving: list[int], lap: list[Transition]) -> Vio
     moving = {transition.device for transition in lap}
     reason = (
         f"{devices(starving)} {wait_or_waits(starving)} forever, while {devices(moving)} may "
-        f"repeat the last {len(lap)} moves of this run indefinitely"
+        f"repeat the last {plural(len(lap), 'move')} of this run indefinitely"
     )
     about = tuple(subjects.device(device) for device in starving)
     return Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason, about=about)

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator
 from typing import TextIO
 
 from emulators.base.outcomes import TERMINAL_COLORS
+from emulators.base.phrases import plural
 from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
@@ -193,8 +194,16 @@ def format_total(report: Report) -> str:
 
 def format_outcome_counts(report: Report) -> str:
     """Return how many cases have each outcome, such as ``5 passed, 2 failed``."""
-    counts = report.counts
-    return ", ".join(f"{counts[outcome]} {outcome.label}" for outcome in Outcome if counts[outcome])
+    parts = []
+    for outcome in Outcome:
+        count = report.counts[outcome]
+        if not count:
+            continue
+        if outcome in (Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR):
+            parts.append(plural(count, outcome.label))
+        else:
+            parts.append(f"{count} {outcome.label}")
+    return ", ".join(parts)
 
 
 def format_summary(report: Report) -> str:

@@ -262,7 +262,7 @@ class _ClaimedBounds:
     def __init__(self, answer: ExploreAnswer, options: dict[str, Any]) -> None:
         text = "\n".join(answer.because)
         self.claims_nothing = answer.verdict not in (HOLDS, BOUNDED)
-        depth = re.search(r"all schedules of (\d+) moves", text)
+        depth = re.search(r"all schedules of (\d+) move", text)
         self.depth = int(depth[1]) if depth else None
         self.has_early_timeouts = "early timeouts" not in answer.left_out
         self.prunes = options.get("prunes", ()) if "did not continue" in text else ()

@@ -239,6 +239,10 @@ def test_the_default_strategy_searches_as_deep_as_it_is_told(monkeypatch):
     assert answer.because == ["stopped at --depth: all schedules of 5 moves"]
 
 
+def test_a_bound_of_one_move_is_named_in_the_singular():
+    assert ask("Centralised", depth=1).because == ["stopped at --depth: all schedules of 1 move"]
+
+
 @pytest.mark.parametrize("check", ["can_finish", "livelock"])
 @pytest.mark.parametrize("limit", [{"depth": 3}, {"states": 30, "strategy": "bfs"}], ids=str)
 def test_a_check_of_all_states_is_undecided_if_the_search_stops_early(check, limit):

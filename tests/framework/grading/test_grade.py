@@ -1,11 +1,16 @@
 """The command `grade`."""
 
 import json
+from collections import Counter
+from types import SimpleNamespace
 
 import pytest
 
+from emulators.cli.handlers import grade_mutants
 from emulators.grading.mutants import load_mutants
+from emulators.grading.outcome import Outcome
 from emulators.grading.reports.course_platforms import PLATFORM_FORMATS, REPORT_FORMATS
+from emulators.grading.reports.text_report import format_outcome_counts
 from tests.framework.command_line import command, process
 
 GRADE = ("grade", "--lecture", 4, "--seeds", 1)
@@ -84,3 +89,17 @@ def test_the_table_of_mutants_says_who_survives():
     assert status == 0
     assert out.splitlines()[-1].endswith("mutants, 0 survive")
     assert "[X]" in out
+
+
+def test_a_single_mutant_is_counted_in_the_singular(monkeypatch):
+    mutant = next(load_mutants(1))
+    monkeypatch.setattr(grade_mutants, "load_mutants", lambda lecture: [mutant])
+    monkeypatch.setattr(grade_mutants, "_find_catching_seed", lambda mutant: None)
+    _, out, _ = command("grade", "--lecture", 1, "--mutant-seeds")
+    assert out.splitlines()[-1] == f"1 mutant, 1 survives every seed: {mutant.name}"
+
+
+def test_several_errors_are_counted_in_the_plural():
+    counts = Counter({Outcome.PASSED: 2, Outcome.FRAMEWORK_ERROR: 1, Outcome.SUITE_ERROR: 4})
+    summary = format_outcome_counts(SimpleNamespace(counts=counts))
+    assert summary == "2 passed, 1 framework error, 4 suite errors"

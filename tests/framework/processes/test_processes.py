@@ -43,7 +43,7 @@ Talker --max-time 1 -> 0
     Device 0 heard [1, 2]
     Device 1 heard [0, 2]
     Device 2 heard [0, 1]
-    stopped after 1 seconds (--max-time sets another limit)
+    stopped after 1 second (--max-time sets another limit)
 Exits --max-time 1 -> 1
     its process was killed by the signal SIGTERM; it has been missing since then
     Device 1: no result, its process is gone
