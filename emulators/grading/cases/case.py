@@ -18,8 +18,6 @@ FitFunction = Callable[[Submission], dict[str, int]]
 
 _CASES_ATTRIBUTE = "grading_cases"
 """The attribute in which a decorated function stores its cases."""
-_DEFINITIONS_VARIABLE = "__grading_cases__"
-"""The global variable of a module in which its `CaseDefinition`s are collected."""
 
 
 @dataclass(frozen=True)
@@ -57,21 +55,6 @@ class Case:
     def requires(self, earlier: str) -> bool:
         """Return whether the case with the name `earlier` must pass before this one is tested."""
         return earlier in self.needs and earlier not in self.after and not self.anyway
-
-
-@dataclass(frozen=True)
-class CaseDefinition:
-    """One use of ``@case`` while a module was loaded, from which `uncollected_cases` finds slips.
-
-    The call ``case(…)`` leaves a definition without a function and without cases. Applying its
-    result to a function leaves another one.
-    """
-
-    lines: list[int]
-    """The lines of the module that were on the stack, from the call itself to the top level."""
-    function: str = ""
-    """The name of the decorated function."""
-    cases: Sequence[Case] = ()
 
 
 def case(
@@ -146,23 +129,15 @@ def case(
     omitted_steps = tuple(without)
     if not all(map(is_shared_step, omitted_steps)):
         raise TypeError("without takes a list of functions that are decorated with @every_case")
+
+    # Each use is recorded, so that a case which is never collected can be reported.
     definitions, lines = _inspect_loading_module()
     definitions.append(CaseDefinition(lines))
 
     def attach_cases(function: CaseFunction) -> CaseFunction:
-        docstring = inspect.getdoc(function)
-        if not docstring:
-            raise TypeError(
-                f"{function.__name__} has no docstring: write the sentence that it checks"
-            )
-        for predecessor in predecessors:
-            if not hidden and any(earlier.hidden for earlier in get_cases(predecessor)):
-                raise TypeError(
-                    f"{function.__name__} needs the hidden case {predecessor.__name__}, which "
-                    "students do not get: hide both, or take it out of needs"
-                )
-
-        sentence, _, _ = docstring.partition("\n\n")
+        sentence = _read_sentence(function)
+        if not hidden:
+            _reject_hidden_predecessors(function, predecessors)
         name = function.__name__.removeprefix("test_")
         cases = [
             Case(
@@ -217,6 +192,67 @@ def get_cases(judge: object) -> list[Case]:
     return list(getattr(judge, _CASES_ATTRIBUTE, ()))
 
 
+# -- Reading the arguments of `case`
+
+
+def _read_sentence(function: CaseFunction) -> str:
+    """Return the first paragraph of a function's docstring. Raises `TypeError` if it has none."""
+    docstring = inspect.getdoc(function)
+    if not docstring:
+        raise TypeError(f"{function.__name__} has no docstring: write the sentence that it checks")
+    first_paragraph, _, _ = docstring.partition("\n\n")
+    return first_paragraph
+
+
+def _reject_hidden_predecessors(
+    function: CaseFunction, predecessors: Iterable[CaseFunction]
+) -> None:
+    """Raise `TypeError` if a case that students get builds on one that they do not get."""
+    for predecessor in predecessors:
+        if any(earlier.hidden for earlier in get_cases(predecessor)):
+            raise TypeError(
+                f"{function.__name__} needs the hidden case {predecessor.__name__}, which students "
+                "do not get: hide both, or take it out of needs"
+            )
+
+
+def _list_case_names(functions: Iterable[CaseFunction], algorithm: str) -> tuple[str, ...]:
+    """Return the names of the cases that these functions stand for in `needs` or `after`.
+
+    A function stands for its case about `algorithm`, or for all its cases if it has no such case.
+    Raises `TypeError` for a function that is not decorated with `case`.
+    """
+    names: list[str] = []
+    for function in functions:
+        cases = get_cases(function)
+        if not cases:
+            raise TypeError(f"needs: {function.__name__} is not a case")
+        same_algorithm = [earlier for earlier in cases if earlier.algorithm == algorithm]
+        names.extend(earlier.name for earlier in same_algorithm or cases)
+    return tuple(names)
+
+
+# -- The record of each use of `@case`. It is written here, and `uncollected_cases` only reads it.
+
+_DEFINITIONS_VARIABLE = "__grading_cases__"
+"""The global variable of a module in which its `CaseDefinition`s are collected."""
+
+
+@dataclass(frozen=True)
+class CaseDefinition:
+    """One use of ``@case`` while a module was loaded.
+
+    The call ``case(…)`` leaves a definition without a function and without cases. Applying its
+    result to a function leaves another one.
+    """
+
+    lines: list[int]
+    """The lines of the module that were on the stack, from the call itself to the top level."""
+    function: str = ""
+    """The name of the decorated function."""
+    cases: Sequence[Case] = ()
+
+
 def get_definitions(module: ModuleType) -> list[CaseDefinition]:
     """Return the uses of ``@case`` that were executed while a module was loaded."""
     return list(vars(module).get(_DEFINITIONS_VARIABLE, ()))
@@ -234,19 +270,3 @@ def _inspect_loading_module() -> tuple[list[CaseDefinition], list[int]]:
     module_globals = frame.f_globals
     lines = [caller.f_lineno for caller in frames if caller.f_globals is module_globals]
     return module_globals.setdefault(_DEFINITIONS_VARIABLE, []), lines
-
-
-def _list_case_names(functions: Iterable[CaseFunction], algorithm: str) -> tuple[str, ...]:
-    """Return the names of the cases that these functions stand for in `needs` or `after`.
-
-    A function stands for its case about `algorithm`, or for all its cases if it has no such case.
-    Raises `TypeError` for a function that is not decorated with `case`.
-    """
-    names: list[str] = []
-    for function in functions:
-        cases = get_cases(function)
-        if not cases:
-            raise TypeError(f"needs: {function.__name__} is not a case")
-        same_algorithm = [earlier for earlier in cases if earlier.algorithm == algorithm]
-        names.extend(earlier.name for earlier in same_algorithm or cases)
-    return tuple(names)

@@ -58,4 +58,5 @@ def read_hidden_cases(lecture: int) -> HiddenCases:
 
 
 def _format_amount(number: float, noun: str) -> str:
+    """Return a number, which may be a fraction, with its noun: ``1 point`` or ``2.5 points``."""
     return f"1 {noun}" if number == 1 else f"{number:g} {noun}s"

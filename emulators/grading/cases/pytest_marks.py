@@ -16,29 +16,14 @@ from emulators.base.source_locations import display_path
 
 
 def describe_skip_mark(function: object, suite: ModuleType) -> str | None:
-    """Return the mark that takes a test function out of the grade, if there is one.
+    """Return the mark that takes a test function out of the grade, as text, if there is one.
 
-    It may be on the function or on its whole suite. The text is like ``pytest.mark.skip (slow)``.
+    The mark may be on the function or on its whole suite.
     """
     for mark in _list_marks(function) + _list_marks(suite):
-        if mark.name not in ("skip", "skipif", "xfail") or not _is_active(mark, suite):
-            continue
-        reason = mark.kwargs.get("reason")
-        if not reason and mark.name == "skip" and mark.args:
-            reason = mark.args[0]  # The arguments of the other marks are conditions.
-        return f"pytest.mark.{mark.name} ({reason})" if reason else f"pytest.mark.{mark.name}"
+        if mark.name in ("skip", "skipif", "xfail") and _is_active(mark, suite):
+            return _format_mark(mark)
     return None
-
-
-def get_pytest_exceptions() -> tuple[type[BaseException], ...]:
-    """Return what ``pytest.skip`` and ``pytest.fail`` raise, which ``except Exception`` misses.
-
-    The result is empty unless somebody has imported pytest.
-    """
-    pytest: Any = sys.modules.get("pytest")
-    if not hasattr(pytest, "skip"):
-        return ()
-    return pytest.skip.Exception, pytest.fail.Exception
 
 
 def _list_marks(function_or_module: object) -> list[Any]:
@@ -71,3 +56,24 @@ def _is_active(mark: Any, suite: ModuleType) -> bool:
             "write it as an expression, not as a string"
         ) from None
     return False
+
+
+def _format_mark(mark: Any) -> str:
+    """Return a text such as ``pytest.mark.skip (too slow)``."""
+    reason = mark.kwargs.get("reason")
+    if not reason and mark.name == "skip" and mark.args:
+        reason = mark.args[0]  # The arguments of the other marks are conditions.
+    if reason:
+        return f"pytest.mark.{mark.name} ({reason})"
+    return f"pytest.mark.{mark.name}"
+
+
+def get_pytest_exceptions() -> tuple[type[BaseException], ...]:
+    """Return what ``pytest.skip`` and ``pytest.fail`` raise, which ``except Exception`` misses.
+
+    The result is empty unless somebody has imported pytest.
+    """
+    pytest: Any = sys.modules.get("pytest")
+    if not hasattr(pytest, "skip"):
+        return ()
+    return pytest.skip.Exception, pytest.fail.Exception

@@ -1,6 +1,7 @@
 """Loads a suite, which is a file of test functions, and collects its cases.
 
-This works without pytest, but collects the same cases as pytest does.
+`load_cases` does both steps: `load_suite` runs the file, and `collect_cases` lists its cases. This
+works without pytest, but collects the same cases as pytest does.
 """
 
 from __future__ import annotations
@@ -64,6 +65,26 @@ def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False)
     raise UsageError(format_course_error("suite", str(path), line=1, what=problem))
 
 
+def _warn_of_ungraded_tests(suite: ModuleType) -> None:
+    for function in _list_case_functions(suite):
+        if mark := describe_skip_mark(function, suite):
+            warn(f"{function.__name__} is not graded and has no points, because of {mark}")
+    for name, value in vars(suite).items():
+        is_test = name.startswith("test_") and inspect.isfunction(value)
+        if is_test and not get_cases(value) and "submission" in inspect.signature(value).parameters:
+            warn(describe_missing_decorator(value))
+
+
+def describe_missing_decorator(function: CaseFunction) -> str:
+    """Return the message for a test that takes a submission, but is not a case."""
+    code = function.__code__
+    problem = f"{function.__name__} has no @case, so it is not graded"
+    return format_course_error("suite", code.co_filename, code.co_firstlineno, problem)
+
+
+# -- Running the file of a suite
+
+
 def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
     """Run the file of a suite, or `source` in place of its text, and return the module.
 
@@ -86,6 +107,27 @@ def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
         line, problem = min(lost_cases)
         raise UsageError(format_course_error("suite", str(path), line, problem))
     return suite
+
+
+def _execute_suite(path: Path, source: str | bytes | None) -> ModuleType:
+    """Run a suite's file, or `source` in its place, as a new module of `tests.lectures`."""
+    prepare_suite_imports(str(path))
+    name = f"tests.lectures.{path.stem}"
+    spec = importlib.util.spec_from_file_location(name, path)
+    assert spec is not None
+    module = importlib.util.module_from_spec(spec)
+    previous_module = sys.modules.get(name)
+    sys.modules[name] = module  # `dataclass` looks up the module of the class that it decorates.
+    try:
+        text = path.read_bytes() if source is None else source
+        exec(_compile_suite(text, str(path)), vars(module))
+    finally:
+        if previous_module is not None:
+            sys.modules[name] = previous_module
+    return module
+
+
+# -- Collecting its cases
 
 
 def collect_cases(suite: ModuleType, lecture: int | None = None) -> list[Case]:
@@ -135,23 +177,6 @@ def _bypass_skipped_cases(case: Case, skipped_cases: Mapping[str, Case]) -> Case
     return replace(case, needs=tuple(needs), after=after)
 
 
-def _warn_of_ungraded_tests(suite: ModuleType) -> None:
-    for function in _list_case_functions(suite):
-        if mark := describe_skip_mark(function, suite):
-            warn(f"{function.__name__} is not graded and has no points, because of {mark}")
-    for name, value in vars(suite).items():
-        is_test = name.startswith("test_") and inspect.isfunction(value)
-        if is_test and not get_cases(value) and "submission" in inspect.signature(value).parameters:
-            warn(describe_missing_decorator(value))
-
-
-def describe_missing_decorator(function: CaseFunction) -> str:
-    """Return the message for a test that takes a submission, but is not a case."""
-    code = function.__code__
-    problem = f"{function.__name__} has no @case, so it is not graded"
-    return format_course_error("suite", code.co_filename, code.co_firstlineno, problem)
-
-
 def _list_case_functions(suite: ModuleType) -> list[CaseFunction]:
     """Return the test functions of a suite that have cases. One with two names is listed once."""
     functions_by_id = {}
@@ -159,21 +184,3 @@ def _list_case_functions(suite: ModuleType) -> list[CaseFunction]:
         if name.startswith("test_") and get_cases(value):
             functions_by_id[id(value)] = value
     return list(functions_by_id.values())
-
-
-def _execute_suite(path: Path, source: str | bytes | None) -> ModuleType:
-    """Run a suite's file, or `source` in its place, as a new module of `tests.lectures`."""
-    prepare_suite_imports(str(path))
-    name = f"tests.lectures.{path.stem}"
-    spec = importlib.util.spec_from_file_location(name, path)
-    assert spec is not None
-    module = importlib.util.module_from_spec(spec)
-    previous_module = sys.modules.get(name)
-    sys.modules[name] = module  # `dataclass` looks up the module of the class that it decorates.
-    try:
-        text = path.read_bytes() if source is None else source
-        exec(_compile_suite(text, str(path)), vars(module))
-    finally:
-        if previous_module is not None:
-            sys.modules[name] = previous_module
-    return module

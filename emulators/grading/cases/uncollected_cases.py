@@ -34,20 +34,40 @@ def find_uncollected_cases(
 
     `source` is the text of the suite, and `collected` are the cases that its test functions have.
     """
+    yield from _find_lost_cases(suite, collected)
+    yield from _find_unused_decorators(suite, source)
+
+
+def _find_lost_cases(suite: ModuleType, collected: Sequence[Case]) -> Iterator[UncollectedCase]:
+    """Yield the cases that were created, but are not among the `collected` cases."""
     first_case_by_name: dict[str, Case] = {}
     for case in collected:
         first_case_by_name.setdefault(case.name, case)
 
-    # First, find the cases that were created, but are not among the collected cases.
-    executed_lines: set[int] = set()
     for definition in get_definitions(suite):
-        executed_lines.update(definition.lines)
         if any(first_case_by_name.get(case.name) is not case for case in definition.cases):
             top_level_line = definition.lines[-1]
             reason = _explain_lost_function(suite, definition.function)
             yield UncollectedCase(top_level_line, f"{definition.function} is not graded: {reason}")
 
-    # Then find the calls of `case` in the source that have never decorated a function.
+
+def _explain_lost_function(suite: ModuleType, name: str) -> str:
+    """Return why the function with this name is decorated with `case`, but is not collected."""
+    if not name.startswith("test_"):
+        return "the name of a case must begin with test_"
+    decorated_names = [definition.function for definition in get_definitions(suite)]
+    if decorated_names.count(name) > 1:
+        return (
+            "another @case has a function with the same name; give each its own function and name"
+        )
+    if name in vars(suite):
+        return "another function, a decorator or an import has taken its name"
+    return f"the suite has no function of that name; {_TOP_LEVEL_ADVICE}"
+
+
+def _find_unused_decorators(suite: ModuleType, source: str | bytes) -> Iterator[UncollectedCase]:
+    """Yield the calls of `case` in the source that have never decorated a function."""
+    executed_lines = {line for definition in get_definitions(suite) for line in definition.lines}
     for function_name, call in _find_decorator_candidates(source):
         if _resolve_name(call.func, suite) is not case_decorator:
             continue
@@ -73,20 +93,6 @@ def _find_decorator_candidates(source: str | bytes) -> list[tuple[str | None, as
             expressions.extend((node.name, decorator) for decorator in node.decorator_list)
     expressions.extend((None, node.value) for node in tree.body if isinstance(node, ast.Expr))
     return [(name, call) for name, call in expressions if isinstance(call, ast.Call)]
-
-
-def _explain_lost_function(suite: ModuleType, name: str) -> str:
-    """Return why the function with this name is decorated with `case`, but is not collected."""
-    if not name.startswith("test_"):
-        return "the name of a case must begin with test_"
-    decorated_names = [definition.function for definition in get_definitions(suite)]
-    if decorated_names.count(name) > 1:
-        return (
-            "another @case has a function with the same name; give each its own function and name"
-        )
-    if name in vars(suite):
-        return "another function, a decorator or an import has taken its name"
-    return f"the suite has no function of that name; {_TOP_LEVEL_ADVICE}"
 
 
 def _resolve_name(node: ast.expr, suite: ModuleType) -> Any:

@@ -2,6 +2,9 @@
 
 The rules are stated in terms of audit events (PEP 578). `confinement` enforces them in its audit
 hook, so the caution about built-in functions that it explains holds here too.
+
+First come the lists of what is forbidden. `FileRules.find_offence` then checks one event: it has
+`find_outside_effect` decide what may be changed, and decides itself what may be read.
 """
 
 from __future__ import annotations
@@ -156,6 +159,9 @@ _TIMER_RUN = Timer.run.__code__
 IMPORTLIB_PREFIX = "<frozen importlib._bootstrap"
 
 
+# -- Checking an event
+
+
 class Forbidden(PermissionError):
     """Raised when student code does something that is not allowed during grading."""
 
@@ -167,13 +173,15 @@ class FileRules:
         roots = [Path(root) for root in course.roots]
         data_paths = _list_data_paths(course)
         suite_folders = [root / SUITES_FOLDER for root in roots]
+
+        # Whose code is trusted
         lecture_folders = [root / LECTURES_FOLDER for root in roots]
         python_folders = _list_python_folders(student_folders)
         code_folders = [*python_folders, Path(PACKAGE_DIR), *lecture_folders, *data_paths]
         self.trusted_prefixes = _make_prefixes([*code_folders, sys.prefix, *suite_folders])
         """Code in a file whose path has one of these prefixes is not the student's."""
-        self._import_path_prefixes = _make_prefixes(sys.path)
 
+        # What is secret, even inside a readable folder
         suite_prefixes = _make_prefixes(suite_folders)
         solution_prefixes = _make_prefixes([*list_spoiler_paths(course), *SOLUTION_FOLDERS])
         self._secret_prefixes = suite_prefixes + solution_prefixes
@@ -184,11 +192,13 @@ class FileRules:
             if prefix.startswith(suite_prefixes) and prefix not in suite_prefixes
         )
 
+        # What may be read and listed
         template_folders = [root / "exercises" for root in roots]
         manifests = [root / MANIFEST_NAME for root in roots]  # They have the original templates.
         folders = [*code_folders, *template_folders, *_SYSTEM_FOLDERS]
         files = [*manifests, *_SYSTEM_FILES, *mimetypes.knownfiles]
         self._readable_prefixes = _make_prefixes(folders) + tuple(map(resolve_path, files))
+        self._import_path_prefixes = _make_prefixes(sys.path)
 
     def find_offence(
         self, event: str, arguments: tuple[Any, ...], own_folders: tuple[str, ...]

@@ -88,37 +88,13 @@ class Confinement:
         self._trusted_callers: set[CodeType] = set()
         self._library_refusals: list[_LibraryRefusal] = []
 
+    # -- While student code runs
+
     def enforce(self) -> None:
         """Apply the rules to all student code in this process from now on."""
         # The outermost caller is the code of `python -c`, which is in none of the trusted folders.
         self._trusted_callers = {frame.f_code for frame in _list_frames(sys._getframe(1))}
         sys.addaudithook(self._audit)
-
-    def classify_refusals(self) -> None:
-        """Sort the operations that were refused inside library code into offences and hindrances.
-
-        A refusal is an offence of the student if its exception has reached student code. It is a
-        hindrance if it has made the library call fail, so that the sandbox may be to blame for a
-        failed case. A refusal can be both. This releases objects of the student's, whose finalizers
-        then run, so call it only in a thread in which student code may run.
-        """
-        refusals = self._library_refusals
-        self._library_refusals = []
-        for error, call, imported_module in refusals:
-            # An error without a traceback counts too, because student code can remove it.
-            stack = [frame.f_code for frame, _ in walk_tb(error.__traceback__)]
-            has_reached_student = not stack or any(self._is_student_code(code) for code in stack)
-            if has_reached_student:
-                self.offences.append(str(error))
-
-            # If a call of the standard library is refused, the student has asked for exactly that.
-            is_direct_call = has_reached_student and not imported_module
-            is_students_fault = is_direct_call and _is_in_standard_library(call)
-            if _has_raised(call) and not is_students_fault:
-                action = "a call of a library"
-                if imported_module:
-                    action = f"the import of {imported_module}"
-                self.hindrances.append(f"{action} failed in the sandbox: {error}")
 
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
         """The audit hook: raise `Forbidden` if student code is behind an event that breaks a rule.
@@ -127,13 +103,11 @@ class Confinement:
         """
         if event in FREQUENT_EVENTS or not has_rule(event):
             return
+
+        # The rules hold only for student code, and for the libraries that it has called.
         frames = _list_frames(sys._getframe(1))
         stack = [frame.f_code for frame in frames]
-        library_calls = []  # the innermost calls, up to the first student code
-        for code in stack:
-            if self._is_student_code(code):
-                break
-            library_calls.append(code)
+        library_calls = self._list_calls_below_student_code(stack)
         has_student_code = len(library_calls) < len(stack)
         if not has_student_code or is_harmless(event, by_library=bool(library_calls)):
             return
@@ -156,6 +130,15 @@ class Confinement:
         else:
             self.offences.append(offence)
         raise error
+
+    def _list_calls_below_student_code(self, stack: list[CodeType]) -> list[CodeType]:
+        """Return the start of a call stack, innermost call first, up to the first student code."""
+        calls = []
+        for code in stack:
+            if self._is_student_code(code):
+                break
+            calls.append(code)
+        return calls
 
     def _is_student_code(self, code: CodeType) -> bool:
         """Return whether the student is responsible for what a function does."""
@@ -185,6 +168,40 @@ class Confinement:
         real_paths = [resolve_path(path) for path in select_paths(event, arguments)[:1]]
         is_import = any(code.co_filename.startswith(IMPORTLIB_PREFIX) for code in library_calls)
         return not is_import or any(self._file_rules.is_secret(path) for path in real_paths)
+
+    # -- Afterwards: who is to blame for what a library was refused
+
+    def classify_refusals(self) -> None:
+        """Sort the operations that were refused inside library code into offences and hindrances.
+
+        A refusal is an offence of the student if its exception has reached student code. It is a
+        hindrance if it has made the library call fail, so that the sandbox may be to blame for a
+        failed case. A refusal can be both. This releases objects of the student's, whose finalizers
+        then run, so call it only in a thread in which student code may run.
+        """
+        refusals = self._library_refusals
+        self._library_refusals = []
+        for error, call, imported_module in refusals:
+            has_reached_student = self._has_reached_student_code(error)
+            if has_reached_student:
+                self.offences.append(str(error))
+
+            # If a call of the standard library is refused, the student has asked for exactly that.
+            is_direct_call = has_reached_student and not imported_module
+            is_students_fault = is_direct_call and _is_in_standard_library(call)
+            if _has_raised(call) and not is_students_fault:
+                action = "a call of a library"
+                if imported_module:
+                    action = f"the import of {imported_module}"
+                self.hindrances.append(f"{action} failed in the sandbox: {error}")
+
+    def _has_reached_student_code(self, error: Forbidden) -> bool:
+        """Return whether an error has propagated into student code, rather than being caught.
+
+        An error without a traceback counts too, because student code can remove the traceback.
+        """
+        stack = [frame.f_code for frame, _ in walk_tb(error.__traceback__)]
+        return not stack or any(self._is_student_code(code) for code in stack)
 
 
 def _create_parent_folders(paths: Iterable[str | bytes]) -> None:

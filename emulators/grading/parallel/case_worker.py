@@ -30,35 +30,11 @@ from emulators.grading.outcome import Outcome
 from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.worker import current_worker
 
-_WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
-_SIDE_EFFECT_EVENTS = frozenset(
-    {
-        "open",
-        "os.remove",
-        "os.rename",
-        "os.mkdir",
-        "os.rmdir",
-        "os.link",
-        "os.symlink",
-        "os.truncate",
-        "os.chdir",
-        "os.fork",
-        "os.system",
-        "subprocess.Popen",
-        "socket.bind",
-        "sqlite3.connect",
-        "builtins.breakpoint",
-        "pdb.Pdb",
-    }
-)
-"""The audit events (PEP 578) with which code may act on something outside its process."""
-
 _grader: Grader | None = None
 """The grader of this worker process."""
 
 
-class _CaseHandedBack(Exception):
-    """The error with which a worker ends if the main process has to grade its case."""
+# -- Starting a worker
 
 
 class CaseWorkerInitializer:
@@ -71,10 +47,7 @@ class CaseWorkerInitializer:
         """Install the grader in this process, and intercept all side effects from now on."""
         global _grader
         _grader = self._grader
-        sys.stdout = sys.stderr = _InterceptedOutput()
-        builtins.input = _hand_case_back
-        sys.meta_path.insert(0, _InstallationInterceptor())
-        audit_hook.add_listener(_intercept_audit_event)
+        _intercept_side_effects()
 
     def __reduce__(self) -> tuple[Any, ...]:
         """Pickle this for a new interpreter, which has to load the suite before the grader."""
@@ -88,11 +61,15 @@ class CaseWorkerInitializer:
 def _rebuild_initializer(
     import_path: list[str], scripts: dict[str, str], lecture: int, pickled_grader: bytes
 ) -> CaseWorkerInitializer:
+    """Unpickle a `CaseWorkerInitializer` in a new interpreter."""
     sys.path[:] = import_path
     SCRIPT_BY_TEMP_FILE.update(scripts)
     with capture_output():  # The main process has already shown what loading the suite prints.
         cases = load_cases(lecture)
     return CaseWorkerInitializer(unpickle_with_cases(pickled_grader, cases))
+
+
+# -- Grading a case
 
 
 def grade_in_worker(case_name: str, earlier_verdicts: bytes) -> bytes:
@@ -135,6 +112,18 @@ def _copy_collections(value: Any, depth: int = 4) -> Any:
 # So only its name and its sentence are sent.
 
 
+def pickle_without_cases(value: object) -> bytes:
+    """Pickle a value for a process that has the same suite. Cases are only referred to by name."""
+    buffer = io.BytesIO()
+    _CasePickler(buffer).dump(value)
+    return buffer.getvalue()
+
+
+def unpickle_with_cases(data: bytes, cases: Iterable[Case]) -> Any:
+    """Load the result of `pickle_without_cases`, and fill in the `cases` of this process."""
+    return _CaseUnpickler(data, cases).load()
+
+
 class _CasePickler(pickle.Pickler):
     def persistent_id(self, value: object) -> tuple[str, str] | None:
         return (value.name, value.sentence) if isinstance(value, Case) else None
@@ -150,19 +139,42 @@ class _CaseUnpickler(pickle.Unpickler):
         return replace(self._cases[name], sentence=sentence)
 
 
-def pickle_without_cases(value: object) -> bytes:
-    """Pickle a value for a process that has the same suite. Cases are only referred to by name."""
-    buffer = io.BytesIO()
-    _CasePickler(buffer).dump(value)
-    return buffer.getvalue()
+# -- Side effects, at which the worker hands its case back
+
+_WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+_SIDE_EFFECT_EVENTS = frozenset(
+    {
+        "open",
+        "os.remove",
+        "os.rename",
+        "os.mkdir",
+        "os.rmdir",
+        "os.link",
+        "os.symlink",
+        "os.truncate",
+        "os.chdir",
+        "os.fork",
+        "os.system",
+        "subprocess.Popen",
+        "socket.bind",
+        "sqlite3.connect",
+        "builtins.breakpoint",
+        "pdb.Pdb",
+    }
+)
+"""The audit events (PEP 578) with which code may act on something outside its process."""
 
 
-def unpickle_with_cases(data: bytes, cases: Iterable[Case]) -> Any:
-    """Load the result of `pickle_without_cases`, and fill in the `cases` of this process."""
-    return _CaseUnpickler(data, cases).load()
+def _intercept_side_effects() -> None:
+    """Hand the case back before it prints, reads input, installs a package or changes a file."""
+    sys.stdout = sys.stderr = _InterceptedOutput()
+    builtins.input = _hand_case_back
+    sys.meta_path.insert(0, _InstallationInterceptor())
+    audit_hook.add_listener(_intercept_audit_event)
 
 
-# -- Side effects: printing, reading input, installing a package, changing a file
+class _CaseHandedBack(Exception):
+    """The error with which a worker ends if the main process has to grade its case."""
 
 
 def _hand_case_back(*_arguments: object) -> NoReturn:
@@ -171,6 +183,8 @@ def _hand_case_back(*_arguments: object) -> NoReturn:
 
 
 class _InterceptedOutput(io.TextIOBase):
+    """An output stream that hands the case back to the main process once anything is printed."""
+
     def write(self, text: str) -> int:
         if text:
             _hand_case_back()

@@ -1,9 +1,13 @@
-"""Hands out the cases of one submission to worker processes, and collects the verdicts."""
+"""Hands out the cases of one submission to worker processes, and collects the verdicts.
+
+`ParallelGrader.grade_in` is the loop: it fills the pool and waits for verdicts, or grades a case
+itself while no worker has one. `choose_next_case` decides the order.
+"""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Collection, Generator, Iterable, Iterator, Sequence
+from collections.abc import Collection, Generator, Iterator, Sequence
 from concurrent.futures import Future
 
 from emulators.course.catalog import current_course
@@ -57,20 +61,14 @@ class ParallelGrader:
         requested_names = {case.name for case in self._requested_cases}
         while not requested_names.issubset(self._grader.known_verdicts):
             self._fill_pool(pool)
-            verdicts: Iterable[Verdict] = ()
             if self._cases_in_workers:
                 verdicts = self._collect_from_workers(pool)
-            elif case := self._choose_next_case():
-                self._local_case = case
-                verdicts = [self._grader.grade(case)]
-                self._local_case = None
+            else:
+                verdicts = self._grade_next_case_locally()
             # Other cases are graded only because a requested one depends on them.
             for verdict in verdicts:
                 if verdict.case.name in requested_names:
                     yield verdict
-
-    def _choose_next_case(self) -> Case | None:
-        return choose_next_case(self._grader, self._requested_cases, self.running_cases)
 
     def _fill_pool(self, pool: Pool) -> None:
         """Submit cases until the pool is busy, or until no more cases can begin."""
@@ -81,11 +79,13 @@ class ParallelGrader:
             # The first use of `template` may create a temporary copy. That has to happen here,
             # because a forked worker would never delete it.
             _ = self._grader.submission.template
-            earlier_verdicts = {
-                verdict.case.name: verdict for verdict in self._grader.list_earlier_verdicts(case)
-            }
-            future = pool.submit(grade_in_worker, case.name, pickle_without_cases(earlier_verdicts))
+            future = pool.submit(grade_in_worker, case.name, self._pickle_earlier_verdicts(case))
             self._cases_in_workers[future] = case
+
+    def _pickle_earlier_verdicts(self, case: Case) -> bytes:
+        """Return the verdicts on which a case depends, in the form that a worker takes."""
+        verdicts = self._grader.list_earlier_verdicts(case)
+        return pickle_without_cases({verdict.case.name: verdict for verdict in verdicts})
 
     def _collect_from_workers(self, pool: Pool) -> Iterator[Verdict]:
         """Wait briefly for the workers, then record and yield the verdicts that have arrived."""
@@ -101,18 +101,16 @@ class ParallelGrader:
                 continue
             yield self._grader.known_verdicts.setdefault(case.name, verdict)
 
+    def _grade_next_case_locally(self) -> Iterator[Verdict]:
+        """Grade the next case in this process, if one is left, and yield its verdict."""
+        if case := self._choose_next_case():
+            self._local_case = case
+            verdict = self._grader.grade(case)
+            self._local_case = None
+            yield verdict
 
-def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:
-    """Return how many cases of a lecture may be tested at a time."""
-    lecture = current_course()[lecture_number]
-    all_assumptions = [algorithm.assumes for algorithm in lecture.algorithms.values()]
-    all_assumptions.append(lecture.assumes)
-    if any(assumptions and assumptions.shares_files for assumptions in all_assumptions):
-        return 1
-    if requested_jobs:
-        return min(requested_jobs, available_cores())
-    is_debugging = sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
-    return 1 if is_debugging else available_cores()
+    def _choose_next_case(self) -> Case | None:
+        return choose_next_case(self._grader, self._requested_cases, self.running_cases)
 
 
 def _build_lost_worker_verdict(case: Case, loss: WorkerLost) -> Verdict:
@@ -122,6 +120,30 @@ def _build_lost_worker_verdict(case: Case, loss: WorkerLost) -> Verdict:
             case, Outcome.FAILED, str(loss), expected=case.sentence, hint=ENDLESS_LOOP_HINT
         )
     return Verdict(case, Outcome.COULD_NOT_RUN, str(loss))
+
+
+# -- How many cases run at a time
+
+
+def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:
+    """Return how many cases of a lecture may be tested at a time."""
+    if _shares_files(lecture_number):
+        return 1
+    if requested_jobs:
+        return min(requested_jobs, available_cores())
+    is_debugging = sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
+    return 1 if is_debugging else available_cores()
+
+
+def _shares_files(lecture_number: int) -> bool:
+    """Return whether a lecture, or any of its algorithms, declares that its devices share files."""
+    lecture = current_course()[lecture_number]
+    all_assumptions = [algorithm.assumes for algorithm in lecture.algorithms.values()]
+    all_assumptions.append(lecture.assumes)
+    return any(assumptions and assumptions.shares_files for assumptions in all_assumptions)
+
+
+# -- Which case goes next
 
 
 def choose_next_case(
@@ -145,10 +167,18 @@ def choose_next_case(
         return None
     if idle_cases[0] is next_cases[0]:
         return idle_cases[0]
-
-    # A case comes after those that it needs, so one backward pass measures all chains.
-    chain_lengths = dict.fromkeys(judging.cases, 1)
-    for case in reversed(judging.cases.values()):
-        for needed in case.needs:
-            chain_lengths[needed] = max(chain_lengths[needed], chain_lengths[case.name] + 1)
+    chain_lengths = _measure_chains(judging.cases)
     return max(reversed(idle_cases), key=lambda case: chain_lengths[case.name])
+
+
+def _measure_chains(cases: dict[str, Case]) -> dict[str, int]:
+    """Map each case's name to the length of the longest chain of cases that starts with it.
+
+    In a chain, each case needs the previous case.
+    """
+    lengths = dict.fromkeys(cases, 1)
+    # A case comes after those that it needs, so one backward pass is enough.
+    for case in reversed(cases.values()):
+        for needed_name in case.needs:
+            lengths[needed_name] = max(lengths[needed_name], lengths[case.name] + 1)
+    return lengths

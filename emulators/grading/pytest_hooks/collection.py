@@ -16,6 +16,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.bootstrap.course_folders import defines_lectures
 from emulators.course.catalog import current_course, using_course
+from emulators.course.declaration import Lecture
 from emulators.course.declared_names import check_declared_names
 from emulators.course.importing import prepare_suite_imports
 from emulators.grading.cases.case import Case, get_cases
@@ -58,22 +59,6 @@ def get_case(item: pytest.Item) -> Case | None:
     return parameter if isinstance(parameter, Case) else None
 
 
-def _resolve_path_arguments(config: pytest.Config) -> set[Path]:
-    return {Path(config.invocation_params.dir, argument).resolve() for argument in config.args}
-
-
-def _collects_whole_course(config: pytest.Config) -> bool:
-    """Return whether pytest was started in or for the course's folder, or that of its exercises."""
-    course = current_course()
-    paths = _resolve_path_arguments(config)
-    return Path(course.folder).resolve() in paths or course.exercises_folder in paths
-
-
-def _is_lecture_selected(config: pytest.Config, lecture: int) -> bool:
-    selected_lecture = get_option(config, "--lecture")
-    return selected_lecture is None or selected_lecture == lecture
-
-
 # -- The hooks, in the order of a session
 
 
@@ -105,12 +90,9 @@ def pytest_collection(session: pytest.Session) -> None:
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Ignore the suites that are not asked for, and other courses inside this one."""
-    path = collection_path
-    lecture = parse_lecture_number(path)
+    lecture = parse_lecture_number(collection_path)
     if lecture is None:
-        is_course = (path / "tests" / "lectures").is_dir() and (path / "exercises").is_dir()
-        is_other_course = is_course and path != Path(current_course().folder)
-        is_ignored = is_other_course and _collects_whole_course(config)
+        is_ignored = _is_other_course(collection_path) and _collects_whole_course(config)
     else:
         is_left_out_of_course = _collects_whole_course(config) and lecture not in current_course()
         is_ignored = is_left_out_of_course or not _is_lecture_selected(config, lecture)
@@ -155,29 +137,6 @@ def pytest_make_collect_report(
     return report
 
 
-def _collect_external_suites(session: pytest.Session) -> Iterator[pytest.Module]:
-    """Yield the suites that pytest does not find by itself, such as the installed package's."""
-    config = session.config
-    course = current_course()
-    for lecture in course.valid_lectures():
-        file = course.suite_path(lecture.number)
-        if not _is_lecture_selected(config, lecture.number) or not file.is_file():
-            continue
-        if _get_course_folder(file) in _resolve_path_arguments(config):
-            continue  # pytest finds it by itself.
-        # If a course defines its own lectures, a built-in lecture counts only if its exercise file
-        # exists, or if `--lecture` asks for it.
-        if not course.is_user_defined(lecture.number) and defines_lectures(course.folder):
-            exercise_file = get_exercises_folder(config) / f"{lecture.file}.py"
-            if get_option(config, "--lecture") != lecture.number and not exercise_file.is_file():
-                continue
-        yield _create_external_suite_node(session, file)
-
-
-def _create_external_suite_node(parent: pytest.Collector, file: Path) -> pytest.Module:
-    return pytest.Module.from_parent(parent, path=file, nodeid=f"tests/lectures/{file.name}")
-
-
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Create one test for each algorithm to which a case function applies."""
     cases = get_cases(metafunc.function)
@@ -217,3 +176,62 @@ def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> Non
     if known_lectures:
         message += f"; there are suites for {describe_known_suites()}"
     terminalreporter.line(message, red=True)
+
+
+# -- Suites outside the course
+
+
+def _collect_external_suites(session: pytest.Session) -> Iterator[pytest.Module]:
+    """Yield the suites that pytest does not find by itself, such as the installed package's."""
+    config = session.config
+    course = current_course()
+    for lecture in course.valid_lectures():
+        file = course.suite_path(lecture.number)
+        if not _is_lecture_selected(config, lecture.number) or not file.is_file():
+            continue
+        is_found_by_pytest = _get_course_folder(file) in _resolve_path_arguments(config)
+        if _is_lecture_in_use(config, lecture) and not is_found_by_pytest:
+            yield _create_external_suite_node(session, file)
+
+
+def _is_lecture_in_use(config: pytest.Config, lecture: Lecture) -> bool:
+    """Return whether a lecture should be graded as a part of the current course.
+
+    If a course defines its own lectures, a built-in lecture counts only if its exercise file
+    exists, or if ``--lecture`` asks for it.
+    """
+    course = current_course()
+    if course.is_user_defined(lecture.number) or not defines_lectures(course.folder):
+        return True
+    exercise_file = get_exercises_folder(config) / f"{lecture.file}.py"
+    return get_option(config, "--lecture") == lecture.number or exercise_file.is_file()
+
+
+def _create_external_suite_node(parent: pytest.Collector, file: Path) -> pytest.Module:
+    """Return the node for a suite outside the course, named as if it were in the course."""
+    return pytest.Module.from_parent(parent, path=file, nodeid=f"tests/lectures/{file.name}")
+
+
+# -- What the command line asks for
+
+
+def _is_lecture_selected(config: pytest.Config, lecture: int) -> bool:
+    """Return whether ``--lecture`` names this lecture, or is not given."""
+    selected_lecture = get_option(config, "--lecture")
+    return selected_lecture is None or selected_lecture == lecture
+
+
+def _collects_whole_course(config: pytest.Config) -> bool:
+    """Return whether pytest was started in or for the course's folder, or that of its exercises."""
+    course = current_course()
+    paths = _resolve_path_arguments(config)
+    return Path(course.folder).resolve() in paths or course.exercises_folder in paths
+
+
+def _resolve_path_arguments(config: pytest.Config) -> set[Path]:
+    return {Path(config.invocation_params.dir, argument).resolve() for argument in config.args}
+
+
+def _is_other_course(path: Path) -> bool:
+    is_course = (path / "tests" / "lectures").is_dir() and (path / "exercises").is_dir()
+    return is_course and path != Path(current_course().folder)

@@ -42,13 +42,6 @@ OPTIONS: dict[str, dict[str, Any]] = {
 }
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the options that say which submission and lecture to grade."""
-    group = parser.getgroup("grading", "grading of exercise files")
-    for name, settings in OPTIONS.items():
-        group.addoption(name, **settings)
-
-
 def get_option(config: pytest.Config, name: str) -> Any:
     """Return the value of a command-line option, or None if it is not set or not registered."""
     return config.getoption(name, default=None)
@@ -64,39 +57,55 @@ def is_xdist_worker(config: pytest.Config) -> bool:
     return hasattr(config, "workerinput")
 
 
+# -- The hooks, in the order of a session
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Add the options that say which submission and lecture to grade."""
+    group = parser.getgroup("grading", "grading of exercise files")
+    for name, settings in OPTIONS.items():
+        group.addoption(name, **settings)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_cmdline_main(config: pytest.Config) -> None:
     """Restart pytest with the fixed hashes of `grade`, so that sets have the same order."""
     can_restart = is_pytest_command(config.invocation_params.args) and not is_xdist_worker(config)
     if sys.flags.hash_randomization and can_restart:
-        # The new process has to inherit the real streams, not those that capture the output.
-        capture_manager = config.pluginmanager.getplugin("capturemanager")
-        if capture_manager:
-            capture_manager.stop_global_capturing()
-        fix_hashes()  # This returns only if it has not restarted the process.
-        if capture_manager:
-            capture_manager.start_global_capturing()
-            capture_manager.suspend_global_capture()
+        _restart_with_fixed_hashes(config)
     if sys.platform != "win32":
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})  # A restart blocks it.
 
 
+def _restart_with_fixed_hashes(config: pytest.Config) -> None:
+    # The new process has to inherit the real streams, not those that capture the output.
+    capture_manager = config.pluginmanager.getplugin("capturemanager")
+    if capture_manager:
+        capture_manager.stop_global_capturing()
+    fix_hashes()  # This returns only if it has not restarted the process.
+    if capture_manager:
+        capture_manager.start_global_capturing()
+        capture_manager.suspend_global_capture()
+
+
 def pytest_configure(config: pytest.Config) -> None:
-    """Check the options, and use the course that ``--course`` names for the whole session."""
+    """Check the options, and switch to the course that ``--course`` names."""
     seeds = get_option(config, "--grading-seeds")
     if seeds is not None and seeds < 1:
         raise pytest.UsageError(f"--grading-seeds: {seeds} is not a positive number")
+    if folder := get_option(config, "--course"):
+        _switch_course(config, folder)
 
-    folder = get_option(config, "--course")
-    if not folder:
-        return
+
+def _switch_course(config: pytest.Config, folder: str) -> None:
+    """Use a course for the whole session, and collect from it unless the user has named paths."""
     exit_stack = ExitStack()
     config.add_cleanup(exit_stack.close)
     try:
         exit_stack.enter_context(using_course(folder))
     except UsageError as error:
         raise pytest.UsageError(str(error)) from None
-    if config.args_source is not pytest.Config.ArgsSource.ARGS:  # The user has named no paths.
+    if config.args_source is not pytest.Config.ArgsSource.ARGS:
         config.args = [current_course().folder]
 
 

@@ -1,4 +1,9 @@
-"""Outcomes for pytest: grades a case as `grade` does, and passes, fails or skips its test."""
+"""Outcomes for pytest: grades a case as `grade` does, and passes, fails or skips its test.
+
+`pytest_pyfunc_call` gets the suite's grader, has it grade the case, and finds the cause of a
+failure. Each step has a section below. On the way it fills in a `CaseGrade`, which
+`pytest_runtest_makereport` attaches to the test's report for `score`.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +11,7 @@ import sys
 from collections.abc import Generator
 from functools import partial
 from pathlib import Path
-from typing import TypedDict
+from typing import NoReturn, TypedDict
 
 import pytest
 
@@ -81,18 +86,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     collected_case = get_case(pyfuncitem)
     if collected_case is None:
         return None
-    grade = CaseGrade(
-        suite=str(pyfuncitem.path),
-        case=collected_case.name,
-        outcome="",
-        happened="",
-        cause="",
-        follows=False,
-        further_failures={},
-        locate_offer=None,
-        notes=[],
-        only_rule=False,
-    )
+    grade = _create_empty_grade(pyfuncitem.path, collected_case)
     pyfuncitem.stash[_GRADE_KEY] = grade
 
     report_stuck_code = partial(_print_stuck_code_uncaptured, pyfuncitem.config)
@@ -112,20 +106,46 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
             return True
         cause = _find_cause_or_skip(pyfuncitem, verdict, grader)
 
-    summary = get_headline(cause)
-    if cause.outcome is not Outcome.FAILED:
-        summary = f"{cause.outcome.label}: {summary}"
-    pyfuncitem.stash[_SUMMARY_KEY] = summary
+    pyfuncitem.stash[_SUMMARY_KEY] = _summarize_failure(cause)
     pytest.fail(format_verdict(cause), pytrace=False)
+
+
+def _create_empty_grade(suite_file: Path, case: Case) -> CaseGrade:
+    return CaseGrade(
+        suite=str(suite_file),
+        case=case.name,
+        outcome="",
+        happened="",
+        cause="",
+        follows=False,
+        further_failures={},
+        locate_offer=None,
+        notes=[],
+        only_rule=False,
+    )
+
+
+def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation) -> None:
+    """Say where a program is stuck. The process is about to end, so captured text would be lost."""
+    if capture_manager := config.pluginmanager.getplugin("capturemanager"):
+        capture_manager.suspend_global_capture()
+        sys.stdout = SingleThreadOutput(sys.stdout)  # The stuck program may still be printing.
+    print_stuck_code(location)
+
+
+# -- The grader of a suite
 
 
 def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
     """Return the grader that all tests of a suite share, and create it on first use."""
     graders = config.stash.setdefault(_GRADERS_KEY, {})
-    if suite_file in graders:
-        return graders[suite_file]
+    if suite_file not in graders:
+        graders[suite_file] = _create_grader(config, get_lecture_number(suite_file))
+    return graders[suite_file]
 
-    lecture = get_lecture_number(suite_file)
+
+def _create_grader(config: pytest.Config, lecture: int) -> Grader:
+    """Return a grader for one lecture of the submission that pytest's options describe."""
     submission = Submission(
         lecture,
         get_exercises_folder(config),
@@ -139,10 +159,12 @@ def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
     for value in get_option(config, "--algorithm") or ():
         class_names |= parse_algorithm_option(value, cases, submission.list_classes())
     prepare_data(lecture)
-    graders[suite_file] = Grader(
+    return Grader(
         cases, submission.with_class_names(class_names), full=submission.is_user_defined_solution()
     )
-    return graders[suite_file]
+
+
+# -- Grading a case
 
 
 def _grade_or_skip(item: pytest.Item, collected_case: Case, grader: Grader) -> Verdict:
@@ -155,12 +177,7 @@ def _grade_or_skip(item: pytest.Item, collected_case: Case, grader: Grader) -> V
             pytest.skip("--algorithm asks for another one")
         pytest.skip("given, and unchanged")
     if case.name in grader.cases and _needs_worker_for_hashes():
-        suite = item.getparent(pytest.Module) or item
-        if _POOL_KEY not in suite.stash:
-            suite.stash[_POOL_KEY] = _FixedHashPool(1, CaseWorkerInitializer(grader))
-            suite.addfinalizer(partial(_close_pool, suite.stash))
-        for _ in ParallelGrader(grader, [case]).grade_in(suite.stash[_POOL_KEY]):
-            pass  # The grader stores the verdict.
+        _grade_in_worker(item, case, grader)
     return grader.grade(case)
 
 
@@ -180,9 +197,22 @@ def _needs_worker_for_hashes() -> bool:
     return has_unwanted_random_hashes() and not is_traced
 
 
+def _grade_in_worker(item: pytest.Item, case: Case, grader: Grader) -> None:
+    """Have the suite's worker grade a case. The grader stores the verdict."""
+    suite = item.getparent(pytest.Module) or item
+    if _POOL_KEY not in suite.stash:
+        suite.stash[_POOL_KEY] = _FixedHashPool(1, CaseWorkerInitializer(grader))
+        suite.addfinalizer(partial(_close_pool, suite.stash))
+    for _ in ParallelGrader(grader, [case]).grade_in(suite.stash[_POOL_KEY]):
+        pass
+
+
 def _close_pool(stash: pytest.Stash) -> None:
     stash[_POOL_KEY].shutdown(cancel_futures=True)
     del stash[_POOL_KEY]  # Another order of the tests may return to this suite.
+
+
+# -- The cause of a failure
 
 
 def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> Verdict:
@@ -192,10 +222,8 @@ def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> 
     test is skipped if `verdict` does not count as a failure, or if the blocking case fails in its
     own test. The cause is also stored in the test's `CaseGrade`, for the summary.
     """
-    require_all = get_option(item.config, "--require-all")
-    skip_reason = f"{verdict.outcome.label}: {verdict.happened_with_names}"
-    if not verdict.is_failure(require_all):
-        pytest.skip(skip_reason)
+    if not verdict.is_failure(get_option(item.config, "--require-all")):
+        _skip_with_verdict(verdict)
 
     cause = grader.known_verdicts[verdict.blocker] if verdict.blocker else verdict
     grade = item.stash[_GRADE_KEY]
@@ -206,21 +234,36 @@ def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> 
         if symptom != compute_symptom(cause):
             grade["further_failures"] = {symptom: describe_further_failure(verdict)}
 
-    if cause is not verdict:
-        suite_cases = (get_case(other) for other in item.session.items if other.path == item.path)
-        has_own_test = any(case and case.name == cause.case.name for case in suite_cases)
-        if has_own_test and cause.is_failure(require_all) and grader.is_asked_for(cause.case):
-            grade["follows"] = True
-            pytest.skip(skip_reason)
+    if cause is not verdict and _fails_own_test(cause, grader, item):
+        grade["follows"] = True
+        _skip_with_verdict(verdict)
     return cause
 
 
-def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation) -> None:
-    """Say where a program is stuck. The process is about to end, so captured text would be lost."""
-    if capture_manager := config.pluginmanager.getplugin("capturemanager"):
-        capture_manager.suspend_global_capture()
-        sys.stdout = SingleThreadOutput(sys.stdout)  # The stuck program may still be printing.
-    print_stuck_code(location)
+def _skip_with_verdict(verdict: Verdict) -> NoReturn:
+    pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
+
+
+def _fails_own_test(verdict: Verdict, grader: Grader, item: pytest.Item) -> bool:
+    """Return whether the case of a verdict has a test in this session, and makes that test fail.
+
+    `item` is any test of the same suite.
+    """
+    suite_cases = (get_case(other) for other in item.session.items if other.path == item.path)
+    has_test = any(case and case.name == verdict.case.name for case in suite_cases)
+    is_failure = verdict.is_failure(get_option(item.config, "--require-all"))
+    return has_test and is_failure and grader.is_asked_for(verdict.case)
+
+
+def _summarize_failure(verdict: Verdict) -> str:
+    """Return in one line why a case did not pass."""
+    first_line = get_headline(verdict)
+    if verdict.outcome is Outcome.FAILED:
+        return first_line
+    return f"{verdict.outcome.label}: {first_line}"
+
+
+# -- The report of a test
 
 
 @pytest.hookimpl(wrapper=True)

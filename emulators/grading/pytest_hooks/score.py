@@ -39,6 +39,8 @@ class ScorePlugin:
         """For each suite and cause, the node id of the first test that has failed with it."""
         self._summary_lines: list[str] = []
 
+    # -- After each test
+
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> Generator[None]:
         """Record the grade of a case, and skip a failure whose cause has already been reported."""
@@ -76,6 +78,8 @@ class ScorePlugin:
             return "with the same cause", "f", "WITH THE SAME CAUSE"
         return category, "s", category.upper()
 
+    # -- At the end of the session
+
     @pytest.hookimpl(tryfirst=True)
     def pytest_sessionfinish(self) -> None:
         """Add up the points, for the terminal and for the file of ``--junitxml``."""
@@ -86,10 +90,13 @@ class ScorePlugin:
                 report = self._build_report(file)
                 if report.verdicts:
                     self._summary_lines.extend(self._summarize_lecture(file, report))
+                    self._summary_lines.extend(self._summarize_failures(file))
             all_verdicts += report.verdicts
         if all_verdicts:
             # The total depends only on the verdicts, so the submission of any lecture will do.
-            self._publish_total(Report(report.submission, tuple(all_verdicts)))
+            total = Report(report.submission, tuple(all_verdicts))
+            self._add_total_to_junit(total)
+            self._add_total_to_last_line(total)
 
     def _build_report(self, suite_file: Path) -> Report:
         lecture = get_lecture_number(suite_file)
@@ -111,12 +118,12 @@ class ScorePlugin:
         return Report(submission, tuple(verdicts))
 
     def _summarize_lecture(self, suite_file: Path, report: Report) -> Iterator[str]:
+        """Yield a lecture's points and notes. If it is the only one, add what is left to do."""
         lecture = report.submission.lecture
         cases = load_cases(lecture)
-        grades = self._grades_by_suite[str(suite_file)].values()
 
         headline = f"Lecture {lecture}: {text_report.format_summary(report)}"
-        missing_count = len(cases) - len(grades)
+        missing_count = len(cases) - len(self._grades_by_suite[str(suite_file)])
         if missing_count > 0:
             headline += f"; {missing_count} more did not run"
         yield headline
@@ -129,7 +136,9 @@ class ScorePlugin:
         if changes_note := describe_provided_changes(report.submission, cases):
             yield f"  {changes_note}"
 
-        # The headlines that no failed test has shown, and the offer to find the line.
+    def _summarize_failures(self, suite_file: Path) -> Iterator[str]:
+        """Yield the headlines that no failed test has shown, and the offer to find the line."""
+        grades = self._grades_by_suite[str(suite_file)].values()
         lines_by_symptom: dict[str, str] = {}
         for grade in grades:
             for symptom, line in grade["further_failures"].items():
@@ -137,8 +146,8 @@ class ScorePlugin:
         yield from lines_by_symptom.values()
         yield from {grade["locate_offer"] for grade in grades if grade["locate_offer"]}
 
-    def _publish_total(self, total: Report) -> None:
-        """Add the points to the JUnit file, if there is one, and to pytest's last line."""
+    def _add_total_to_junit(self, total: Report) -> None:
+        """Add the points and the number of unimplemented cases to the JUnit file, if any."""
         points = text_report.format_total(total)
         unimplemented_count = total.counts[Outcome.NOT_YET_IMPLEMENTED]
         # pytest has no public way to get its JUnit plugin, so we recognize it by this method.
@@ -147,15 +156,17 @@ class ScorePlugin:
                 add_property("points", points)
                 add_property(str(Outcome.NOT_YET_IMPLEMENTED), unimplemented_count)
 
-        # There is no hook for the last line, so we wrap a method.
+    def _add_total_to_last_line(self, total: Report) -> None:
+        """Add the points to pytest's last line. There is no hook for that, so we wrap a method."""
         reporter: Any = self._config.pluginmanager.getplugin("terminalreporter")
         build_original_line = getattr(reporter, "build_summary_stats_line", None)
         if build_original_line is None:
             return
+        points_part = (text_report.format_total(total), {"bold": True})
 
         def build_line_with_points() -> tuple[list[Any], str]:
             parts, color = build_original_line()
-            return [*parts, (points, {"bold": True})], color
+            return [*parts, points_part], color
 
         reporter.build_summary_stats_line = build_line_with_points
 

@@ -2,6 +2,7 @@
 
 It lists the students whose grades need attention, and then shows the distribution of points, the
 cases that fail most often, submissions with the same symptom, and equal files.
+`ClassOverview.render` names these parts, and each has a section below.
 """
 
 from __future__ import annotations
@@ -89,51 +90,58 @@ class ClassOverview:
         """
         student = grade.student
         member = ClassMember(student.name or student.submission, student.submission, page)
+        self._add_grade(member, grade)
+        # A grade has no `points` if no case has run, and the instructor has set its total.
+        if grade.status is Status.GRADED and grade.points is not None:
+            self._add_report(member, report)
+            # A file that passes nothing may be the original course's template, handed in unchanged.
+            if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
+                self._equal_files.add(member, program, team=student.group)
+
+    def _add_grade(self, member: ClassMember, grade: Grade) -> None:
         self._name_counts[member.name] += 1
         self._status_counts[grade.status] += 1
         if grade.total is not None:
             self._totals.append(grade.total)
+        if grade.status is not Status.GRADED:
+            note = grade.note.removeprefix(f"{grade.status}: ")
+            self._notes_by_status[grade.status].append(_StudentNote(member, note))
         for concern, reason in grade.concerns.items():
             self._notes_by_concern[concern].append(_StudentNote(member, reason))
-        if grade.status is not Status.GRADED:
-            reason = grade.note.removeprefix(f"{grade.status}: ")
-            self._notes_by_status[grade.status].append(_StudentNote(member, reason))
-            return
-        if grade.points is None:  # No case has run, but the instructor has set a total.
-            return
 
+    def _add_report(self, member: ClassMember, report: Report) -> None:
         if notes := [note for note in (report.note, *report.notes) if note]:
             self._report_notes.append(_StudentNote(member, "; ".join(notes)))
         for verdict in report.verdicts:
             self._outcome_counts[verdict.case.name][verdict.outcome] += 1
         self._failure_groups.add(member, report)
-        # A file that passes nothing may be the original course's template, handed in unchanged.
-        if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
-            self._equal_files.add(member, program, team=student.group)
 
     def render(self) -> str:
         """Return the page as HTML."""
+        body = [
+            *self._render_student_lists(),
+            *_render_points(self._totals, self._cases),
+            *_render_case_table(self._cases, self._outcome_counts),
+            *self._render_failure_groups(),
+            *self._render_equal_files(),
+            _COPY_SCRIPT,
+        ]
+        subtitle = format_quantity(self._status_counts.total(), "submission")
+        return render_page(self._lecture, subtitle, self._render_header(), body)
+
+    def _render_header(self) -> Iterator[str]:
+        """Yield how many students have each status, and how many grades should be checked."""
         counts = self._status_counts
         statuses = [f"{counts[status]} {status}" for status in Status if counts[status]]
-        header = [f"<p><strong>{' · '.join(statuses)}</strong></p>"]
+        yield f"<p><strong>{' · '.join(statuses)}</strong></p>"
+
         concerns = [
             f"{concern.value.lower()}: {len(self._notes_by_concern[concern])}"
             for concern in Concern
             if self._notes_by_concern[concern]
         ]
         if concerns:
-            header.append(f"<p>Check before you publish the grades — {' · '.join(concerns)}</p>")
-
-        body = [
-            *self._render_student_lists(),
-            *self._render_points(),
-            *self._render_case_table(),
-            *self._render_failure_groups(),
-            *self._render_equal_files(),
-            _COPY_SCRIPT,
-        ]
-        subtitle = format_quantity(counts.total(), "submission")
-        return render_page(self._lecture, subtitle, header, body)
+            yield f"<p>Check before you publish the grades — {' · '.join(concerns)}</p>"
 
     # -- students who need attention
 
@@ -150,6 +158,7 @@ class ClassOverview:
     def _render_student_list(
         self, title: str, notes: list[_StudentNote], is_urgent: bool = False
     ) -> Iterator[str]:
+        """Yield a list of students under a title. A long list is folded, unless it is urgent."""
         if not notes:
             return
         is_open = is_urgent or len(notes) <= _MAX_UNFOLDED_NAMES
@@ -159,107 +168,44 @@ class ClassOverview:
             yield f"<li>{self._render_student_note(note)}</li>"
         yield "</ul></details>"
 
-    # -- points and cases
-
-    def _render_points(self) -> Iterator[str]:
-        totals = self._totals
-        if not totals:
-            return
-        median = statistics.median(totals)
-        max_points = sum(case.points for case in self._cases if not case.bonus)
-        yield '<h2>Points</h2><div class="card">'
-        yield f"<p><strong>Median {median:g}</strong>, mean "
-        yield f"{statistics.fmean(totals):.1f}, from {min(totals):g} to {max(totals):g}; "
-        yield f"{format_quantity(len(totals), 'student')}, with bonus points and decisions. "
-        yield f"The maximum without bonus is {max_points:g}.</p>"
-
-        # The histogram reaches at least from 0 to the maximum.
-        lowest = min(0, *totals)
-        highest = max(max_points, *totals)
-        bar_width = _choose_bar_width(highest - lowest)
-        counts_by_bar = Counter(total // bar_width for total in totals)
-        max_count = max(counts_by_bar.values())
-        yield '<ol class="histogram">'
-        for bar in range(int(lowest // bar_width), int(highest // bar_width) + 1):
-            count = counts_by_bar[bar]
-            start = bar * bar_width
-            students = format_quantity(count, "student")
-            tooltip = f"{students} with {start} to below {start + bar_width} points"
-            class_attribute = ' class="median"' if bar == median // bar_width else ""
-            height = _MAX_BAR_HEIGHT_REM * count / max_count
-            yield (
-                f'<li{class_attribute} title="{tooltip}"><span>{count or ""}</span>'
-                f'<i style="height: {height:.2f}rem"></i><small>{start}</small></li>'
-            )
-        yield "</ol><small>Each bar counts from its number up to the next. "
-        yield "The colored bar contains the median.</small></div>"
-
-    def _render_case_table(self) -> Iterator[str]:
-        cases = [case for case in self._cases if self._outcome_counts[case.name]]
-        if not cases:
-            return
-        headers = "".join(
-            f'<th class="{get_css_class(outcome)}">{outcome.label}</th>'
-            for outcome in _TABLE_OUTCOMES
-        )
-        yield (
-            "<h2>The cases that fail most often</h2>"
-            f'<table class="card"><tr><th>case</th>{headers}</tr>'
-        )
-
-        def list_column_counts(case: Case) -> list[int]:
-            return [self._outcome_counts[case.name][outcome] for outcome in _TABLE_OUTCOMES]
-
-        for case in sorted(cases, key=list_column_counts, reverse=True):
-            counts = self._outcome_counts[case.name]
-            caption = f" {escape_text(case.name)}, {format_quantity(case.points, 'point')}"
-            if case.bonus:
-                caption += " (bonus)"
-            if case.hidden:
-                caption += " (hidden)"
-            if not_asked_count := counts[Outcome.NOT_ASKED]:
-                caption += f" ({not_asked_count} {Outcome.NOT_ASKED})"
-
-            sentence = escape_text(case.sentence)
-            bar_outcomes = (*_TABLE_OUTCOMES, Outcome.NOT_ASKED)
-            bar = render_bar({outcome: counts[outcome] for outcome in bar_outcomes})
-            cells = "".join(f"<td>{count or ''}</td>" for count in list_column_counts(case))
-            yield f"<tr><td>{sentence}<small>{caption}</small>{bar}</td>{cells}</tr>"
-        yield "</table>"
-
     # -- submissions that are alike
 
     def _render_failure_groups(self) -> Iterator[str]:
-        shared_mistakes = []
-        single_mistakes = []
+        """Yield the groups of students with the same mistake, and then with the same omission."""
+        mistakes = []
         omissions = []
         for group in self._failure_groups.list_groups():
             if group.outcome is Outcome.NOT_YET_IMPLEMENTED:
                 omissions.append(group)
-            elif len(group.members) > 1:
-                shared_mistakes.append(group)
             else:
-                single_mistakes.append(group)
+                mistakes.append(group)
 
-        if shared_mistakes or single_mistakes:
-            yield "<h2>Submissions with the same symptom</h2>"
-            yield "<p>Grouped by the case that fails and the wording of its failure, or by the "
-            yield "exception, ignoring numbers. <strong>The mistakes behind one symptom may "
-            yield "differ.</strong> A student can be in several groups.</p>"
-        for index, group in enumerate(shared_mistakes):
-            yield from self._render_group(group, is_open=index == 0)
-        if single_mistakes:
-            symptoms = format_quantity(len(single_mistakes), "symptom")
-            yield render_details_tag("fold", is_open=not shared_mistakes)
-            yield f"<summary>{symptoms} that only one student has</summary>"
-            for group in single_mistakes:
-                yield from self._render_group(group)
-            yield "</details>"
-
+        if mistakes:
+            yield from self._render_mistakes(mistakes)
         if omissions:
             yield "<h2>Parts that were not implemented</h2>"
             for group in omissions:
                 yield from self._render_group(group)
+
+    def _render_mistakes(self, groups: list[FailureGroup]) -> Iterator[str]:
+        """Yield the symptoms that several students share, and fold away those of only one."""
+        yield "<h2>Submissions with the same symptom</h2>"
+        yield "<p>Grouped by the case that fails and the wording of its failure, or by the "
+        yield "exception, ignoring numbers. <strong>The mistakes behind one symptom may "
+        yield "differ.</strong> A student can be in several groups.</p>"
+
+        shared_groups = [group for group in groups if len(group.members) > 1]
+        for index, group in enumerate(shared_groups):
+            yield from self._render_group(group, is_open=index == 0)
+
+        single_groups = [group for group in groups if len(group.members) == 1]
+        if single_groups:
+            symptoms = format_quantity(len(single_groups), "symptom")
+            yield render_details_tag("fold", is_open=not shared_groups)
+            yield f"<summary>{symptoms} that only one student has</summary>"
+            for group in single_groups:
+                yield from self._render_group(group)
+            yield "</details>"
 
     def _render_group(self, group: FailureGroup, is_open: bool = False) -> Iterator[str]:
         """Yield a foldable section with a group's members, a comment to copy, and an example."""
@@ -269,16 +215,8 @@ class ClassOverview:
         yield render_details_tag(f"case {get_css_class(group.outcome)}", is_open)
         yield f'<summary>{row}</summary><div class="about">'
 
-        # Each name comes with what sets that student's failure apart, if anything does.
-        members = sorted(group.members)
-        notes = [_StudentNote(member, group.describe_member(member)) for member in members]
-        if any(note.text for note in notes):
-            who = _join_and_fold([self._render_student_note(note) for note in notes], "<br>")
-        else:
-            who = self._render_names(members)
-
         comment = f'<span>{escape_text(group.comment)}</span>\n<button class="copy">Copy</button>'
-        terms = {"who": who, "comment": comment}
+        terms = {"who": self._render_members(group), "comment": comment}
         example = group.example
         if example is not None:
             reason = escape_text(example.verdict.happened_with_names)
@@ -290,6 +228,14 @@ class ClassOverview:
             # A group that starts unfolded keeps its player folded, so that the page stays short.
             yield from render_run(example.evidence, is_open=not is_open)
         yield "</div></details>"
+
+    def _render_members(self, group: FailureGroup) -> str:
+        """Return the names in a group, each with what sets that student's failure apart."""
+        members = sorted(group.members)
+        notes = [_StudentNote(member, group.describe_member(member)) for member in members]
+        if not any(note.text for note in notes):
+            return self._render_names(members)
+        return _join_and_fold([self._render_student_note(note) for note in notes], "<br>")
 
     def _render_equal_files(self) -> Iterator[str]:
         yield "<h2>Files that are identical except for names and comments</h2>"
@@ -343,6 +289,47 @@ def _join_and_fold(items: list[str], separator: str) -> str:
     return f'{visible_html}<details class="fold">{summary}{separator.join(folded_items)}</details>'
 
 
+# -- the distribution of points
+
+
+def _render_points(totals: list[float], cases: list[Case]) -> Iterator[str]:
+    """Yield the statistics of the students' totals, and their histogram."""
+    if not totals:
+        return
+    max_points = sum(case.points for case in cases if not case.bonus)
+    yield '<h2>Points</h2><div class="card">'
+    yield f"<p><strong>Median {statistics.median(totals):g}</strong>, mean "
+    yield f"{statistics.fmean(totals):.1f}, from {min(totals):g} to {max(totals):g}; "
+    yield f"{format_quantity(len(totals), 'student')}, with bonus points and decisions. "
+    yield f"The maximum without bonus is {max_points:g}.</p>"
+    yield '<ol class="histogram">'
+    yield from _render_histogram_bars(totals, max_points)
+    yield "</ol><small>Each bar counts from its number up to the next. "
+    yield "The colored bar contains the median.</small></div>"
+
+
+def _render_histogram_bars(totals: list[float], max_points: float) -> Iterator[str]:
+    """Yield the bars of a histogram of totals that reaches at least from 0 to `max_points`."""
+    lowest = min(0, *totals)
+    highest = max(max_points, *totals)
+    bar_width = _choose_bar_width(highest - lowest)
+    counts_by_bar = Counter(total // bar_width for total in totals)
+    max_count = max(counts_by_bar.values())
+    median_bar = statistics.median(totals) // bar_width
+
+    for bar in range(int(lowest // bar_width), int(highest // bar_width) + 1):
+        count = counts_by_bar[bar]
+        start = bar * bar_width
+        students = format_quantity(count, "student")
+        tooltip = f"{students} with {start} to below {start + bar_width} points"
+        class_attribute = ' class="median"' if bar == median_bar else ""
+        height = _MAX_BAR_HEIGHT_REM * count / max_count
+        yield (
+            f'<li{class_attribute} title="{tooltip}"><span>{count or ""}</span>'
+            f'<i style="height: {height:.2f}rem"></i><small>{start}</small></li>'
+        )
+
+
 def _choose_bar_width(point_range: float) -> int:
     """Return the smallest of 1, 2, 5, 10, 20, 50, … that keeps a histogram within `_MAX_BARS`."""
     power_of_ten = 1
@@ -352,3 +339,44 @@ def _choose_bar_width(point_range: float) -> int:
             if point_range / width <= _MAX_BARS:
                 return width
         power_of_ten *= 10
+
+
+# -- the table of cases
+
+
+def _render_case_table(cases: list[Case], counts: dict[str, Counter[Outcome]]) -> Iterator[str]:
+    """Yield a table of the outcomes of each case, with the most often failed case first."""
+    graded_cases = [case for case in cases if counts[case.name]]
+    if not graded_cases:
+        return
+    graded_cases.sort(key=lambda case: _list_columns(counts[case.name]), reverse=True)
+    headers = "".join(
+        f'<th class="{get_css_class(outcome)}">{outcome.label}</th>' for outcome in _TABLE_OUTCOMES
+    )
+    yield (
+        "<h2>The cases that fail most often</h2>"
+        f'<table class="card"><tr><th>case</th>{headers}</tr>'
+    )
+    for case in graded_cases:
+        yield _render_case_row(case, counts[case.name])
+    yield "</table>"
+
+
+def _render_case_row(case: Case, counts: Counter[Outcome]) -> str:
+    caption = f" {escape_text(case.name)}, {format_quantity(case.points, 'point')}"
+    if case.bonus:
+        caption += " (bonus)"
+    if case.hidden:
+        caption += " (hidden)"
+    if not_asked_count := counts[Outcome.NOT_ASKED]:
+        caption += f" ({not_asked_count} {Outcome.NOT_ASKED})"
+
+    bar_outcomes = (*_TABLE_OUTCOMES, Outcome.NOT_ASKED)
+    bar = render_bar({outcome: counts[outcome] for outcome in bar_outcomes})
+    cells = "".join(f"<td>{count or ''}</td>" for count in _list_columns(counts))
+    return f"<tr><td>{escape_text(case.sentence)}<small>{caption}</small>{bar}</td>{cells}</tr>"
+
+
+def _list_columns(counts: Counter[Outcome]) -> list[int]:
+    """Return the number of students in each column of a case's row."""
+    return [counts[outcome] for outcome in _TABLE_OUTCOMES]

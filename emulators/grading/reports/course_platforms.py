@@ -1,18 +1,7 @@
 """The report on a submission in the formats of build servers and course platforms.
 
-- JUnit XML has no standard. We write the dialect of Ant's junit task and Maven Surefire, which
-  Jenkins, GitLab and Azure document.
-- Gradescope describes its format under "Output format" in its autograder specifications. A bonus
-  case has a maximum of 0 there, so that its points come on top.
-- GitHub Classroom is discontinued, but its reporter, the GitHub Action
-  classroom-resources/autograding-grading-reporter, needs no such service. It reads version 1 of an
-  autograder's result in base64 from an environment variable. Bonus points come on top of
-  ``max_score``. Of a failed test, it prints only ``name`` and ``test_code``. Its annotation adds up
-  the scores, but the totals in its log are ``max_score`` times the share of tests that pass.
-- Classroom 50 reads ``result.json`` in the schema ``classroom50/result/v1``, and its runner passes
-  the names of student and assignment in environment variables. Scores must be whole numbers that do
-  not exceed their maximum. So all are multiplied if a case has a fraction of a point, and the
-  maximum includes the bonus points.
+Each format has a section, which begins with what the platform expects. `REPORT_FORMATS`, at the
+end, lists them all.
 
 Gradescope shows a hidden case once the grades are published. The two classrooms show everything at
 once, so they get only its outcome and points.
@@ -47,42 +36,9 @@ from emulators.grading.reports.text_report import (
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
-_JUNIT_TAGS = {
-    Outcome.FAILED: "failure",
-    Outcome.COULD_NOT_RUN: "error",
-    Outcome.FRAMEWORK_ERROR: "error",
-    Outcome.SUITE_ERROR: "error",
-    Outcome.NOT_YET_IMPLEMENTED: "skipped",
-    Outcome.NOT_ASKED: "skipped",
-}
-_MAX_POINTS_DENOMINATOR = 400
-"""This is enough for three quarters of any number of hundredths."""
-
-
-def _format_test_name(verdict: Verdict) -> str:
-    """Return the name of a case for a platform that knows only the outcomes passed and failed."""
-    if verdict.outcome is Outcome.NOT_ASKED:
-        return f"Not asked: {verdict.case.sentence}"
-    return verdict.case.sentence
-
-
-def _mask_hidden_cases(report: Report) -> Iterator[Verdict]:
-    """Yield the verdicts of a report. A hidden case keeps only its outcome and its points."""
-    hidden_count = 0
-    for verdict in report.verdicts:
-        if verdict.case.hidden:
-            hidden_count += 1
-            masked_case = replace(
-                verdict.case, name=f"hidden_{hidden_count}", sentence=f"Hidden case {hidden_count}"
-            )
-            yield Verdict(
-                masked_case, verdict.outcome, seconds=verdict.seconds, only_rule=verdict.only_rule
-            )
-        else:
-            yield verdict
-
-
 # -- Gradescope
+# It describes its format under "Output format" in its autograder specifications. A bonus case has a
+# maximum of 0 there, so that its points come on top.
 
 
 def format_gradescope(report: Report) -> str:
@@ -92,22 +48,10 @@ def format_gradescope(report: Report) -> str:
 
 def build_gradescope_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Gradescope."""
-    # Students see the summary at once, so it must not reveal hidden results.
-    hidden = HiddenCases.from_cases(verdict.case for verdict in report.verdicts)
-    visible_verdicts = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
-    summary = []
-    if visible_verdicts or not hidden.cases:
-        summary.append(format_summary(replace(report, verdicts=visible_verdicts)))
-    if hidden.cases:
-        summary.append(f"{hidden} until the grades are published")
-    else:
-        summary.append(describe_hidden_cases(report))
-    summary += [describe_template(report.template), report.note]
-
     return {
         "score": report.points,
         "execution_time": round(sum(verdict.seconds for verdict in report.verdicts)),
-        "output": "\n".join(line for line in summary if line),
+        "output": _format_gradescope_summary(report),
         "output_format": "text",
         "test_output_format": "text",
         "test_name_format": "text",
@@ -115,6 +59,22 @@ def build_gradescope_result(report: Report) -> dict[str, Any]:
         "tests": [_build_gradescope_test(verdict) for verdict in report.verdicts],
         "extra_data": {"lecture": report.submission.lecture},
     }
+
+
+def _format_gradescope_summary(report: Report) -> str:
+    """Return the summary that students see at once, which must not reveal hidden results."""
+    hidden = HiddenCases.from_cases(verdict.case for verdict in report.verdicts)
+    visible_verdicts = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
+    lines = []
+    if visible_verdicts or not hidden.cases:
+        lines.append(format_summary(replace(report, verdicts=visible_verdicts)))
+    if hidden.cases:
+        lines.append(f"{hidden} until the grades are published")
+    else:
+        lines.append(describe_hidden_cases(report))
+    lines.append(describe_template(report.template))
+    lines.append(report.note)
+    return "\n".join(line for line in lines if line)
 
 
 def _build_gradescope_test(verdict: Verdict) -> dict[str, Any]:
@@ -136,40 +96,29 @@ def _build_gradescope_test(verdict: Verdict) -> dict[str, Any]:
 
 
 # -- JUnit
+# JUnit XML has no standard. We write the dialect of Ant's junit task and Maven Surefire, which
+# Jenkins, GitLab and Azure document.
+
+_JUNIT_TAGS = {
+    Outcome.FAILED: "failure",
+    Outcome.COULD_NOT_RUN: "error",
+    Outcome.FRAMEWORK_ERROR: "error",
+    Outcome.SUITE_ERROR: "error",
+    Outcome.NOT_YET_IMPLEMENTED: "skipped",
+    Outcome.NOT_ASKED: "skipped",
+}
 
 
 def format_junit(report: Report) -> str:
     """Return a report as JUnit XML."""
-    lecture = report.submission.lecture
-    case_elements = []
-    tag_counts: Counter[str] = Counter()
-    for verdict in report.verdicts:
-        case_element = ET.Element(
-            "testcase",
-            classname=f"lecture{lecture}.{verdict.case.algorithm}",
-            name=verdict.case.sentence,
-            time=f"{verdict.seconds:.3f}",
-        )
-        case_elements.append(case_element)
-        if verdict.outcome is Outcome.PASSED:
-            continue
-
-        tag = _JUNIT_TAGS[verdict.outcome]
-        if tag == "skipped" and verdict.is_failure(report.require_all):
-            tag = "failure"
-        tag_counts[tag] += 1
-        message = f"{verdict.outcome.label}: {verdict.happened_with_names}"
-        outcome_element = ET.SubElement(case_element, tag, message=message)
-        if tag != "skipped":
-            outcome_element.set("type", str(verdict.outcome).replace(" ", "_"))
-            outcome_element.text = format_verdict(verdict)
-
+    testcases = [_build_junit_case(verdict, report) for verdict in report.verdicts]
+    tag_counts = Counter(child.tag for testcase in testcases for child in testcase)
     seconds = sum(verdict.seconds for verdict in report.verdicts)
     root = ET.Element("testsuites")
     suite = ET.SubElement(
         root,
         "testsuite",
-        name=f"lecture {lecture}",
+        name=f"lecture {report.submission.lecture}",
         tests=str(len(report.verdicts)),
         failures=str(tag_counts["failure"]),
         errors=str(tag_counts["error"]),
@@ -178,12 +127,39 @@ def format_junit(report: Report) -> str:
     )
     properties = ET.SubElement(suite, "properties")
     ET.SubElement(properties, "property", name="points", value=format_total(report))
-    suite.extend(case_elements)
+    suite.extend(testcases)
     ET.indent(root)
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + ET.tostring(root, "unicode") + "\n"
 
 
+def _build_junit_case(verdict: Verdict, report: Report) -> ET.Element:
+    """Return the element of a case. Unless the case has passed, a child states its outcome."""
+    case_element = ET.Element(
+        "testcase",
+        classname=f"lecture{report.submission.lecture}.{verdict.case.algorithm}",
+        name=verdict.case.sentence,
+        time=f"{verdict.seconds:.3f}",
+    )
+    if verdict.outcome is Outcome.PASSED:
+        return case_element
+
+    tag = _JUNIT_TAGS[verdict.outcome]
+    if tag == "skipped" and verdict.is_failure(report.require_all):
+        tag = "failure"
+    message = f"{verdict.outcome.label}: {verdict.happened_with_names}"
+    outcome_element = ET.SubElement(case_element, tag, message=message)
+    if tag != "skipped":
+        outcome_element.set("type", str(verdict.outcome).replace(" ", "_"))
+        outcome_element.text = format_verdict(verdict)
+    return case_element
+
+
 # -- GitHub Classroom
+# It is discontinued, but its reporter, the GitHub Action
+# classroom-resources/autograding-grading-reporter, needs no such service. It reads version 1 of an
+# autograder's result in base64 from an environment variable. Bonus points come on top of
+# `max_score`. Of a failed test, it prints only `name` and `test_code`. Its annotation adds up the
+# scores, but the totals in its log are `max_score` times the share of tests that pass.
 
 
 def format_classroom(report: Report) -> str:
@@ -233,6 +209,13 @@ def _build_classroom_test(verdict: Verdict) -> dict[str, Any]:
 
 
 # -- Classroom 50
+# It reads `result.json` in the schema `classroom50/result/v1`, and its runner passes the names of
+# student and assignment in environment variables. Scores must be whole numbers that do not exceed
+# their maximum. So all are multiplied if a case has a fraction of a point, and the maximum includes
+# the bonus points.
+
+_MAX_POINTS_DENOMINATOR = 400
+"""This is enough for three quarters of any number of hundredths."""
 
 
 def format_classroom50(report: Report) -> str:
@@ -242,22 +225,8 @@ def format_classroom50(report: Report) -> str:
 
 def build_classroom50_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Classroom 50."""
-    # Find the smallest factor that makes all possible and earned points whole numbers.
-    factor = 1
-    for verdict in report.verdicts:
-        for points in (verdict.case.points, verdict.points):
-            factor = math.lcm(factor, _to_fraction(points).denominator)
-
-    tests: list[dict[str, Any]] = [
-        {
-            "test-name": _format_test_name(verdict),
-            "passed": verdict.has_full_points,
-            "score": int(_to_fraction(verdict.points) * factor),
-            "max-score": int(_to_fraction(verdict.case.points) * factor),
-            "message": format_verdict(verdict),
-        }
-        for verdict in _mask_hidden_cases(report)
-    ]
+    factor = _find_whole_number_factor(report)
+    tests = [_build_classroom50_test(verdict, factor) for verdict in _mask_hidden_cases(report)]
     return {
         "schema": "classroom50/result/v1",
         "classroom": os.getenv("CLASSROOM", ""),
@@ -275,9 +244,54 @@ def build_classroom50_result(report: Report) -> dict[str, Any]:
     }
 
 
+def _build_classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
+    return {
+        "test-name": _format_test_name(verdict),
+        "passed": verdict.has_full_points,
+        "score": int(_to_fraction(verdict.points) * factor),
+        "max-score": int(_to_fraction(verdict.case.points) * factor),
+        "message": format_verdict(verdict),
+    }
+
+
+def _find_whole_number_factor(report: Report) -> int:
+    """Return the smallest factor that makes all possible and earned points whole numbers."""
+    denominators = []
+    for verdict in report.verdicts:
+        denominators.append(_to_fraction(verdict.case.points).denominator)
+        denominators.append(_to_fraction(verdict.points).denominator)
+    return math.lcm(*denominators)
+
+
 def _to_fraction(points: float) -> Fraction:
     """Return the fraction that a rounded number stands for, such as a third for 0.3333."""
     return Fraction(points).limit_denominator(_MAX_POINTS_DENOMINATOR)
+
+
+# -- what the platforms share
+
+
+def _format_test_name(verdict: Verdict) -> str:
+    """Return the name of a case for a platform that knows only the outcomes passed and failed."""
+    if verdict.outcome is Outcome.NOT_ASKED:
+        return f"Not asked: {verdict.case.sentence}"
+    return verdict.case.sentence
+
+
+def _mask_hidden_cases(report: Report) -> Iterator[Verdict]:
+    """Yield the verdicts of a report. A hidden case keeps only its outcome and its points."""
+    hidden_count = 0
+    for verdict in report.verdicts:
+        if verdict.case.hidden:
+            hidden_count += 1
+            masked_case = replace(
+                verdict.case, name=f"hidden_{hidden_count}", sentence=f"Hidden case {hidden_count}"
+            )
+            yield Verdict(
+                masked_case, verdict.outcome, seconds=verdict.seconds, only_rule=verdict.only_rule
+            )
+        else:
+            yield verdict
 
 
 # -- all formats

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 from collections import defaultdict
+from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
 from emulators.course.catalog import current_course
@@ -23,6 +24,20 @@ _MAX_PROGRAM_BYTES = 200_000
 Author = TypeVar("Author")
 
 
+@dataclass
+class _Copies(Generic[Author]):
+    """Who has handed in one and the same program."""
+
+    authors: list[Author] = field(default_factory=list)
+    teams: set[str] = field(default_factory=set)
+    """The teams of the authors. An empty name stands for those without a team."""
+
+    def needs_review(self) -> bool:
+        """Return whether there are several authors, who do not all belong to one team."""
+        is_one_team = len(self.teams) == 1 and "" not in self.teams
+        return len(self.authors) > 1 and not is_one_team
+
+
 class EqualFiles(Generic[Author]):
     """Compares the files of a class one at a time, and stores only a fingerprint of each."""
 
@@ -30,9 +45,8 @@ class EqualFiles(Generic[Author]):
         self.skipped_count = 0
         """The number of files that do not parse, or are too large or too deeply nested."""
         self._lecture = lecture
-        self._authors_by_fingerprint: dict[str, list[Author]] = defaultdict(list)
-        self._teams_by_fingerprint: dict[str, set[str]] = defaultdict(set)
-        """The teams of those authors. An empty name stands for the authors without a team."""
+        self._copies: dict[str, _Copies[Author]] = defaultdict(_Copies)
+        """The copies of each program, by its fingerprint."""
         self._template_shapes: set[str] = set()
         for template in template_editions(current_course(), lecture):
             pieces = split_into_pieces(_parse_program(template))
@@ -48,25 +62,20 @@ class EqualFiles(Generic[Author]):
         except (SyntaxError, ValueError, RecursionError, MemoryError):
             self.skipped_count += 1
         else:
-            self._authors_by_fingerprint[fingerprint].append(author)
-            self._teams_by_fingerprint[fingerprint].add(team)
+            self._copies[fingerprint].authors.append(author)
+            self._copies[fingerprint].teams.add(team)
 
     @property
     def compared_count(self) -> int:
         """The number of files that add enough to the template to be compared."""
-        return sum(len(authors) for authors in self._authors_by_fingerprint.values())
+        return sum(len(copies.authors) for copies in self._copies.values())
 
     def list_groups(self) -> list[list[Author]]:
         """Return the groups of authors who have the same program, the largest group first.
 
         A group whose authors all belong to one team is left out.
         """
-        groups = []
-        for fingerprint, authors in self._authors_by_fingerprint.items():
-            teams = self._teams_by_fingerprint[fingerprint]
-            is_one_team = len(teams) == 1 and "" not in teams
-            if len(authors) > 1 and not is_one_team:
-                groups.append(list(authors))
+        groups = [list(copies.authors) for copies in self._copies.values() if copies.needs_review()]
         return sorted(groups, key=len, reverse=True)
 
 

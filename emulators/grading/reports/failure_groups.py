@@ -1,6 +1,8 @@
 """Groups the submissions of a class by their symptoms, so that one comment serves a whole group.
 
-`class_page` shows the groups to the instructor.
+`FailureGroups` takes each cause in a student's report, removes what is particular to that student's
+file, and files it in the `FailureGroup` whose reason reads the same. `class_page` shows the groups
+to the instructor.
 """
 
 from __future__ import annotations
@@ -28,6 +30,8 @@ MAX_EXAMPLES = 40
 _MAX_REASON_LENGTH = 300
 _MAX_LISTED_LINES = 6
 """If a report shows more lines than this, their functions are named instead."""
+_MISSING_CLASS = re.compile(r"(?<=has no class )(\w+)[;.] .*")
+"""The name of a missing class, and the rest of the text, which depends on the student's classes."""
 
 
 class ClassMember(NamedTuple):
@@ -54,6 +58,9 @@ class FailureExample(NamedTuple):
     member: ClassMember
     verdict: Verdict
     evidence: Evidence
+
+
+# -- one group, and its comment
 
 
 @dataclass
@@ -94,19 +101,7 @@ class FailureGroup:
     @property
     def comment(self) -> str:
         """A comment that the instructor can send to every member of the group."""
-        exception_name, colon, _ = self.reason.partition(":")
-        if self.sentence:
-            opening = f"Your program fails the case “{self.sentence.rstrip('.')}”."
-        elif self.outcome is Outcome.NOT_YET_IMPLEMENTED:
-            opening = "A part of the exercise is not implemented."
-        elif self.outcome is not Outcome.FAILED:
-            opening = "Some cases could not be run on your program."
-        elif colon and exception_name.isidentifier():
-            opening = f"Your program raises {exception_name}."
-        else:
-            opening = "Your program fails while it runs."
-
-        sentences = [opening]
+        sentences = [self._compose_opening()]
         is_reason_complete = len(self.reason) < _MAX_REASON_LENGTH
         if self.is_uniform and is_reason_complete:
             sentences.append(_end_sentence(f"The grader reports: {self.reason}"))
@@ -116,10 +111,27 @@ class FailureGroup:
             sentences.append(_end_sentence(f"Hint: {self.hint}"))
         return "\n".join(sentences)
 
+    def _compose_opening(self) -> str:
+        """Return the first sentence of the comment, which names the kind of failure."""
+        if self.sentence:
+            return f"Your program fails the case “{self.sentence.rstrip('.')}”."
+        if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
+            return "A part of the exercise is not implemented."
+        if self.outcome is not Outcome.FAILED:
+            return "Some cases could not be run on your program."
+        exception_name, colon, _ = self.reason.partition(":")
+        if colon and exception_name.isidentifier():
+            return f"Your program raises {exception_name}."
+        return "Your program fails while it runs."
+
 
 def _end_sentence(text: str) -> str:
+    """Add a full stop to a text, unless it already ends like a sentence."""
     text = text.rstrip(" :;,")
     return text if text.endswith((".", "?", "!")) else f"{text}."
+
+
+# -- sorting failures into groups
 
 
 class FailureGroups:
@@ -135,30 +147,32 @@ class FailureGroups:
     def add(self, member: ClassMember, report: Report) -> None:
         """Put a student into one group for each cause in their report."""
         for cause in group_by_cause(report.verdicts):
-            verdict = cause.verdict
-            reason = self._project.rewrite_text(_generalize_reason(verdict))[:_MAX_REASON_LENGTH]
-            hint = ""
-            if verdict.outcome is Outcome.FAILED:
-                hint = self._project.rewrite_text(verdict.hint)
-
-            # An exception or a missing part is the same symptom in whichever case it first shows.
-            is_tied_to_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
-            case_name = verdict.case.name if is_tied_to_case else None
-            key = (verdict.outcome, case_name, normalize_reason(reason))
-            if key not in self._groups:
-                sentence = verdict.case.sentence if is_tied_to_case else ""
-                self._groups[key] = FailureGroup(verdict.outcome, sentence, hint)
-            group = self._groups[key]
-
-            symptom = Symptom(verdict.name_devices_in(reason), _describe_location(verdict))
-            group.add(member, symptom, hint)
-            if verdict.evidence is not None:
-                short_verdict = replace(verdict, details=())  # the page does not show them
-                self._offer_example(group, FailureExample(member, short_verdict, verdict.evidence))
+            self._add_failure(member, cause.verdict)
 
     def list_groups(self) -> list[FailureGroup]:
         """Return all groups, the largest first."""
         return sorted(self._groups.values(), key=_count_members, reverse=True)
+
+    def _add_failure(self, member: ClassMember, verdict: Verdict) -> None:
+        reason = self._project.rewrite_text(_generalize_reason(verdict))[:_MAX_REASON_LENGTH]
+        hint = self._project.rewrite_text(verdict.hint) if verdict.outcome is Outcome.FAILED else ""
+        symptom = Symptom(verdict.name_devices_in(reason), _describe_location(verdict))
+
+        group = self._find_or_create_group(verdict, reason, hint)
+        group.add(member, symptom, hint)
+        if verdict.evidence is not None:
+            short_verdict = replace(verdict, details=())  # the page does not show them
+            self._offer_example(group, FailureExample(member, short_verdict, verdict.evidence))
+
+    def _find_or_create_group(self, verdict: Verdict, reason: str, hint: str) -> FailureGroup:
+        # An exception or a missing part is the same symptom in whichever case it first shows.
+        is_tied_to_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
+        case_name = verdict.case.name if is_tied_to_case else None
+        key = (verdict.outcome, case_name, normalize_reason(reason))
+        if key not in self._groups:
+            sentence = verdict.case.sentence if is_tied_to_case else ""
+            self._groups[key] = FailureGroup(verdict.outcome, sentence, hint)
+        return self._groups[key]
 
     def _offer_example(self, group: FailureGroup, example: FailureExample) -> None:
         """Give a group the first example that is offered, or the first whose run can be played."""
@@ -168,6 +182,7 @@ class FailureGroups:
         elif example.evidence.played and not group.example.evidence.played:
             group.example = example
 
+        # If too many groups have an example now, the smallest of them loses its own.
         if len(self._groups_with_example) > MAX_EXAMPLES:
             self._groups_with_example.sort(key=_count_members, reverse=True)
             smallest_group = self._groups_with_example.pop()
@@ -178,13 +193,15 @@ def _count_members(group: FailureGroup) -> int:
     return len(group.members)
 
 
+# -- the symptom that a verdict shows
+
+
 def _generalize_reason(verdict: Verdict) -> str:
     """Return a failure's reason without what is particular to one student's file.
 
     That is the location, the list of the file's classes, and the student's name for the algorithm.
     """
-    reason = strip_location(verdict.happened)
-    reason = re.sub(r"(?<=has no class )(\w+)[;.] .*", r"\1", reason)
+    reason = _MISSING_CLASS.sub(r"\1", strip_location(verdict.happened))
     student_class = verdict.evidence.algorithm if verdict.evidence else ""
     if not student_class.isidentifier():
         return reason
@@ -201,9 +218,10 @@ def _describe_location(verdict: Verdict) -> str:
     numbers = sorted({line.line for line in source_lines if line.is_marked})
     if not numbers:
         numbers = [number for _, number in list_shown_lines(explanation)]
+    if not numbers:
+        return ""
+
     if len(numbers) > _MAX_LISTED_LINES:
         functions = dict.fromkeys(line.function for line in source_lines)
         return f"in {listed(list(functions))}"
-    if not numbers:
-        return ""
     return f"line {numbers[0]}" if len(numbers) == 1 else f"lines {listed(numbers)}"

@@ -15,24 +15,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.outcome import Evidence, Outcome
 
 _RUN_DATA_TAG = '<script type="application/json" class="run">'
-_PLAYER_SCRIPT = """
-const player = JSON.parse(document.getElementById("player").textContent);
-const play = () => {
-  for (const run of document.querySelectorAll(".run")) {
-    if (run.played || run.closest("details:not([open])")) continue;
-    run.played = true;
-    const frame = document.createElement("iframe");
-    frame.title = "The run, step by step";
-    frame.setAttribute("sandbox", "allow-scripts");
-    frame.srcdoc = player.replace(">DATA<", () => `>${run.textContent}<`);
-    run.after(frame);
-  }
-};
-document.addEventListener("toggle", play, true);
-play();
-"""
-"""Opens the player, which a page embeds only once, for each run that the reader unfolds. The player
-runs in a sandboxed frame, so that it cannot reach the page around it."""
+"""Starts the line in which `render_run` stores a run. A page with such a line gets the player."""
 
 
 def render_page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -> str:
@@ -55,14 +38,12 @@ def render_page(lecture: int, about: str, header: Iterable[str], body: Iterable[
         "</main>",
     ]
     if any(line.startswith(_RUN_DATA_TAG) for line in lines):
-        # This module is slow to import, and seldom needed.
-        from emulators.export.html_page import PLAYER_PATH, encode_json_for_html
-
-        player = encode_json_for_html(PLAYER_PATH.read_text(encoding="utf-8"))
-        lines.append(f'<script type="application/json" id="player">{player}</script>')
-        lines.append(f"<script>{_PLAYER_SCRIPT}</script>")
+        lines.extend(_render_player())
     lines.append("</body>\n</html>\n")
     return "\n".join(lines)
+
+
+# -- small parts
 
 
 def escape_text(text: str) -> str:
@@ -115,16 +96,20 @@ def render_terms(parts: Mapping[str, str]) -> str:
     return f"<dl>{items}</dl>" if items else ""
 
 
+# -- the evidence of a failure
+
+
 def render_chain(evidence: Evidence | None) -> Iterator[str]:
     """Yield the block of steps and source lines that lead to a failure, if there are any."""
-    if evidence is None or not evidence.lines:
-        return
-    lines = []
-    for line in evidence.lines:
-        has_arrow = line.startswith((" > ", ">"))  # earlier releases stored it without the space
-        lines.append(f"<b>{escape_text(line)}</b>" if has_arrow else escape_text(line))
-    chain = "\n".join(lines)
-    yield f"<pre>{chain}</pre>"
+    if evidence is not None and evidence.lines:
+        chain = "\n".join(_render_chain_line(line) for line in evidence.lines)
+        yield f"<pre>{chain}</pre>"
+
+
+def _render_chain_line(line: str) -> str:
+    """Escape a line of an explanation, and make it bold if it is marked with an arrow."""
+    is_marked = line.startswith((" > ", ">"))  # earlier releases stored it without the space
+    return f"<b>{escape_text(line)}</b>" if is_marked else escape_text(line)
 
 
 def render_run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[str]:
@@ -155,3 +140,34 @@ def _render_command(command: str) -> str:
         return ""
     words = " ".join(f"<span>{escape_text(word)}</span>" for word in command.split(" "))
     return f"<code>{words}</code>"
+
+
+# -- the player
+
+_PLAYER_SCRIPT = """
+const player = JSON.parse(document.getElementById("player").textContent);
+const play = () => {
+  for (const run of document.querySelectorAll(".run")) {
+    if (run.played || run.closest("details:not([open])")) continue;
+    run.played = true;
+    const frame = document.createElement("iframe");
+    frame.title = "The run, step by step";
+    frame.setAttribute("sandbox", "allow-scripts");
+    frame.srcdoc = player.replace(">DATA<", () => `>${run.textContent}<`);
+    run.after(frame);
+  }
+};
+document.addEventListener("toggle", play, true);
+play();
+"""
+"""Opens the player, which a page embeds only once, for each run that the reader unfolds. The player
+runs in a sandboxed frame, so that it cannot reach the page around it."""
+
+
+def _render_player() -> Iterator[str]:
+    # This module is slow to import, and seldom needed.
+    from emulators.export.html_page import PLAYER_PATH, encode_json_for_html
+
+    player = encode_json_for_html(PLAYER_PATH.read_text(encoding="utf-8"))
+    yield f'<script type="application/json" id="player">{player}</script>'
+    yield f"<script>{_PLAYER_SCRIPT}</script>"

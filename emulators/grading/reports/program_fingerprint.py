@@ -63,9 +63,20 @@ def fingerprint_program(tree: ast.Module, template_shapes: set[str]) -> str:
     """
     pieces = split_into_pieces(tree)
     added_pieces = [piece for piece in pieces if piece.shape not in template_shapes]
-    names_read_by_additions: set[str] = set()
+    roles = _compute_roles(pieces, template_shapes)
+    descriptions = []
     for piece in added_pieces:
-        names_read_by_additions |= piece.shared_names.keys() - piece.defined_names
+        piece_roles = [roles[name] for name in piece.shared_names]
+        descriptions.append((piece.shape, piece_roles))
+    return _hash(sorted(descriptions))
+
+
+def _compute_roles(pieces: list[ProgramPiece], template_shapes: set[str]) -> dict[str, str]:
+    """Return the role of each shared name: a hash of where it occurs, which survives renaming."""
+    names_read_by_additions: set[str] = set()
+    for piece in pieces:
+        if piece.shape not in template_shapes:
+            names_read_by_additions |= piece.shared_names.keys() - piece.defined_names
 
     # For each name, collect the shapes that contain it, and its number within each shape.
     occurrences: dict[str, set[tuple[str, int]]] = defaultdict(set)
@@ -77,14 +88,14 @@ def fingerprint_program(tree: ast.Module, template_shapes: set[str]) -> str:
             names = set(piece.shared_names)
         for name in names:
             occurrences[name].add((piece.shape, piece.shared_names[name]))
+    return {name: _hash(sorted(positions)) for name, positions in occurrences.items()}
 
-    # A name's role is where it occurs, which stays the same when it is renamed.
-    roles = {name: _hash(sorted(positions)) for name, positions in occurrences.items()}
-    descriptions = []
-    for piece in added_pieces:
-        piece_roles = [roles[name] for name in piece.shared_names]
-        descriptions.append((piece.shape, piece_roles))
-    return _hash(sorted(descriptions))
+
+def _hash(value: object) -> str:
+    return hashlib.sha256(ascii(value).encode()).hexdigest()[:_HASH_LENGTH]
+
+
+# -- cutting a program into pieces
 
 
 def split_into_pieces(tree: ast.Module) -> list[ProgramPiece]:
@@ -92,10 +103,6 @@ def split_into_pieces(tree: ast.Module) -> list[ProgramPiece]:
     statements = list(_walk_statements(tree))
     file_names = _collect_file_names(tree, statements)
     return [_PieceEncoder(statement, file_names).encode() for statement in statements]
-
-
-def _hash(value: object) -> str:
-    return hashlib.sha256(ascii(value).encode()).hexdigest()[:_HASH_LENGTH]
 
 
 def _walk_statements(scope: ast.Module | ast.ClassDef) -> Iterator[_Statement]:
@@ -117,6 +124,9 @@ def _is_irrelevant(node: object) -> bool:
     return isinstance(node, (ast.Import, ast.ImportFrom))
 
 
+# -- the names that the author has chosen
+
+
 def _collect_file_names(tree: ast.Module, statements: list[_Statement]) -> _FileNames:
     shared_names: set[str] = set()
     for statement in statements:
@@ -128,14 +138,21 @@ def _collect_file_names(tree: ast.Module, statements: list[_Statement]) -> _File
         if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store):
             shared_names.add(node.attr)
         elif isinstance(node, ast.ClassDef):
-            for member in node.body:
-                if isinstance(member, ast.AnnAssign):  # a declared field, as in a dataclass
-                    shared_names |= _find_assigned_variables(member.target)
+            shared_names |= _find_declared_fields(node)
         elif isinstance(node, ast.arg):
             parameters.add(node.arg)
         elif isinstance(node, ast.alias):
             import_aliases[node.asname] = node.name
     return _FileNames(shared_names, parameters | shared_names, import_aliases)
+
+
+def _find_declared_fields(class_node: ast.ClassDef) -> set[str]:
+    """Return the attributes that a class declares with a type hint, as a dataclass does."""
+    fields: set[str] = set()
+    for statement in class_node.body:
+        if isinstance(statement, ast.AnnAssign):
+            fields |= _find_assigned_variables(statement.target)
+    return fields
 
 
 def _find_defined_names(statement: ast.stmt) -> set[str]:
@@ -170,6 +187,9 @@ def _find_local_names(function: ast.FunctionDef | ast.AsyncFunctionDef) -> set[s
             if bound_name:
                 local_names.add(bound_name)
     return local_names - global_names
+
+
+# -- the shape of one piece
 
 
 class _PieceEncoder:

@@ -1,4 +1,8 @@
-"""The report on one submission as an HTML page: each cause once, with the run that shows it."""
+"""The report on one submission as an HTML page: each cause once, with the run that shows it.
+
+A page has a header with the points and notes, then a section for each cause of a failure, and then
+a row for each of the other cases.
+"""
 
 from __future__ import annotations
 
@@ -53,39 +57,32 @@ def render_student_page(
     lecture = report.submission.lecture
     name = grade.student.name or grade.student.submission
     project = StudentProject(lecture, file, seeds, rests_on)
-    report = project.rewrite_report(report)
-
-    about_file = []
-    if file:
-        about_file.append(f"<p>The file that counted: <code>{escape_text(file)}</code></p>")
-    if project.is_notebook:
-        about_file.append("<p>Lines are counted in its code cells, put together as one file.</p>")
+    student_report = project.rewrite_report(report)
 
     if grade.total is None:
-        header = [*_render_missing_grade(report, grade.status), *about_file]
+        header = [
+            *_render_missing_grade(student_report, grade.status),
+            *_render_graded_file(project),
+        ]
         return render_page(lecture, name, header, body=())
 
-    decision = f'<p class="decision">Decided by your instructor: {escape_text(grade.decision)}</p>'
     if grade.points is None:  # no case has run, but the instructor has set a total
         points = f"<p><strong>{grade.total:g} of {grade.most:g} points</strong></p>"
-        return render_page(lecture, name, [points, decision], body=())
+        return render_page(lecture, name, [points, _render_decision(grade.decision)], body=())
 
-    if grade.decision:
-        header = [
-            *_render_score(report, f"Total: {format_quantity(grade.total, 'point')}"),
-            decision,
-            f"<p>The cases alone give {format_total(report)}.</p>",
-        ]
-    else:
-        header = list(_render_score(report, format_total(report)))
-    header += [*about_file, *_render_notes(report)]
-    return render_page(lecture, name, header, _render_cases(report, project.preparation))
+    header = [
+        *_render_points(student_report, grade.total, grade.decision),
+        *_render_graded_file(project),
+        *_render_notes(student_report),
+    ]
+    return render_page(lecture, name, header, _render_cases(student_report, project.preparation))
 
 
 # -- the header
 
 
 def _render_missing_grade(report: Report, status: Status) -> Iterator[str]:
+    """Yield the paragraphs that tell a student why there is no grade yet."""
     if status is not Status.NEEDS_A_LOOK:
         yield "<p><strong>Not graded yet.</strong> Grading failed, through no fault of yours.</p>"
         return
@@ -94,10 +91,32 @@ def _render_missing_grade(report: Report, status: Status) -> Iterator[str]:
         yield f"<p>Why: {escape_text(cause.verdict.happened_with_names)}</p>"
 
 
+def _render_points(report: Report, total: float, decision: str) -> Iterator[str]:
+    """Yield the student's points, with the instructor's `decision` about them if there is one."""
+    if not decision:
+        yield from _render_score(report, format_total(report))
+        return
+    yield from _render_score(report, f"Total: {format_quantity(total, 'point')}")
+    yield _render_decision(decision)
+    yield f"<p>The cases alone give {format_total(report)}.</p>"
+
+
+def _render_decision(decision: str) -> str:
+    return f'<p class="decision">Decided by your instructor: {escape_text(decision)}</p>'
+
+
 def _render_score(report: Report, points_text: str) -> Iterator[str]:
+    """Yield the bar of outcomes, and a line with the points and the number of cases."""
     counts = report.counts
     yield render_bar({outcome: counts[outcome] for outcome in Outcome})
     yield f"<p><strong>{points_text}</strong> · {format_outcome_counts(report)}</p>"
+
+
+def _render_graded_file(project: StudentProject) -> Iterator[str]:
+    if project.file:
+        yield f"<p>The file that counted: <code>{escape_text(project.file)}</code></p>"
+    if project.is_notebook:
+        yield "<p>Lines are counted in its code cells, put together as one file.</p>"
 
 
 def _render_notes(report: Report) -> Iterator[str]:
@@ -132,6 +151,9 @@ def _render_cases(report: Report, preparation: str = "") -> Iterator[str]:
         yield _render_case(verdict, note=verdict.happened_with_names or verdict.looked_at)
 
 
+# -- one cause
+
+
 def _render_cause(cause: Cause, preparation: str, is_player_open: bool) -> Iterator[str]:
     """Yield the section about a cause: what has happened, the affected cases, and the run."""
     verdict = cause.verdict
@@ -143,27 +165,7 @@ def _render_cause(cause: Cause, preparation: str, is_player_open: bool) -> Itera
     if table:
         yield f"<pre>{escape_text(table)}</pre>"
     yield from render_chain(verdict.evidence)
-
-    if verdict.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN):
-        # The reason is about the whole file, and not about the case that first ran into it.
-        summary = f"{format_quantity(len(cause.verdicts), 'case')} did not pass because of this"
-        yield from _render_folded_cases(cause.verdicts, summary, preparation)
-    else:
-        fields = {"case": f"{_format_sentence(verdict)} ({format_case_points(verdict)})"}
-        if verdict.expected != verdict.case.sentence:
-            fields[EXPECTED_LABEL] = verdict.expected
-        fields[HINT_LABEL] = verdict.name_devices_in(verdict.hint)
-        if verdict.evidence is not None:
-            fields[RUN_LABEL] = verdict.evidence.run
-            fields[EXEMPT_LABEL] = verdict.name_devices_in(verdict.evidence.exempt)
-        yield render_terms({label: escape_text(text) for label, text in fields.items()})
-
-        for first_verdict, *_ in cause.group_failures()[1:]:
-            yield f"<p>{escape_text(describe_further_failure(first_verdict))}</p>"
-        more_cases = format_quantity(len(cause.consequences), "more case")
-        summary = f"The same failure, or a possible consequence of it, in {more_cases}"
-        yield from _render_folded_cases(cause.consequences, summary, preparation)
-
+    yield from _render_affected_cases(cause, preparation)
     yield from _render_evidence(verdict, preparation, is_player_open)
     yield "</div>\n</details>"
 
@@ -180,12 +182,32 @@ def _format_cost(cause: Cause) -> str:
     return f"costs {', '.join(costs)}" if costs else ""
 
 
-def _render_evidence(verdict: Verdict, preparation: str, is_player_open: bool) -> Iterator[str]:
+def _render_affected_cases(cause: Cause, preparation: str) -> Iterator[str]:
+    """Yield the case that has failed first, and a folded list of the others with this cause."""
+    if cause.verdict.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN):
+        # The reason is about the whole file, so the case that first ran into it is not singled out.
+        summary = f"{format_quantity(len(cause.verdicts), 'case')} did not pass because of this"
+        yield from _render_folded_cases(cause.verdicts, summary, preparation)
+        return
+
+    yield _render_case_fields(cause.verdict)
+    for first_verdict, *_ in cause.group_failures()[1:]:
+        yield f"<p>{escape_text(describe_further_failure(first_verdict))}</p>"
+    more_cases = format_quantity(len(cause.consequences), "more case")
+    summary = f"The same failure, or a possible consequence of it, in {more_cases}"
+    yield from _render_folded_cases(cause.consequences, summary, preparation)
+
+
+def _render_case_fields(verdict: Verdict) -> str:
+    """Return a list that names the failed case, what it expected, the hint and the run."""
+    fields = {"case": f"{_format_sentence(verdict)} ({format_case_points(verdict)})"}
+    if verdict.expected != verdict.case.sentence:
+        fields[EXPECTED_LABEL] = verdict.expected
+    fields[HINT_LABEL] = verdict.name_devices_in(verdict.hint)
     if verdict.evidence is not None:
-        yield from render_run(verdict.evidence, is_player_open, preparation)
-    if verdict.details:
-        details = "".join(verdict.details)
-        yield f"<pre>{escape_text(details)}</pre>"
+        fields[RUN_LABEL] = verdict.evidence.run
+        fields[EXEMPT_LABEL] = verdict.name_devices_in(verdict.evidence.exempt)
+    return render_terms({label: escape_text(text) for label, text in fields.items()})
 
 
 def _render_folded_cases(verdicts: list[Verdict], summary: str, preparation: str) -> Iterator[str]:
@@ -205,6 +227,18 @@ def _render_folded_cases(verdicts: list[Verdict], summary: str, preparation: str
         yield "</div>"
         yield "</details>"
     yield "</details>"
+
+
+def _render_evidence(verdict: Verdict, preparation: str, is_player_open: bool) -> Iterator[str]:
+    """Yield the run that shows a failure, and any further details of the verdict."""
+    if verdict.evidence is not None:
+        yield from render_run(verdict.evidence, is_player_open, preparation)
+    if verdict.details:
+        details = "".join(verdict.details)
+        yield f"<pre>{escape_text(details)}</pre>"
+
+
+# -- the row of one case
 
 
 def _render_case(verdict: Verdict, note: str = "") -> str:

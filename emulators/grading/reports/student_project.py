@@ -70,6 +70,8 @@ class StudentProject:
         name = PurePosixPath(self.file).name
         return name if _PORTABLE_FILE_NAME.fullmatch(name) else self._template_name
 
+    # -- the report, from the whole down to its evidence
+
     def rewrite_report(self, report: Report) -> Report:
         """Return a copy of the grader's report that has the commands and paths of this project."""
         course_algorithms = {verdict.case.algorithm for verdict in report.verdicts}
@@ -78,13 +80,6 @@ class StudentProject:
             self._rewrite_verdict(verdict, course_algorithms) for verdict in report.verdicts
         )
         return replace(report, verdicts=verdicts)
-
-    def rewrite_text(self, text: str) -> str:
-        """Remove the grader's folders from a text, and give the file the student's name for it."""
-        text = _GRADER_OPTIONS.sub("", text)
-        for pattern, replacement in self._path_replacements:
-            text = pattern.sub(replacement, text)
-        return text
 
     def _rewrite_verdict(self, verdict: Verdict, course_algorithms: set[str]) -> Verdict:
         evidence = verdict.evidence
@@ -108,21 +103,8 @@ class StudentProject:
         grade_command = ""
         window_command = ""
         if not case.hidden:  # the student's suite does not have the hidden cases
-            # The first command grades the program again, with the options that the class had.
-            arguments = ["grade", "--lecture", str(self.lecture)]
-            if evidence.algorithm not in course_algorithms:  # the student has renamed the class
-                arguments += ["--algorithm", f"{case.algorithm}={evidence.algorithm}"]
-            if self.seeds:
-                arguments += ["--seeds", str(self.seeds)]
-            if self.rests_on:
-                arguments += ["--template", self.rests_on]
-            grade_command = self._format_command(arguments)
-
-            # The second one opens the recording that the first has written.
-            if evidence.recording is not None:
-                recording = f"grading/{evidence.recording.name}"
-                arguments = ["--replay", recording, *evidence.options, "--gui"]
-                window_command = self._format_command(arguments)
+            grade_command = self._format_grade_command(case, evidence.algorithm, course_algorithms)
+            window_command = self._format_window_command(evidence)
 
         player_data = evidence.played
         if player_data:
@@ -137,26 +119,50 @@ class StudentProject:
             why=evidence.why,
         )
 
+    # -- commands for the student's computer
+
+    def _format_grade_command(
+        self, case: Case, student_class: str, course_algorithms: set[str]
+    ) -> str:
+        """Return the command that grades the program again, with the options that the class had."""
+        arguments = ["grade", "--lecture", str(self.lecture)]
+        if student_class not in course_algorithms:  # the student has renamed the class
+            arguments += ["--algorithm", f"{case.algorithm}={student_class}"]
+        if self.seeds:
+            arguments += ["--seeds", str(self.seeds)]
+        if self.rests_on:
+            arguments += ["--template", self.rests_on]
+        return self._format_command(arguments)
+
+    def _format_window_command(self, evidence: Evidence) -> str:
+        """Return the command that opens a run's recording, or an empty string if it has none."""
+        if evidence.recording is None:
+            return ""
+        recording = f"grading/{evidence.recording.name}"
+        return self._format_command(["--replay", recording, *evidence.options, "--gui"])
+
     def _format_command(self, arguments: list[str]) -> str:
         """Return the command line that starts the runner on the student's file."""
         if self._file_name != self._template_name:
             arguments = [*arguments, "--file", f"exercises/{self._file_name}"]
-        # Double quotes work in sh, cmd and PowerShell alike.
-        words = [word if _UNQUOTED_ARGUMENT.fullmatch(word) else f'"{word}"' for word in arguments]
-        return f"python3 {RUNNER_SCRIPT} {' '.join(words)}"
+        quoted_arguments = " ".join(_quote(argument) for argument in arguments)
+        return f"python3 {RUNNER_SCRIPT} {quoted_arguments}"
+
+    # -- paths in texts
+
+    def rewrite_text(self, text: str) -> str:
+        """Remove the grader's folders from a text, and give the file the student's name for it."""
+        text = _GRADER_OPTIONS.sub("", text)
+        for pattern, replacement in self._path_replacements:
+            text = pattern.sub(replacement, text)
+        return text
 
     @cached_property
     def _path_replacements(self) -> list[tuple[re.Pattern[str], str]]:
         """Patterns for the grader's paths with their replacements, to be applied in this order."""
         project_roots = [PROVIDED_COURSE_DIR, os.path.dirname(PACKAGE_DIR), *current_course().roots]
         project_folder = _build_path_pattern(project_roots)
-
-        # The text of an error might also reveal folders outside the project.
-        system_roots = [sys.prefix, sys.base_prefix]
-        system_roots += [path for path in sys.path if os.path.isabs(path)]
-        system_roots += [tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")]
-        system_folder = _build_path_pattern(system_roots)
-
+        system_folder = _build_path_pattern(_list_system_folders())
         any_folder = rf"(?:{project_folder}|{system_folder})"
         child = rf"{_SEPARATOR}{_PATH_PART}"
         path_start = r"(?<![\w/\\.-])"
@@ -172,6 +178,19 @@ class StudentProject:
             (rf"{path_start}{re.escape(self._template_name)}\b", self._file_name),
         ]
         return [(re.compile(pattern), replacement) for pattern, replacement in replacements]
+
+
+def _quote(argument: str) -> str:
+    """Quote an argument if necessary. Double quotes work in sh, cmd and PowerShell alike."""
+    return argument if _UNQUOTED_ARGUMENT.fullmatch(argument) else f'"{argument}"'
+
+
+def _list_system_folders() -> list[str]:
+    """Return the folders outside the project that the text of an error might reveal."""
+    folders = [sys.prefix, sys.base_prefix]
+    folders += [path for path in sys.path if os.path.isabs(path)]
+    folders += [tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")]
+    return folders
 
 
 def _build_path_pattern(paths: Iterable[str]) -> str:

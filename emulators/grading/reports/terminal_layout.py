@@ -1,6 +1,8 @@
 """Lays out the report on a submission in a terminal: what is explained in full, and in which order.
 
-The most useful failure of each task is explained in full, and the others get a line or two.
+The most useful failure of each task is explained in full, and the others get a line or two. Below
+the list of cases come three parts, each with a section here: the failures, the cases with other
+outcomes, and the total.
 """
 
 from __future__ import annotations
@@ -69,16 +71,7 @@ def format_failures_and_total(
     if report.findings:
         paragraphs += report.findings.format_paragraphs(WIDTH)
 
-    # The cases that no failure explains are listed by their outcome.
-    explained_cases: set[str] = set()
-    for cause in failures:
-        explained_cases.update(verdict.case.name for verdict in cause.verdicts)
-    others = [verdict for verdict in report.verdicts if verdict.case.name not in explained_cases]
-    if not in_full:
-        others = [
-            verdict for verdict in others if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED
-        ]
-    paragraphs += _format_outcome_sections(others, stream)
+    paragraphs += _format_outcome_sections(_list_other_cases(report, failures, in_full), stream)
 
     for paragraph in paragraphs:
         yield ""
@@ -90,6 +83,9 @@ def format_failures_and_total(
         yield from format_unimplemented(report)
     yield from format_notes(report)
     yield from _format_total(report, stream)
+
+
+# -- the failures
 
 
 def _format_all_failures(failures: Sequence[Cause], stream: TextIO) -> Iterator[list[str]]:
@@ -127,35 +123,6 @@ def _format_failures_by_task(failures: Sequence[Cause], stream: TextIO) -> Itera
     yield from lines_by_task.values()
 
 
-def _format_outcome_sections(verdicts: Sequence[Verdict], stream: TextIO) -> Iterator[list[str]]:
-    """Yield the paragraphs about the cases that have neither passed nor failed."""
-    for outcome, heading_suffix in _HEADING_SUFFIXES.items():
-        section_verdicts = [verdict for verdict in verdicts if verdict.outcome is outcome]
-        if not section_verdicts:
-            continue
-        heading = colorize(f"{outcome.label.capitalize()}{heading_suffix}", "bold", stream)
-        if outcome is Outcome.FRAMEWORK_ERROR:
-            yield [heading]
-            for verdict in section_verdicts:
-                yield list(format_failure(verdict, stream))
-        else:
-            yield [heading, *format_reasons(section_verdicts)]
-
-
-def _format_total(report: Report, stream: TextIO) -> Iterator[str]:
-    """Yield the summary line, and what qualifies it."""
-    yield colorize(format_summary(report), "bold", stream)
-    failures = [verdict for verdict in report.verdicts if verdict.is_failure(report.require_all)]
-    missing_count = sum(verdict.outcome is Outcome.NOT_YET_IMPLEMENTED for verdict in failures)
-    if missing_count:
-        cases = format_quantity(missing_count, "required case")
-        verb = "is" if missing_count == 1 else "are"
-        yield f"Failed, because of --require-all: {cases} {verb} {NOT_IMPLEMENTED}"
-    if hidden_cases := describe_hidden_cases(report):
-        yield hidden_cases
-    yield from wrap_text(report.note, first="", others="  ")
-
-
 def _count_more_cases(cause: Cause, repeated_count: int) -> list[str]:
     """Return a line that counts the cases which repeat a failure or wait for it, if any do."""
     clauses = []
@@ -171,3 +138,51 @@ def _count_more_cases(cause: Cause, repeated_count: int) -> list[str]:
 def _format_more_cases(count: int, verb: str) -> str:
     """Return a phrase such as ``1 more case fails`` or ``2 more cases fail``."""
     return f"1 more case {verb}s" if count == 1 else f"{count} more cases {verb}"
+
+
+# -- the cases with other outcomes
+
+
+def _list_other_cases(report: Report, failures: Sequence[Cause], in_full: bool) -> list[Verdict]:
+    """Return the verdicts that no failure explains. Unimplemented ones count only `in_full`."""
+    explained_cases = {verdict.case.name for cause in failures for verdict in cause.verdicts}
+    others = [verdict for verdict in report.verdicts if verdict.case.name not in explained_cases]
+    if in_full:
+        return others
+    return [verdict for verdict in others if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED]
+
+
+def _format_outcome_sections(verdicts: Sequence[Verdict], stream: TextIO) -> Iterator[list[str]]:
+    """Yield the paragraphs about the cases that have neither passed nor failed."""
+    for outcome, heading_suffix in _HEADING_SUFFIXES.items():
+        section_verdicts = [verdict for verdict in verdicts if verdict.outcome is outcome]
+        if not section_verdicts:
+            continue
+        heading = colorize(f"{outcome.label.capitalize()}{heading_suffix}", "bold", stream)
+        if outcome is Outcome.FRAMEWORK_ERROR:
+            yield [heading]
+            for verdict in section_verdicts:
+                yield list(format_failure(verdict, stream))
+        else:
+            yield [heading, *format_reasons(section_verdicts)]
+
+
+# -- the total
+
+
+def _format_total(report: Report, stream: TextIO) -> Iterator[str]:
+    """Yield the summary line, and what qualifies it."""
+    yield colorize(format_summary(report), "bold", stream)
+    if missing_count := _count_unimplemented_required_cases(report):
+        cases = format_quantity(missing_count, "required case")
+        verb = "is" if missing_count == 1 else "are"
+        yield f"Failed, because of --require-all: {cases} {verb} {NOT_IMPLEMENTED}"
+    if hidden_cases := describe_hidden_cases(report):
+        yield hidden_cases
+    yield from wrap_text(report.note, first="", others="  ")
+
+
+def _count_unimplemented_required_cases(report: Report) -> int:
+    """Return how many cases count as failures only because of ``--require-all``."""
+    failures = [verdict for verdict in report.verdicts if verdict.is_failure(report.require_all)]
+    return sum(verdict.outcome is Outcome.NOT_YET_IMPLEMENTED for verdict in failures)

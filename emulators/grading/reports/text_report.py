@@ -73,7 +73,7 @@ def format_quantity(number: float, noun: str) -> str:
     return f"{number:g} {noun}{suffix}"
 
 
-# -- one case
+# -- one case in one line
 
 
 def format_case_points(verdict: Verdict) -> str:
@@ -100,17 +100,36 @@ def format_case_line(verdict: Verdict, stream: TextIO, in_full: bool = False) ->
         if verdict.outcome is Outcome.PASSED and verdict.looked_at:
             lines += wrap_text(f"({verdict.looked_at})", _SENTENCE_INDENT, _SENTENCE_INDENT)
         text = "\n".join(lines)
-    elif stream.isatty():
-        indent = len(_SENTENCE_INDENT)
-        free_columns = shutil.get_terminal_size().columns - indent - 1
-        text = textwrap.shorten(sentence, max(free_columns, indent), placeholder=" …")
     else:
-        text = sentence
+        text = _shorten_for_terminal(sentence, stream)
 
     label = verdict.outcome.label
     colored_label = colorize(label, TERMINAL_COLORS[verdict.outcome.tone], stream)
     points = f" {format_case_points(verdict)}".rjust(_RESULT_WIDTH - len(label))
     return f"  {colored_label}{points}  {text.lstrip()}"
+
+
+def _shorten_for_terminal(sentence: str, stream: TextIO) -> str:
+    """Shorten a case's sentence to the rest of its line, if the stream is a terminal."""
+    if not stream.isatty():
+        return sentence
+    indent = len(_SENTENCE_INDENT)
+    free_columns = shutil.get_terminal_size().columns - indent - 1
+    return textwrap.shorten(sentence, max(free_columns, indent), placeholder=" …")
+
+
+def get_headline(verdict: Verdict) -> str:
+    """Return the first line of what has happened in a case."""
+    headline, _, _ = verdict.happened_with_names.partition("\n")
+    return headline
+
+
+def describe_further_failure(verdict: Verdict) -> str:
+    """Return the line for a case that builds on a failed one, but fails in another way."""
+    return f"Also failed in task {get_task(verdict)}: {get_headline(verdict)}"
+
+
+# -- the explanation of a failure
 
 
 def format_failure(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
@@ -124,17 +143,6 @@ def format_failure(verdict: Verdict, stream: TextIO | None = None) -> Iterator[s
     sentence = " ".join(verdict.case.sentence.split())
     yield f"{label} {format_case_points(verdict)}  {sentence}"
     yield from _format_explanation(verdict)
-
-
-def get_headline(verdict: Verdict) -> str:
-    """Return the first line of what has happened in a case."""
-    headline, _, _ = verdict.happened_with_names.partition("\n")
-    return headline
-
-
-def describe_further_failure(verdict: Verdict) -> str:
-    """Return the line for a case that builds on a failed one, but fails in another way."""
-    return f"Also failed in task {get_task(verdict)}: {get_headline(verdict)}"
 
 
 def format_verdict(verdict: Verdict) -> str:
@@ -156,9 +164,7 @@ def _format_explanation(verdict: Verdict) -> Iterator[str]:
     evidence = verdict.evidence
     if evidence is not None:
         yield from indent_chain(evidence.lines)
-    # The case's sentence, or the steps to the failure, may already show what was expected.
-    has_steps = evidence is not None and has_chain(evidence.why)
-    if verdict.expected != verdict.case.sentence and not has_steps:
+    if not _is_expectation_evident(verdict):
         yield from _format_field(EXPECTED_LABEL, verdict.expected)
     yield from _format_field(HINT_LABEL, verdict.name_devices_in(verdict.hint))
     if evidence is not None:
@@ -170,6 +176,13 @@ def _format_explanation(verdict: Verdict) -> Iterator[str]:
     for detail in verdict.details:
         for line in detail.splitlines():
             yield f"    {line}"
+
+
+def _is_expectation_evident(verdict: Verdict) -> bool:
+    """Return whether the case's sentence, or the steps to the failure, show what was expected."""
+    if verdict.expected == verdict.case.sentence:
+        return True
+    return verdict.evidence is not None and has_chain(verdict.evidence.why)
 
 
 def _format_field(label: str, text: str) -> list[str]:
@@ -241,28 +254,31 @@ def format_reasons(verdicts: Iterable[Verdict]) -> Iterator[str]:
 
 
 def format_unimplemented(report: Report) -> Iterator[str]:
-    """Yield one line with all unfinished tasks, and then what is missing in the current ones.
-
-    These are the tasks that are begun, and the next one if there is no failure to work on.
-    """
-    unimplemented = []
-    current_tasks = set()
-    for verdict in report.verdicts:
-        if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
-            unimplemented.append(verdict)
-        if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED or verdict.hint == LEFTOVER_HINT:
-            current_tasks.add(get_task(verdict))
+    """Yield one line with all unfinished tasks, and then what is missing in the current ones."""
+    unimplemented = [
+        verdict for verdict in report.verdicts if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
+    ]
     if not unimplemented:
         return
-    if not report.counts[Outcome.FAILED]:
-        next_verdict = min(unimplemented, key=lambda verdict: verdict.case.bonus)
-        current_tasks.add(get_task(next_verdict))
-
     tasks = list(dict.fromkeys(get_task(verdict) for verdict in unimplemented))
     noun = "task" if len(tasks) == 1 else "tasks"
     yield f"Not implemented yet: {noun} {', '.join(tasks)} (see grade --show-all)"
+
+    current_tasks = _find_current_tasks(report, unimplemented)
     reasons = {verdict.happened for verdict in unimplemented if get_task(verdict) in current_tasks}
     yield from format_reasons(verdict for verdict in unimplemented if verdict.happened in reasons)
+
+
+def _find_current_tasks(report: Report, unimplemented: list[Verdict]) -> set[str]:
+    """Return the tasks that are begun, and the next one if there is no failure to work on."""
+    tasks = set()
+    for verdict in report.verdicts:
+        if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED or verdict.hint == LEFTOVER_HINT:
+            tasks.add(get_task(verdict))
+    if not report.counts[Outcome.FAILED]:
+        next_verdict = min(unimplemented, key=lambda verdict: verdict.case.bonus)  # required first
+        tasks.add(get_task(next_verdict))
+    return tasks
 
 
 def format_locate_offer(submission: Submission) -> str | None:

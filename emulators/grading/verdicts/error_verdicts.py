@@ -64,6 +64,9 @@ _BAD_ARGUMENT_ERRORS = (TypeError, ValueError, AttributeError, UsageError)
 """The exceptions that an unusable argument of a suite causes in a correct framework."""
 
 
+# -- the verdict for each kind of exception
+
+
 def build_error_verdict(
     case: Case, submission: Submission, error: Exception, is_sound: Callable[[], bool]
 ) -> Verdict:
@@ -84,13 +87,7 @@ def build_error_verdict(
             case, Outcome.SUITE_ERROR, f"{problem}; this is about no single run: {advice}"
         )
 
-    # An exception from an observer or a property arrives wrapped in another one.
-    cause: BaseException = error
-    if isinstance(error, FrameworkFault) and error.is_in_observer:
-        cause = error.failure.error or error
-    elif isinstance(error, PropertyMistake):
-        cause = error.__cause__ or error
-
+    cause = _unwrap_error(error)
     # An exception in the student's own code fails the case.
     location = location_of_error(cause)
     if location is not None and _has_passed_through_submission(cause, submission):
@@ -104,67 +101,20 @@ def build_error_verdict(
     # Anything else is a bug in the suite or the framework, unless a value of the program has broken
     # a check that works on the reference solution.
     verdict = _blame_suite_or_framework(case, error)
-    properties = _PROPERTIES_FOLDER.resolve()
-    is_in_property = any(file.is_relative_to(properties) for file in _list_traceback_files(cause))
-    is_in_check = verdict.outcome is Outcome.SUITE_ERROR or is_in_property
+    is_in_check = verdict.outcome is Outcome.SUITE_ERROR or _has_passed_through_properties(cause)
     if is_in_check and _may_be_due_to_program(cause) and is_sound():
         return _build_unreadable_value_verdict(case, cause)
     return verdict
 
 
-def build_endless_loop_verdict(case: Case, submission: Submission, error: Unresponsive) -> Verdict:
-    """Return the verdict on a case that the watchdog has interrupted outside a device's task.
-
-    This happens if the program's code loops again while its first endless loop is being reported.
-    """
-    location = None
-    if _has_passed_through_submission(error, submission):
-        location = location_of_error(error)
-    return Verdict(
-        case,
-        Outcome.FAILED,
-        happened=f"{error}, at {location}" if location else str(error),
-        expected=case.sentence,
-        gist=str(error),
-        place=location,
-        failure_kind=FailureKind.ERROR,
-    )
-
-
-def build_pytest_call_verdict(case: Case, submission: Submission, error: BaseException) -> Verdict:
-    """Return the verdict on a case that ``pytest.skip``, ``pytest.fail`` or the like has ended."""
-    if _has_passed_through_submission(error, submission):
-        return Verdict(case, Outcome.FAILED, describe(error), case.sentence)
-    problem = describe_course_error(error) or describe(error)
-    advice = "use assert to fail a case, or leave it out with @pytest.mark.skip"
-    return Verdict(case, Outcome.SUITE_ERROR, f"{problem}; pytest cannot end a case: {advice}")
-
-
-def build_undecided_verdict(case: Case, error: CannotTell) -> Verdict:
-    """Return the verdict on a case in which a check cannot tell whether the program is right."""
-    return Verdict(case, Outcome.COULD_NOT_RUN, f"{error}: {error.hint}")
-
-
-def list_suite_paths(case: Case) -> list[str]:
-    """Return the course's folders of suites, and the file of a case, which may lie elsewhere."""
-    paths = [os.path.join(root, SUITES_FOLDER, "") for root in course_roots()]
-    if file := _find_defining_file(case):
-        paths.append(os.path.abspath(file))
-    return paths
-
-
-def _find_defining_file(case: Case) -> str:
-    """Return the file of a case's function, or an empty string if the framework defines it."""
-    code = getattr(case.function, "__code__", None)
-    file = getattr(code, "co_filename", "")
-    return "" if is_engine_file(file) else file
-
-
 def _build_slow_suite_verdict(
     case: Case, error: SuiteTooSlow, is_sound: Callable[[], bool]
 ) -> Verdict:
-    # If the case is merely slow, and works on the reference solution, the program has given it too
-    # much to check.
+    """Return the verdict on a case whose own code has taken too long.
+
+    This is a suite error, unless the case works on the reference solution (`is_sound`) and is
+    merely slow. The program has then given the case too much to check.
+    """
     if not error.is_stuck and is_sound():
         problem = (
             "checking your program takes far longer than checking the reference solution: does a "
@@ -217,6 +167,42 @@ def _build_unreadable_value_verdict(case: Case, error: BaseException) -> Verdict
     )
 
 
+def build_endless_loop_verdict(case: Case, submission: Submission, error: Unresponsive) -> Verdict:
+    """Return the verdict on a case that the watchdog has interrupted outside a device's task.
+
+    This happens if the program's code loops again while its first endless loop is being reported.
+    """
+    location = None
+    if _has_passed_through_submission(error, submission):
+        location = location_of_error(error)
+    return Verdict(
+        case,
+        Outcome.FAILED,
+        happened=f"{error}, at {location}" if location else str(error),
+        expected=case.sentence,
+        gist=str(error),
+        place=location,
+        failure_kind=FailureKind.ERROR,
+    )
+
+
+def build_pytest_call_verdict(case: Case, submission: Submission, error: BaseException) -> Verdict:
+    """Return the verdict on a case that ``pytest.skip``, ``pytest.fail`` or the like has ended."""
+    if _has_passed_through_submission(error, submission):
+        return Verdict(case, Outcome.FAILED, describe(error), case.sentence)
+    problem = describe_course_error(error) or describe(error)
+    advice = "use assert to fail a case, or leave it out with @pytest.mark.skip"
+    return Verdict(case, Outcome.SUITE_ERROR, f"{problem}; pytest cannot end a case: {advice}")
+
+
+def build_undecided_verdict(case: Case, error: CannotTell) -> Verdict:
+    """Return the verdict on a case in which a check cannot tell whether the program is right."""
+    return Verdict(case, Outcome.COULD_NOT_RUN, f"{error}: {error.hint}")
+
+
+# -- whether a value of the program explains an exception
+
+
 def _find_missing_attribute(error: BaseException, lecture: int) -> Missing | None:
     """Return what the program lacks, if `error` is about a name in the lecture's `reads`."""
     if not isinstance(error, AttributeError) or error.obj is None or not error.name:
@@ -236,9 +222,22 @@ def _may_be_due_to_program(error: BaseException) -> bool:
 
 
 def _belongs_to_program(value: object) -> bool:
+    """Return whether a value is a device, a message, or the module of an exercise file."""
     if isinstance(value, ModuleType):
         return value.__name__.startswith("exercises.")
     return isinstance(value, (Device, MessageStub))
+
+
+# -- where an exception comes from
+
+
+def _unwrap_error(error: Exception) -> BaseException:
+    """Return the exception that a property or an observer has raised, or else the error itself."""
+    if isinstance(error, FrameworkFault) and error.is_in_observer:
+        return error.failure.error or error
+    if isinstance(error, PropertyMistake):
+        return error.__cause__ or error
+    return error
 
 
 def _is_framework_bug(error: Exception) -> bool:
@@ -264,6 +263,26 @@ def _has_passed_through_submission(error: BaseException, submission: Submission)
     return False
 
 
+def _has_passed_through_properties(error: BaseException) -> bool:
+    folder = _PROPERTIES_FOLDER.resolve()
+    return any(file.is_relative_to(folder) for file in _list_traceback_files(error))
+
+
 def _list_traceback_files(error: BaseException) -> list[Path]:
     """Return the file of each frame in an exception's traceback, the innermost last."""
     return [Path(frame.filename).resolve() for frame in traceback.extract_tb(error.__traceback__)]
+
+
+def list_suite_paths(case: Case) -> list[str]:
+    """Return the course's folders of suites, and the file of a case, which may lie elsewhere."""
+    paths = [os.path.join(root, SUITES_FOLDER, "") for root in course_roots()]
+    if file := _find_defining_file(case):
+        paths.append(os.path.abspath(file))
+    return paths
+
+
+def _find_defining_file(case: Case) -> str:
+    """Return the file of a case's function, or an empty string if the framework defines it."""
+    code = getattr(case.function, "__code__", None)
+    file = getattr(code, "co_filename", "")
+    return "" if is_engine_file(file) else file

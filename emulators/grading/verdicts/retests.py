@@ -23,6 +23,9 @@ _MAX_SUSPECTS = 4
 """Up to this many shared variables are tried one by one. If there are more, all are blamed."""
 
 
+# -- shared memory
+
+
 def retest_with_separate_memory(
     verdict: Verdict, variables: Collection[str], submission: Submission, test: CaseTest
 ) -> Verdict:
@@ -49,16 +52,38 @@ def retest_with_separate_memory(
     if not _is_worse(retest, verdict):
         return verdict
 
-    # With only a few variables, separate each alone to find out which of them matter.
-    culprits = []
-    if 1 < len(suspects) <= _MAX_SUSPECTS:
-        culprits = [name for name in suspects if fails_when_separated([name])]
-    shortcut = f"it works only because the devices share {listed(culprits or suspects)}"
+    culprits = _find_culprits(suspects, fails_when_separated)
+    shortcut = f"it works only because the devices share {listed(culprits)}"
     hint = (
         "real devices share no memory: keep a device's state in self, and send what others need to "
         "know in messages"
     )
     return _blame_shortcut(retest, shortcut, "when each has its own copy", hint)
+
+
+def _find_culprits(
+    suspects: list[str], fails_when_separated: Callable[[Sequence[str]], bool]
+) -> list[str]:
+    """Return the variables that each matter alone, or all `suspects` if none can be singled out."""
+    if not 1 < len(suspects) <= _MAX_SUSPECTS:
+        return suspects
+    culprits = [name for name in suspects if fails_when_separated([name])]
+    return culprits or suspects
+
+
+def _separate_variables(submission: Submission, names: Sequence[str]) -> Submission:
+    """Return a submission in whose runs each device has its own copy of these variables."""
+    return replace(submission, run_options={**submission.run_options, "separate": tuple(names)})
+
+
+def _is_worse(retest: Verdict, verdict: Verdict) -> bool:
+    """Return whether a second test loses points that the first `verdict` has awarded."""
+    if retest.only_rule:
+        return not verdict.only_rule
+    return retest.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED)
+
+
+# -- an edited harness
 
 
 def retest_with_provided_harness(
@@ -86,12 +111,7 @@ def retest_with_provided_harness(
     retest = test(replace(submission, run_options=run_options, sound_cases=[verdict.case.name]))
     if retest.has_full_points or (retest.only_rule and verdict.only_rule):
         return verdict
-
-    # A mistake is proved by a failed check, or by a call of code that is not written yet. An
-    # exception proves nothing: the student's code may need an attribute or a message format that
-    # the template's version of the harness lacks.
-    has_failed_check = retest.outcome is Outcome.FAILED and retest.expected != NO_FAILURE
-    if not has_failed_check and retest.outcome is not Outcome.NOT_YET_IMPLEMENTED:
+    if not _is_proof_of_mistake(retest):
         note = f"not tested with the template's {listed(parts)}: {retest.happened}"
         looked_at = f"{verdict.looked_at}; {note}" if verdict.looked_at else note
         return replace(verdict, looked_at=looked_at, harness_misfits=True)
@@ -103,20 +123,22 @@ def retest_with_provided_harness(
     return _blame_shortcut(retest, shortcut, "with the template's version", hint)
 
 
+def _is_proof_of_mistake(retest: Verdict) -> bool:
+    """Return whether a check has failed, or the harness has called code that is not written yet.
+
+    An exception proves nothing: the student's code may need an attribute or a message format that
+    the template's version of the harness lacks.
+    """
+    if retest.outcome is Outcome.FAILED:
+        return retest.expected != NO_FAILURE
+    return retest.outcome is Outcome.NOT_YET_IMPLEMENTED
+
+
+# -- what both retests share
+
+
 def _has_held_guarantees(verdict: Verdict) -> bool:
     return verdict.outcome is Outcome.PASSED or verdict.only_rule
-
-
-def _separate_variables(submission: Submission, names: Sequence[str]) -> Submission:
-    """Return a submission in whose runs each device has its own copy of these variables."""
-    return replace(submission, run_options={**submission.run_options, "separate": tuple(names)})
-
-
-def _is_worse(retest: Verdict, verdict: Verdict) -> bool:
-    """Return whether a second test loses points that the first `verdict` has awarded."""
-    if retest.only_rule:
-        return not verdict.only_rule
-    return retest.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED)
 
 
 def _blame_shortcut(retest: Verdict, shortcut: str, circumstance: str, hint: str) -> Verdict:

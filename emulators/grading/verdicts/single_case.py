@@ -119,6 +119,9 @@ def _test_without_shared_memory(case: Case, submission: Submission) -> Verdict:
     return retest_with_separate_memory(verdict, shared_variables, submission, test)
 
 
+# -- one test
+
+
 def _test_once(case: Case, submission: Submission) -> Verdict:
     """Test a case once, and add to its verdict what was checked and what was left undecided."""
     submission = submission.for_case(case)
@@ -137,16 +140,21 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
             coverage.add_caveat(str(slip))
 
     if verdict.outcome is Outcome.PASSED:
-        sentence = verdict.case.sentence.strip().rstrip(".")
-        notes = [f"“{sentence}” passed, but {caveat}" for caveat in coverage.caveats]
-        for warning in coverage.activity.stored_methods:
-            assert warning.place is not None
-            file_name = Path(warning.place.file).name
-            notes.append(f"in line {warning.place.line} of {file_name}, {warning.problem}")
-        verdict = replace(verdict, notes=tuple(notes))
+        verdict = replace(verdict, notes=_list_notes_on_pass(verdict.case, submission))
     if verdict.outcome in (Outcome.PASSED, Outcome.FAILED):
         verdict = replace(verdict, looked_at=str(coverage))
     return verdict
+
+
+def _list_notes_on_pass(case: Case, submission: Submission) -> tuple[str, ...]:
+    """Return what the student should know although a case has passed."""
+    sentence = case.sentence.strip().rstrip(".")
+    notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]
+    for warning in submission.coverage.activity.stored_methods:
+        assert warning.place is not None
+        file_name = Path(warning.place.file).name
+        notes.append(f"in line {warning.place.line} of {file_name}, {warning.problem}")
+    return tuple(notes)
 
 
 def _call_case(case: Case, submission: Submission) -> Verdict:
@@ -171,20 +179,9 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
         # A verdict has a `place` only if the exception was raised in the student's program.
         return replace(verdict, failure_kind=FailureKind.ERROR) if verdict.place else verdict
 
-    broken_rule = submission.coverage.rules.broken
-    if broken_rule is None:
-        return Verdict(case, Outcome.PASSED)
-    verdict = _build_verdict(case, broken_rule)
-    detail = (
-        "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
-        "its points."
-    )
-    return replace(
-        verdict,
-        happened=f"only a rule of the text is broken: {verdict.happened}",
-        details=(*verdict.details, detail),
-        only_rule=True,
-    )
+    if broken_rule := submission.coverage.rules.broken:
+        return _build_harmless_rule_verdict(case, broken_rule)
+    return Verdict(case, Outcome.PASSED)
 
 
 def _adapt_to_template(case: Case, submission: Submission) -> Case:
@@ -201,17 +198,15 @@ def _adapt_to_template(case: Case, submission: Submission) -> Case:
     return replace(case, sentence=original.sentences.get(case.name, case.sentence))
 
 
+# -- verdicts on failed checks and broken rules
+
+
 def _build_verdict(case: Case, error: NotPassed) -> Verdict:
     """Return the verdict that an exception stands for, with the case's sentence as a default."""
     happened = error.happened
     if isinstance(error, NothingToCheck):
         happened = f"{NOTHING_TO_CHECK}: {error.reason}"
-    is_case_hint_relevant = (
-        error.outcome not in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
-        and not error.evidence  # A run that shows the failure says more than a general hint.
-        and error.expected not in GENERAL_EXPECTATIONS
-    )
-    default_hint = case.hint if is_case_hint_relevant else ""
+    default_hint = case.hint if _is_case_hint_relevant(error) else ""
     return Verdict(
         case,
         error.outcome,
@@ -224,6 +219,30 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
         place=error.place,
         failure_kind=error.failure_kind,
         check=error.check if isinstance(error, Failed) else None,
+    )
+
+
+def _is_case_hint_relevant(error: NotPassed) -> bool:
+    """Return whether the hint that the suite's author wrote for a case helps with this outcome."""
+    if error.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
+        return False
+    if error.evidence:  # A run that shows the failure says more than a general hint.
+        return False
+    return error.expected not in GENERAL_EXPECTATIONS
+
+
+def _build_harmless_rule_verdict(case: Case, broken_rule: Failed) -> Verdict:
+    """Return the verdict on a case in which a rule is broken, but all guarantees have held."""
+    verdict = _build_verdict(case, broken_rule)
+    detail = (
+        "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
+        "its points."
+    )
+    return replace(
+        verdict,
+        happened=f"only a rule of the text is broken: {verdict.happened}",
+        details=(*verdict.details, detail),
+        only_rule=True,
     )
 
 
@@ -253,6 +272,9 @@ def _describe_consequence(broken_rule: Failed, error: NotPassed, submission: Sub
     if isinstance(error, Failed):
         return f"A guarantee is broken too: {reason}"
     return f"The guarantees could not be checked: {reason}"
+
+
+# -- whether the case itself is free of bugs
 
 
 def _is_sound(case: Case, submission: Submission) -> bool:
