@@ -120,8 +120,19 @@ def graded_run(
 
         run = _build_graded_run(prepared_run, result, output)
         run.judgements = judgements
-        _add_live_findings(run, result, limiter)
-        if limiter.violation is None and not _is_cut_off(result, limiter):
+        run.hangs = limiter.is_over_limit
+        is_exhausted = run.stopped_by == "messages" or limiter.violation is not None
+        run.flood = check_backlog(result, is_exhausted)
+
+        # The limiter ends a run early if it exceeds a limit, or if it has already failed.
+        is_cut_off = limiter.has_stopped_failed_run and result.ended == "interrupted"
+        run.violations += _list_property_violations(result, is_cut_off)
+        if limiter.violation is not None:
+            run.violations.append(limiter.violation)
+        elif is_cut_off:
+            # With this limit, a repetition of the run ends at the same point.
+            run.config = replace(run.config, max_messages=result.emulator.sent)
+        else:
             function_errors = _check_finished_run(run, result, functions, adversary)
             run.doubt = _select_doubt([*property_errors, *function_errors], run)
             # The events that occur while the devices are shut down are not part of the run.
@@ -227,26 +238,6 @@ def _capture_printed_results(result: Result) -> list[str]:
 
 
 # -- what was found while the run went on
-
-
-def _add_live_findings(run: GradedRun, result: Result, limiter: ResourceLimiter) -> None:
-    """Add to `run` what its properties and the limiter have found."""
-    run.hangs = limiter.is_over_limit
-    is_exhausted = run.stopped_by == "messages" or limiter.violation is not None
-    run.flood = check_backlog(result, is_exhausted)
-
-    is_cut_off = _is_cut_off(result, limiter)
-    run.violations += _list_property_violations(result, is_cut_off)
-    if limiter.violation is not None:
-        run.violations.append(limiter.violation)
-    elif is_cut_off:
-        # With this limit, a repetition of the run ends at the same point.
-        run.config = replace(run.config, max_messages=result.emulator.sent)
-
-
-def _is_cut_off(result: Result, limiter: ResourceLimiter) -> bool:
-    """Return whether the limiter has ended a run early, because it had already failed."""
-    return limiter.has_stopped_failed_run and result.ended == "interrupted"
 
 
 def _list_property_violations(result: Result, is_cut_off: bool) -> list[Violation]:
