@@ -6,8 +6,7 @@ still have their initial values, and most mistakes in the exercise file have bee
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from contextvars import ContextVar
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import cache
 from typing import TYPE_CHECKING, Any
@@ -29,6 +28,7 @@ from emulators.runs.default_checks import (
     promised_properties,
     without_clock,
 )
+from emulators.runs.load_hook import AttachHook, on_load
 from emulators.runs.program import load
 from emulators.runs.run_network import build_network
 from emulators.scenarios.network import fixed_byzantine_devices
@@ -37,13 +37,6 @@ from emulators.stand_ins.loader import Loader, ProgramCode
 
 if TYPE_CHECKING:
     from emulators.runs.device_names import CurrentDescriber
-
-AttachHook = Callable[[Simulation], None]
-"""A function to call with the emulator of a run, once its devices have been constructed."""
-on_load: ContextVar[Callable[[Loader, RunConfig], AttachHook | None] | None] = ContextVar(
-    "on_load", default=None
-)
-"""If set, a function to call for each loaded run, before any device is constructed."""
 
 
 class LoadedRun:

@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from typing import Any
 
 from emulators.base.usage_error import UsageError
-from emulators.events.envelopes import RawEnvelope
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.kernel.decisions import DecisionSource
 from emulators.scenarios.config_table import (
@@ -232,8 +231,8 @@ class Corruption(ConfigTable):
         """Return whether this corruption applies to the channel from `source` to `destination`."""
         return _matches_channel(self, source, destination)
 
-    def corrupt(self, envelope: RawEnvelope, choices: DecisionSource) -> RawEnvelope | None:
-        """Return a copy of an envelope with one field changed, or None if the message is spared.
+    def corrupt(self, envelope: tuple[Any, ...], choices: DecisionSource) -> tuple[Any, ...] | None:
+        """Return a `RawEnvelope` with one field changed, or None if the message is spared.
 
         A message is spared if it has another class, if the random draw misses it, or if the change
         would have no effect.

@@ -15,7 +15,7 @@ from emulators.events.envelopes import CLASS, FIELDS
 from emulators.events.model import Observer, RawEvent
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.config import RunConfig
-from emulators.runs.loaded_run import AttachHook, on_load
+from emulators.runs.load_hook import AttachHook, on_load
 from emulators.runs.shared_memory.template_sharing import TemplateVariables, template_variables
 from emulators.runs.shared_memory.values import MutableStateSnapshot, captures_state
 from emulators.runs.shared_memory.variables import ProgramVariable, ProgramVariables
