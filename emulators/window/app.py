@@ -40,7 +40,6 @@ from emulators.window.widgets.user_settings import open_settings, read_theme_nam
 
 _SHUTDOWN_TIMEOUT_SECONDS = 15.0
 _SIGNAL_POLL_MS = 200
-_OUTDATED_NOTICE = "⚠ This run is out of date: you have edited your program since it was made."
 
 _PREFERRED_PNG_SCALE = 2
 _MIN_PNG_SCALE = 0.5
@@ -49,17 +48,7 @@ _MAX_IMAGE_SIDE = 32_000
 """The longest side, in pixels, of an image that Qt can paint on."""
 
 
-@cache
-def get_application() -> QApplication:
-    """Return the Qt application of this process, and create it if there is none yet."""
-    application = QApplication.instance()
-    if not isinstance(application, QApplication):
-        unhide_qt_plugins()
-        application = QApplication(sys.argv[:1])  # our options are not meant for Qt
-        QImageReader.supportedImageFormats()  # finds their plugins before they are hidden again
-        application.setApplicationName("Distributed systems")
-        application.setApplicationDisplayName(PRODUCT_NAME)
-    return application
+# -- opening a window
 
 
 def run_stepping(
@@ -119,16 +108,12 @@ def _run_main_window(
 
     if session.snapshot is None:
         raise UsageError(errors[-1] if errors else "the run could not be loaded")
-    _print_results(session.snapshot)
+    print(session.snapshot.output, end="", flush=True)
+    for failure in session.snapshot.failures:
+        print(failure, file=sys.stderr)
     if status == EXIT_SUCCESS and _has_failed(session.snapshot, is_story=session.story is not None):
         return EXIT_FAILURE
     return status
-
-
-def _print_results(snapshot: Snapshot) -> None:
-    print(snapshot.output, end="", flush=True)
-    for failure in snapshot.failures:
-        print(failure, file=sys.stderr)
 
 
 def _has_failed(snapshot: Snapshot, *, is_story: bool) -> bool:
@@ -141,7 +126,7 @@ def _has_failed(snapshot: Snapshot, *, is_story: bool) -> bool:
 def _add_outdated_notice(window: MainWindow) -> None:
     """Add a bar which says that the program has been edited, until another run is opened."""
     toolbar = QToolBar("Earlier version", window)
-    label = QLabel(_OUTDATED_NOTICE)
+    label = QLabel("⚠ This run is out of date: you have edited your program since it was made.")
     label.setStyleSheet("font-weight: bold; padding: 2px 16px")
     toolbar.addWidget(label)
     toolbar.setMovable(False)
@@ -173,6 +158,9 @@ def run_start_window() -> int:
         window.close()
         del window  # so that the garbage collection in `destroy_windows` can free it
         destroy_windows()
+
+
+# -- painting without a window
 
 
 def write_png(svg: str, path: Path) -> str:
@@ -219,6 +207,22 @@ def write_story(story: Story, path: Path) -> str:
         return write_slides(story, path)
     finally:
         destroy_windows()
+
+
+# -- the Qt application
+
+
+@cache
+def get_application() -> QApplication:
+    """Return the Qt application of this process, and create it if there is none yet."""
+    application = QApplication.instance()
+    if not isinstance(application, QApplication):
+        unhide_qt_plugins()
+        application = QApplication(sys.argv[:1])  # our options are not meant for Qt
+        QImageReader.supportedImageFormats()  # finds their plugins before they are hidden again
+        application.setApplicationName("Distributed systems")
+        application.setApplicationDisplayName(PRODUCT_NAME)
+    return application
 
 
 def destroy_windows() -> None:

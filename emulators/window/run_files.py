@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import threading
 from collections.abc import Callable
 from contextlib import suppress
@@ -10,13 +11,12 @@ from functools import partial
 from pathlib import Path
 
 from PyQt6.QtCore import QObject, Qt, QTimer
-from PyQt6.QtWidgets import QApplication, QMessageBox, QWidget
+from PyQt6.QtWidgets import QApplication, QFileDialog, QMessageBox, QWidget
 
 from emulators.base.usage_error import UsageError
 from emulators.export.formats import FORMATS, SLIDE_FORMATS
 from emulators.visualization.story import Story
 from emulators.window.diagram_picture import DiagramPicture
-from emulators.window.file_dialog import ask_for_file
 from emulators.window.model.session import Session
 from emulators.window.slides import install_gif_support, write_slides
 from emulators.window.views.caption import CaptionEditor
@@ -63,7 +63,7 @@ class RunFiles(QObject):
         session.opened.connect(self._on_opened)
         session.slides_wanted.connect(self._on_slides_wanted)
 
-    # -- saving and opening
+    # -- saving
 
     def ask_save(self, after_saving: Callable[[], object] | None = None) -> None:
         """Ask for a file name and save the run there. If that succeeds, call `after_saving`."""
@@ -86,14 +86,12 @@ class RunFiles(QObject):
         """Cancel whatever was waiting for the run to be saved."""
         self._after_saving = None
 
-    def _on_opened(self, config: object) -> None:
-        if self._path_being_opened is not None:
-            self._set_path(Path(self._path_being_opened))
-
     def _set_path(self, path: Path) -> None:
         self._path = path
         self.name = path.name
         self.name_changed.emit()
+
+    # -- opening
 
     def ask_open(self) -> None:
         """Ask for a recorded run, and open it."""
@@ -128,6 +126,12 @@ class RunFiles(QObject):
 
         title = f"Choose the program for {os.path.basename(recording)}"
         ask_for_file(self._window, title, "Programs (*.py)", open_with)
+
+    def _on_opened(self, config: object) -> None:
+        if self._path_being_opened is not None:
+            self._set_path(Path(self._path_being_opened))
+
+    # -- asking before work is lost
 
     def may_close(self) -> bool:
         """Return whether the window may close now.
@@ -194,19 +198,17 @@ class RunFiles(QObject):
         suffix = os.path.splitext(path)[1].lower()
         if suffix in _SESSION_EXPORT_SUFFIXES:
             self._session.request("export", path)
-            return
+        else:
+            self._write_and_report(path, partial(self._picture.write, path))
+
+    def _write_and_report(self, path: str | Path, write: Callable[[], str]) -> None:
+        """Call `write`, which returns a warning or "", and tell the user how it went."""
         try:
-            warning = self._picture.write(path)
+            warning = write()
         except UsageError as error:
             self._session.failed.emit(str(error))
         else:
-            self._report_saved(path, warning)
-
-    def _report_saved(self, path: str | Path, warning: str) -> None:
-        if warning:
-            self._session.noted.emit(f"Saved, but {warning}")
-        else:
-            self._session.noted.emit(f"Saved as {path}")
+            self._session.noted.emit(f"Saved, but {warning}" if warning else f"Saved as {path}")
 
     def _on_slides_wanted(self, request: tuple[Story, Path]) -> None:
         """Arrange for slides to be written. A GIF may first need a package to be installed."""
@@ -237,10 +239,41 @@ class RunFiles(QObject):
         QApplication.setOverrideCursor(Qt.CursorShape.WaitCursor)
         self._window.repaint()
         try:
-            warning = write_slides(story, path, session.theme.name)
-        except UsageError as error:
-            session.failed.emit(str(error))
-        else:
-            self._report_saved(path, warning)
+            self._write_and_report(path, partial(write_slides, story, path, session.theme.name))
         finally:
             QApplication.restoreOverrideCursor()
+
+
+def ask_for_file(
+    parent: QWidget, title: str, kinds: str, use: Callable[[str], object], proposal: str = ""
+) -> QFileDialog:
+    """Open a file dialog without blocking, and call `use` with the path that the user chooses.
+
+    `kinds` holds Qt's name filters, such as ``Runs (*.jsonl)``. With a `proposal` for the file
+    name, the dialog is for saving. Without one, it asks for an existing file.
+    """
+    dialog = QFileDialog(parent, title, "", kinds)
+    if proposal:
+        _, _, suffix = proposal.rpartition(".")
+        dialog.setAcceptMode(QFileDialog.AcceptMode.AcceptSave)
+        dialog.setDefaultSuffix(suffix)
+        dialog.filterSelected.connect(partial(_match_suffix_to_filter, dialog))
+        dialog.selectFile(proposal)
+    else:
+        dialog.setFileMode(QFileDialog.FileMode.ExistingFile)
+    dialog.fileSelected.connect(use)
+    dialog.finished.connect(dialog.deleteLater)
+    dialog.open()
+    return dialog
+
+
+def _match_suffix_to_filter(dialog: QFileDialog, name_filter: str) -> None:
+    """Change the suffix of the file name in the dialog to one that the filter accepts."""
+    suffixes = re.findall(r"\*(\.\w+)", name_filter)
+    selected_files = dialog.selectedFiles()
+    if not suffixes or not selected_files:
+        return
+    path = Path(selected_files[0])
+    if path.suffix not in suffixes:
+        dialog.setDefaultSuffix(suffixes[0])
+        dialog.selectFile(path.stem + suffixes[0])

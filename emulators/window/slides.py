@@ -1,6 +1,7 @@
 """Exports a captioned run as the pages of a PDF or the frames of a GIF.
 
 The slides are painted by the views of the main window, in a widget that never appears on screen.
+Each caption and each answer gets a slide. A run without captions gets a selection of its steps.
 """
 
 from __future__ import annotations
@@ -47,6 +48,97 @@ _LAYOUT_PASSES = 3
 _FRAME_BASE_MS = 1200
 _FRAME_MS_PER_CHARACTER = 35
 _PAUSE_BEFORE_LOOP_MS = 2000
+
+
+def write_slides(story: Story, path: Path, theme: str = "light") -> str:
+    """Write the slides of a story as PDF or GIF. Return a warning, or an empty string.
+
+    Raises `UsageError` if the file cannot be written.
+    """
+    with closing(Slide(story, theme)) as slide:
+        slide.deleteLater()  # this takes effect only when control returns to the event loop
+        is_gif = path.suffix.lower() == ".gif"
+        content = _render_gif(slide) if is_gif else _render_pdf(slide, story)
+        painted_text = "".join(capture_painted_text(slide) for _ in slide.show_each())
+    try:
+        write_atomically(path, content)
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+
+    warnings = [format_font_warning(path.name, painted_text)]
+    if not story.captions:
+        slide_count = len(_list_slide_steps(story))
+        warnings.append(
+            f"the run has no bookmarks, so {path.name} shows {slide_count} of its steps, "
+            "from the first to the last; bookmark steps to choose them yourself"
+        )
+    return join_warnings(warnings)
+
+
+def join_warnings(warnings: Iterable[str]) -> str:
+    """Join the warnings about an exported file into one sentence, skipping empty ones."""
+    return "; also, ".join(warning for warning in warnings if warning)
+
+
+def _render_pdf(slide: Slide, story: Story) -> bytes:
+    """Return a PDF with one page for each slide."""
+    buffer = QBuffer()
+    buffer.open(QBuffer.OpenModeFlag.WriteOnly)
+    writer = QPdfWriter(buffer)
+    writer.setTitle(f"{story.title}: {story.about}")
+    writer.setResolution(_DOTS_PER_INCH)
+    writer.setPageSize(QPageSize(QSizeF(SLIDE_SIZE) / _DOTS_PER_INCH, QPageSize.Unit.Inch))
+    writer.setPageMargins(QMarginsF())
+    with QPainter(writer) as painter:
+        for page_index, _ in enumerate(slide.show_each()):
+            if page_index > 0:
+                writer.newPage()
+            slide.render(painter, QPoint())
+    return buffer.data().data()
+
+
+def _render_gif(slide: Slide) -> bytes:
+    """Return a looping GIF in which each slide stays long enough to be read."""
+    install_gif_support()
+    from PIL import Image
+
+    frames = []
+    durations = []
+    for text in slide.show_each():
+        image = QImage(SLIDE_SIZE, QImage.Format.Format_RGB32)
+        slide.render(image)
+        indexed_image = reduce_colors(image)
+        frame = Image.frombytes(
+            "P", (image.width(), image.height()), get_pixel_bytes(indexed_image)
+        )
+        frame.putpalette(_encode_palette(indexed_image))
+        frames.append(frame)
+        durations.append(_FRAME_BASE_MS + _FRAME_MS_PER_CHARACTER * len(text))
+    durations[-1] += _PAUSE_BEFORE_LOOP_MS
+
+    buffer = io.BytesIO()
+    first_frame, *later_frames = frames
+    first_frame.save(
+        buffer, "GIF", save_all=True, append_images=later_frames, duration=durations, loop=0
+    )
+    return buffer.getvalue()
+
+
+def _encode_palette(image: QImage) -> bytes:
+    """Return the color table of an indexed image as Pillow expects it: three bytes per color."""
+    return b"".join(bytes([qRed(rgb), qGreen(rgb), qBlue(rgb)]) for rgb in image.colorTable())
+
+
+def install_gif_support() -> None:
+    """Install the package that writes GIFs if it is missing. Raises `UsageError` if that fails."""
+    try:
+        # Without `restarted`, the installer may restart the command, which would close the window.
+        install_group("animations", restarted=True)
+    except SetupError as error:
+        raise UsageError(str(error)) from None
+
+
+# -- laying out a slide
 
 
 class _Crowding(NamedTuple):
@@ -142,6 +234,9 @@ def _process_pending_updates() -> None:
         QCoreApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest.value)
 
 
+# -- choosing the steps
+
+
 def _list_slide_steps(story: Story) -> list[int]:
     """Return the step number of each slide. A question and its answer have one slide each."""
     if not story.captions:
@@ -184,91 +279,3 @@ def _sample_evenly(steps: list[Step], limit: int) -> list[Step]:
     """Return at most `limit` of the steps, evenly spaced."""
     stride = len(steps) // limit + 1
     return steps[::stride]
-
-
-def write_slides(story: Story, path: Path, theme: str = "light") -> str:
-    """Write the slides of a story as PDF or GIF. Return a warning, or an empty string.
-
-    Raises `UsageError` if the file cannot be written.
-    """
-    with closing(Slide(story, theme)) as slide:
-        slide.deleteLater()  # this takes effect only when control returns to the event loop
-        is_gif = path.suffix.lower() == ".gif"
-        content = _render_gif(slide) if is_gif else _render_pdf(slide, story)
-        painted_text = "".join(capture_painted_text(slide) for _ in slide.show_each())
-    try:
-        write_atomically(path, content)
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
-
-    warnings = [format_font_warning(path.name, painted_text)]
-    if not story.captions:
-        slide_count = len(_list_slide_steps(story))
-        warnings.append(
-            f"the run has no bookmarks, so {path.name} shows {slide_count} of its steps, "
-            "from the first to the last; bookmark steps to choose them yourself"
-        )
-    return join_warnings(warnings)
-
-
-def join_warnings(warnings: Iterable[str]) -> str:
-    """Join the warnings about an exported file into one sentence, skipping empty ones."""
-    return "; also, ".join(warning for warning in warnings if warning)
-
-
-def _render_pdf(slide: Slide, story: Story) -> bytes:
-    """Return a PDF with one page for each slide."""
-    buffer = QBuffer()
-    buffer.open(QBuffer.OpenModeFlag.WriteOnly)
-    writer = QPdfWriter(buffer)
-    writer.setTitle(f"{story.title}: {story.about}")
-    writer.setResolution(_DOTS_PER_INCH)
-    writer.setPageSize(QPageSize(QSizeF(SLIDE_SIZE) / _DOTS_PER_INCH, QPageSize.Unit.Inch))
-    writer.setPageMargins(QMarginsF())
-    with QPainter(writer) as painter:
-        for page_index, _ in enumerate(slide.show_each()):
-            if page_index > 0:
-                writer.newPage()
-            slide.render(painter, QPoint())
-    return buffer.data().data()
-
-
-def install_gif_support() -> None:
-    """Install the package that writes GIFs if it is missing. Raises `UsageError` if that fails."""
-    try:
-        # Without `restarted`, the installer may restart the command, which would close the window.
-        install_group("animations", restarted=True)
-    except SetupError as error:
-        raise UsageError(str(error)) from None
-
-
-def _render_gif(slide: Slide) -> bytes:
-    """Return a looping GIF in which each slide stays long enough to be read."""
-    install_gif_support()
-    from PIL import Image
-
-    frames = []
-    durations = []
-    for text in slide.show_each():
-        image = QImage(SLIDE_SIZE, QImage.Format.Format_RGB32)
-        slide.render(image)
-        indexed_image = reduce_colors(image)
-        frame = Image.frombytes(
-            "P", (image.width(), image.height()), get_pixel_bytes(indexed_image)
-        )
-        frame.putpalette(_encode_palette(indexed_image))
-        frames.append(frame)
-        durations.append(_FRAME_BASE_MS + _FRAME_MS_PER_CHARACTER * len(text))
-    durations[-1] += _PAUSE_BEFORE_LOOP_MS
-
-    buffer = io.BytesIO()
-    first_frame, *later_frames = frames
-    first_frame.save(
-        buffer, "GIF", save_all=True, append_images=later_frames, duration=durations, loop=0
-    )
-    return buffer.getvalue()
-
-
-def _encode_palette(image: QImage) -> bytes:
-    """Return the color table of an indexed image as Pillow expects it: three bytes per color."""
-    return b"".join(bytes([qRed(rgb), qGreen(rgb), qBlue(rgb)]) for rgb in image.colorTable())

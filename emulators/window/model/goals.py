@@ -7,9 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from emulators.events.model import Event
-from emulators.runs.stepping.breakpoints import (
-    BreakCondition,
-)
+from emulators.runs.stepping.breakpoints import BreakCondition
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.step_filter import StepFilter
 

@@ -2,6 +2,9 @@
 
 A move forward may take any amount of time. So a request only sets a goal, and the thread of the run
 then calls `advance` again and again, with a look at its other requests in between.
+
+With a filter, a move has two parts. A search on a copy of the run first finds the next stop, while
+the run stands still, and the run then goes there. Both parts are done in slices of time.
 """
 
 from __future__ import annotations
@@ -9,15 +12,11 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable
-from functools import partial
 from typing import NamedTuple
 
 from emulators.events.model import Event
 from emulators.runs.run import RunConfig
-from emulators.runs.stepping.breakpoints import (
-    BreakCondition,
-    parse_condition,
-)
+from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.visualization.annotation_search import (
     changes_annotation,
@@ -31,6 +30,7 @@ from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.goals import BreakpointList, RunGoal
 from emulators.window.model.run_state import WindowRunState
 from emulators.window.model.stop_search import (
+    StopTest,
     describe_failed_search,
     search_backward,
     search_forward,
@@ -90,14 +90,6 @@ class RunNavigator(WindowRunState):
         trace = self.stepper.trace
         return trace[-1] if len(trace) > 0 else None
 
-    def find_next_step_time(self) -> int | None:
-        """Return the simulated time of the next step if Play follows the clock, or else None."""
-        if self.goal is None or not self.goal.follows_clock:
-            return None
-        position = self.stepper.position
-        next_position = position if self.stepper.is_waiting else position + 1
-        return self.describe_step(next_position).time
-
     # -- setting a goal
 
     def use_filter(self, stops: StepFilter) -> None:
@@ -126,7 +118,7 @@ class RunNavigator(WindowRunState):
     def go_to_key_moment(self) -> None:
         """Go to the next key moment, or to the next change in a run that has no key moments."""
         self.rebuild_if_closed()
-        is_change = partial(self._check_stop, StepFilter(changes=True))
+        is_change = self._make_stop_test(StepFilter(changes=True))
         changes = search_forward(self.stepper.position, is_change)
         self._set_goal(RunGoal(search=seek_key_moment(self.config, self.stepper, changes)))
 
@@ -138,20 +130,19 @@ class RunNavigator(WindowRunState):
             self.show_note(WAITING_NOTE)
         elif step_filter.skips_steps:
             start_search = search_forward if forwards else search_backward
-            search = start_search(position, partial(self._check_stop, step_filter))
+            search = start_search(position, self._make_stop_test(step_filter))
             self.goal = RunGoal(search=search, step_filter=step_filter)
         elif forwards:
             self.go_to(position + 1)
         else:
             self.go_to(position - 1)
 
-    def _check_stop(self, step_filter: StepFilter, number: int) -> int | None:
-        """Return `number` if that step passes the filter, and otherwise None.
+    def _make_stop_test(self, step_filter: StepFilter) -> StopTest:
+        def stop_at(number: int) -> int | None:
+            steps = range(number, number + 1)
+            return self.lookahead.find_next_stop(self.config, self.stepper, steps, step_filter)
 
-        For a step beyond the end of the run, return the number of the last step.
-        """
-        only_this_step = range(number, number + 1)
-        return self.lookahead.find_next_stop(self.config, self.stepper, only_this_step, step_filter)
+        return stop_at
 
     def go_to(self, position: int) -> None:
         """Go back to a position of the current branch at once, or set off for a later one."""
@@ -280,18 +271,6 @@ class RunNavigator(WindowRunState):
             else:
                 self.report("looked_ahead", goal.searched_steps)
 
-    def _play_to_next_stop(self, goal: RunGoal, stop_count: int) -> None:
-        """Advance Play past `stop_count` stops, which are the steps that pass the filter.
-
-        If the search finds no stop in this slice of time, the run stays where it is, and the next
-        call continues the search.
-        """
-        position = self.stepper.position
-        if goal.next_stop <= position and goal.search is None:
-            goal.search = search_forward(position, partial(self._check_stop, self.step_filter))
-        if self._continue_search(goal, stop_count):
-            self._run_slice(goal, goal.next_stop - position)
-
     def _count_due_steps(self) -> float:
         """Return how many steps Play may take before it would get ahead of the window's clock.
 
@@ -311,6 +290,20 @@ class RunNavigator(WindowRunState):
         if len(self.stepper.waiting()) > _FLOOD_SIZE:
             return math.inf
         return last_due_step - position
+
+    # -- searching for a stop
+
+    def _play_to_next_stop(self, goal: RunGoal, stop_count: int) -> None:
+        """Advance Play past `stop_count` stops, which are the steps that pass the filter.
+
+        If the search finds no stop in this slice of time, the run stays where it is, and the next
+        call continues the search.
+        """
+        position = self.stepper.position
+        if goal.next_stop <= position and goal.search is None:
+            goal.search = search_forward(position, self._make_stop_test(self.step_filter))
+        if self._continue_search(goal, stop_count):
+            self._run_slice(goal, goal.next_stop - position)
 
     def _continue_search(self, goal: RunGoal, stop_count: int) -> bool:
         """Continue the goal's search for one slice of time, or until it finds `stop_count` stops.
@@ -359,6 +352,8 @@ class RunNavigator(WindowRunState):
         self.go_to(goal.next_stop)
         self.advance()
 
+    # -- running for a slice of time
+
     def _run_slice(self, goal: RunGoal, max_steps: float) -> None:
         """Run toward a goal for one slice of time, taking at most `max_steps` steps.
 
@@ -391,6 +386,22 @@ class RunNavigator(WindowRunState):
             with self.output.capture():
                 self.lookahead.keep_up(self.config, stepper)
 
+    def _find_annotation_breakpoint(self, step_count: int) -> _AnnotationHit | None:
+        """Look `step_count` steps ahead for a change to an annotation that has a breakpoint.
+
+        Return the first such step with the annotation's name, or None if there is none.
+        """
+        first_step = self.stepper.position + 1
+        for number in range(first_step, first_step + step_count):
+            step = self.describe_step(number)
+            if step.number != number:  # The run ends before this step.
+                continue
+            for words in sorted(self._breakpoints.mark_names):
+                is_message = words[0].isupper() and shows_message(step, self.lookahead.rows, words)
+                if is_message or changes_annotation(step, words):
+                    return _AnnotationHit(number, words)
+        return None
+
     def _take_steps(self, goal: RunGoal, max_steps: float, deadline: float) -> bool:
         """Take up to `max_steps` steps, and return whether the run stopped at its goal.
 
@@ -415,33 +426,6 @@ class RunNavigator(WindowRunState):
                 self.stepper.run_until(should_stop, whole_steps)
         return is_reached
 
-    def _can_go_on(self, goal: RunGoal) -> bool:
-        """Return whether it makes sense to run another slice toward a goal."""
-        stepper = self.stepper
-        if stepper.ended or stepper.position >= goal.target:
-            return False
-        if goal.is_play or not stepper.is_idle:
-            return True
-        # A live run has stopped for the user to act. Only a target or the end leads beyond that.
-        ignores_idleness = goal.target != math.inf or goal.is_end_of_run
-        return ignores_idleness and not stepper.is_waiting
-
-    def _find_annotation_breakpoint(self, step_count: int) -> _AnnotationHit | None:
-        """Look `step_count` steps ahead for a change to an annotation that has a breakpoint.
-
-        Return the first such step with the annotation's name, or None if there is none.
-        """
-        first_step = self.stepper.position + 1
-        for number in range(first_step, first_step + step_count):
-            step = self.describe_step(number)
-            if step.number != number:  # The run ends before this step.
-                continue
-            for words in sorted(self._breakpoints.mark_names):
-                is_message = words[0].isupper() and shows_message(step, self.lookahead.rows, words)
-                if is_message or changes_annotation(step, words):
-                    return _AnnotationHit(number, words)
-        return None
-
     def _is_goal_reached(self, goal: RunGoal, event: Event) -> bool:
         """Return whether the step with this event is one at which a goal makes the run stop."""
         emulator = self.stepper.emulator
@@ -454,6 +438,13 @@ class RunNavigator(WindowRunState):
             return self.has_timed_out(goal.awaited_timeout)
         return goal.is_play and self._check_breakpoints(event)
 
+    def has_timed_out(self, device: int) -> bool:
+        """Return whether a device has just timed out, or no longer has a pending timeout."""
+        event = self.stepper.last
+        if event is not None and event.kind == "timeout" and event.device == device:
+            return True
+        return device not in self.stepper.emulator.pending_timeouts
+
     def _check_breakpoints(self, event: Event) -> bool:
         """Return whether Play stops here, at a bookmark or a breakpoint. Report a breakpoint."""
         stepper = self.stepper
@@ -465,13 +456,6 @@ class RunNavigator(WindowRunState):
         self.show_note(f"Breakpoint: {breakpoint_text}")
         return True
 
-    def has_timed_out(self, device: int) -> bool:
-        """Return whether a device has just timed out, or no longer has a pending timeout."""
-        event = self.stepper.last
-        if event is not None and event.kind == "timeout" and event.device == device:
-            return True
-        return device not in self.stepper.emulator.pending_timeouts
-
     def _report_unmet_condition(self, goal: RunGoal) -> None:
         """Tell the user that the run has ended on the way to the condition of a goal, if any."""
         if goal.condition is None or not goal.note_if_never_met:
@@ -480,3 +464,14 @@ class RunNavigator(WindowRunState):
         if error := goal.condition.describe_error(self.stepper.emulator):
             note += f" ({error})"
         self.show_note(note)
+
+    def _can_go_on(self, goal: RunGoal) -> bool:
+        """Return whether it makes sense to run another slice toward a goal."""
+        stepper = self.stepper
+        if stepper.ended or stepper.position >= goal.target:
+            return False
+        if goal.is_play or not stepper.is_idle:
+            return True
+        # A live run has stopped for the user to act. Only a target or the end leads beyond that.
+        ignores_idleness = goal.target != math.inf or goal.is_end_of_run
+        return ignores_idleness and not stepper.is_waiting

@@ -13,8 +13,8 @@ from emulators.window.model.snapshot import Snapshot
 
 NOT_LOADED = "the run is not loaded yet"
 STORY_IS_READ_ONLY = "a recording cannot be changed"
-_DEVICE_ACTIONS = ("crash", "restart", "pause", "resume", "isolate", "move", "timeout")
-_MESSAGE_ACTIONS = ("pick", "deliver", "drop", "duplicate", "delay", "hold")
+DEVICE_ACTIONS = ("crash", "restart", "pause", "resume", "isolate", "move", "timeout")
+MESSAGE_ACTIONS = ("pick", "deliver", "drop", "duplicate", "delay", "hold")
 
 
 def list_run_refusals(emulator: SteppingEmulator) -> dict[str, str]:
@@ -28,19 +28,7 @@ def list_run_refusals(emulator: SteppingEmulator) -> dict[str, str]:
     }
 
 
-def find_refusal(snapshot: Snapshot, kind: str, device: int, serial: int) -> str:
-    """Return why a kind of action is not possible, or an empty string if it is.
-
-    An action on a device is about `device`, and one on a message about the one with this `serial`.
-    """
-    if kind in _DEVICE_ACTIONS:
-        return _find_device_refusal(snapshot, kind, device)
-    if kind in _MESSAGE_ACTIONS:
-        return find_message_refusal(snapshot, kind, serial)
-    return snapshot.refusals.get(kind, "")
-
-
-def _find_device_refusal(snapshot: Snapshot, kind: str, device: int) -> str:
+def find_device_refusal(snapshot: Snapshot, kind: str, device: int) -> str:
     """Return why an action on a device is not possible, as its menu says it, or ""."""
     if not 0 <= device < len(snapshot.devices):
         return "select a device first"

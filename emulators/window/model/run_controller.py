@@ -1,8 +1,12 @@
-"""The controller of a window's run. To the moves of `navigation`, it adds actions and files."""
+"""The controller of a window's run.
+
+To the moves of `navigation`, it adds the user's actions with Undo and Redo, the choice of what a
+snapshot shows, and the saving, exporting and opening of files.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -38,14 +42,15 @@ from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.scenarios.actions import LINK_BASE, Action
 from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.sentences import collect_device_names
+from emulators.visualization.story import Story
 from emulators.visualization.typed_actions import PerformedAction, perform_action
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.goals import RunGoal
 from emulators.window.model.navigation import RunNavigator
+from emulators.window.model.snapshot import Snapshot
 
 _APPROACH_SPEED = 5.0
 """The steps per second at which the run begins to approach a timeout."""
-_LIVE_NOTE = "The run is live: press Play, and right-click a device whenever you like"
 
 
 class RunController(RunNavigator):
@@ -97,6 +102,13 @@ class RunController(RunNavigator):
         if names.warning is not None:
             self.show_note(f"Done. {names.warning}")
 
+    def _filter_messages(self, words: list[str]) -> None:
+        selection = parse_message_selection(words)
+        if selection.device is not None:
+            check_device_index(selection.device, len(self.stepper.emulator.ids))
+        check_message_class(selection.class_name, self.stepper.emulator)
+        self.report("filter_checked", self.step_filter.with_selection(selection))
+
     def act_for_form(self, line: str) -> None:
         """Carry out the action of a form. An error is reported as `refused`, for the form."""
         try:
@@ -115,7 +127,8 @@ class RunController(RunNavigator):
         elif on:
             self.act_as_typed("live")
         else:
-            self.restart_with_clients()
+            self.restart(live=False)
+            self.show_note("The run has restarted and is no longer live")
 
     def _act(self, line: str, should_confirm: bool) -> None:
         """Carry out an action, go to the step that shows it, and report any notes on it.
@@ -128,7 +141,10 @@ class RunController(RunNavigator):
         old_event_count = len(stepper.trace)
         with self.output.capture(), self.edits.editing_run():
             outcome = self._perform(line)
-            notes = outcome.notes + self._follow_action(outcome.action)
+            if outcome.action.kind == "timeout" and not self.is_playing:
+                notes = outcome.notes + self._approach_timeout(outcome.action.subject)
+            else:
+                notes = outcome.notes + self._follow_action(outcome.action)
         self._print_results_if_ended()
         if stepper.ended:
             self.goal = None
@@ -137,7 +153,7 @@ class RunController(RunNavigator):
 
         is_visible = stepper.position != old_position or len(stepper.trace) != old_event_count
         if outcome.action.kind == "live":
-            notes.append(_LIVE_NOTE)
+            notes.append("The run is live: press Play, and right-click a device whenever you like")
         elif should_confirm and not is_visible:
             notes.insert(0, outcome.format_confirmation(self._read_device_names()))
         if notes:
@@ -149,35 +165,44 @@ class RunController(RunNavigator):
         try:
             return perform_action(self.config, self.stepper, line)
         except UsageError as error:
-            raise UsageError(with_names(str(error), self._read_device_names())) from None
+            raise UsageError(self._with_names(str(error))) from None
         finally:
             if self.stepper.position < old_position:
                 self._has_printed_results = False
                 self.output.truncate(self.stepper.emulator.steps)
 
-    def _follow_action(self, action: Action) -> list[str]:
-        """Go to the step that shows the effect of an action. Return any notes for the user.
+    def _approach_timeout(self, device: int) -> list[str]:
+        """Set off for the timeout of a device. Return any notes for the user.
 
         Before a timeout, the devices that are ready have their turns, which may be a whole round.
         Those steps are played one by one, because nobody could follow a jump over them.
         """
-        if action.kind != "timeout" or self.is_playing:
-            old_event_count = len(self.stepper.trace)
-            self.stepper.follow()
-            trace = self.stepper.trace
-            passed_events = (trace[number] for number in range(old_event_count, len(trace)))
-            has_moved_on = any(event.kind == "receive" for event in passed_events)
-            if action.kind != "request" or self.is_playing or not has_moved_on:
-                return []
-            note = f"The run has gone on until it was device {action.subject}'s turn"
-            return [with_names(note, self._read_device_names())]
-        device = action.subject
         self.stepper.step()
         if self.has_timed_out(device):
             return []
         self.goal = RunGoal(speed=_APPROACH_SPEED, awaited_timeout=device)
-        note = f"Device {device} times out once the steps that are due are done"
-        return [with_names(note, self._read_device_names())]
+        return [self._with_names(f"Device {device} times out once the steps that are due are done")]
+
+    def _follow_action(self, action: Action) -> list[str]:
+        """Go to the step that shows the effect of an action. Return any notes for the user."""
+        old_event_count = len(self.stepper.trace)
+        self.stepper.follow()
+        trace = self.stepper.trace
+        passed_events = (trace[number] for number in range(old_event_count, len(trace)))
+        has_moved_on = any(event.kind == "receive" for event in passed_events)
+        if action.kind == "request" and has_moved_on and not self.is_playing:
+            note = f"The run has gone on until it was device {action.subject}'s turn"
+            return [self._with_names(note)]
+        return []
+
+    def _with_names(self, text: str) -> str:
+        return with_names(text, self._read_device_names())
+
+    def _read_device_names(self) -> Names:
+        """Return what the devices are called at the current step."""
+        return collect_device_names(self.describe_step(self.stepper.position).devices)
+
+    # -- undoing
 
     def undo(self) -> None:
         """Undo the last edit. A branch that is left in this way stays in the tree, as undone."""
@@ -188,7 +213,7 @@ class RunController(RunNavigator):
         undone_branches = self.snapshot_maker.undone_branches
         undone_branches.add(old_branch.number)
         undone_branches.discard(self.stepper.branch.number)
-        self.show_note(f"Undone: {with_names(edit.description, self._read_device_names())}")
+        self.show_note(f"Undone: {self._with_names(edit.description)}")
 
     def redo(self) -> None:
         """Restore the edit that was undone last."""
@@ -203,7 +228,7 @@ class RunController(RunNavigator):
         if old_branch.parent is not None and not has_own_steps:
             undone_branches.add(old_branch.number)
         undone_branches.discard(self.stepper.branch.number)
-        self.show_note(f"Redone: {with_names(edit.description, self._read_device_names())}")
+        self.show_note(f"Redone: {self._with_names(edit.description)}")
 
     @contextmanager
     def _replaying(self, edit: Edit | None) -> Iterator[None]:
@@ -219,22 +244,38 @@ class RunController(RunNavigator):
             yield
         self._print_results_if_ended()
 
-    def _read_device_names(self) -> Names:
-        """Return what the devices are called at the current step."""
-        return collect_device_names(self.describe_step(self.stepper.position).devices)
-
     # -- what is shown
+
+    def take_snapshot(self, is_slow: bool) -> Snapshot:
+        """Return a snapshot of the current position, still without its bookmarks."""
+        with self.output.capture():
+            snapshot = self.snapshot_maker.take_snapshot(
+                self.config, self.stepper, self.output.text, slow=is_slow
+            )
+            next_time = self._find_next_step_time()
+        device_names = collect_device_names(snapshot.devices)
+
+        def describe_edit(edit: Edit | None) -> str:
+            return "" if edit is None else with_names(edit.description, device_names)
+
+        return replace(
+            snapshot,
+            next_time=next_time,
+            undo_description=describe_edit(self.edits.next_undo),
+            redo_description=describe_edit(self.edits.next_redo),
+        )
+
+    def _find_next_step_time(self) -> int | None:
+        """Return the simulated time of the next step if Play follows the clock, or else None."""
+        if self.goal is None or not self.goal.follows_clock:
+            return None
+        position = self.stepper.position
+        next_position = position if self.stepper.is_waiting else position + 1
+        return self.describe_step(next_position).time
 
     def inspect(self, index: int) -> None:
         """Choose the device whose attributes are updated at each step."""
         self.lookahead.select(self.config, index)
-
-    def _filter_messages(self, words: list[str]) -> None:
-        selection = parse_message_selection(words)
-        if selection.device is not None:
-            check_device_index(selection.device, len(self.stepper.emulator.ids))
-        check_message_class(selection.class_name, self.stepper.emulator)
-        self.report("filter_checked", self.step_filter.with_selection(selection))
 
     def show_code(self, on: bool) -> None:
         """Choose whether reports of failures and exported pages quote the program."""
@@ -258,24 +299,15 @@ class RunController(RunNavigator):
         file = Path(path)
         check_path(file, *FORMATS, *SLIDE_FORMATS)
         suffix = file.suffix.lower()
-        if suffix in SLIDE_FORMATS:  # Slides are painted, which only the window's thread can do.
-            story = build_branch_story(self.config, self.stepper)
-            self.report("slides_wanted", (story, file))
-        else:
-            self.show_note(export_run(self._build_export_data(suffix), file))
-
-    def _build_export_data(self, suffix: str) -> dict[str, Any]:
-        """Return the data of the current branch, for an exported file with this suffix."""
         stepper = self.stepper
         shows_code = self.snapshot_maker.shows_code
-        if suffix == ".html" and stepper.bookmarks.on_branch(stepper.branch):
-            story = build_branch_story(self.config, stepper)
-            if not shows_code:
-                story = structs.replace(story, sources=())
-            return story_to_data(story)
-        config = config_of_branch(self.config, stepper)
-        data, _ = run_again(config, for_text=suffix in TEXT_FORMATS, with_code=shows_code)
-        return data
+        is_captioned_page = suffix == ".html" and stepper.bookmarks.on_branch(stepper.branch)
+        if suffix in SLIDE_FORMATS or is_captioned_page:
+            export_story(build_branch_story(self.config, stepper), file, shows_code, self.report)
+        else:
+            config = config_of_branch(self.config, stepper)
+            data, _ = run_again(config, for_text=suffix in TEXT_FORMATS, with_code=shows_code)
+            self.show_note(export_run(data, file))
 
     def open(self, path: str | Path | None, program: str = "", step: int | None = None) -> None:
         """Open the recording at `path`, or start the configured run if that is None.
@@ -353,6 +385,18 @@ def _create_stepper(
     return open_recording(
         path, exercises, checks=config.checks, source_lines=False, operations=True
     )
+
+
+def export_story(
+    story: Story, path: Path, shows_code: bool, report: Callable[[str, object], None]
+) -> None:
+    """Export a stored story, or one that was made from a branch, and `report` to the window."""
+    if path.suffix.lower() in SLIDE_FORMATS:  # Only the window's thread can paint slides.
+        report("slides_wanted", (story, path))
+        return
+    if not shows_code:
+        story = structs.replace(story, sources=())
+    report("noted", export_run(story_to_data(story), path))
 
 
 def export_run(data: dict[str, Any], path: Path) -> str:

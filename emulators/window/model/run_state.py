@@ -92,11 +92,6 @@ class WindowRunState:
             raise
         self.snapshot_maker.remember_program(self.config, self.stepper.branch)
 
-    def restart_with_clients(self) -> None:
-        """Restart a live run, in which the user makes the requests, with automatic clients."""
-        self.restart(live=False)
-        self.show_note("The run has restarted and is no longer live")
-
     def go_to_branch(self, number: int, position: int) -> None:
         """Move to a position of the branch with this number."""
         self.move_to(self.get_branch(number), position)

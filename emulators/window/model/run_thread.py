@@ -2,6 +2,9 @@
 
 A run belongs to the thread that has created it, so whatever touches the run is a request. As a
 result, no student code can freeze the window. The watchdog ends code that never uses its medium.
+
+The thread repeats three things: it waits for a request, carries it out, and reports where the run
+is. While the run has a goal, the thread gives itself the request "advance", one slice at a time.
 """
 
 from __future__ import annotations
@@ -10,7 +13,6 @@ import contextlib
 import threading
 from collections import deque
 from collections.abc import Callable
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -18,23 +20,16 @@ from typing import Any, NamedTuple
 from PyQt6.QtCore import QObject
 
 from emulators.base.clock import running_time
-from emulators.base.device_names import with_names
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.runs.run import RunConfig
-from emulators.runs.stepping.shown_names import ShownNames
-from emulators.runs.stepping.undo_history import Edit, UndoHistory
 from emulators.simulation.call_stacks import frame_of_thread
-from emulators.visualization.sentences import collect_device_names
-from emulators.window.model.answers import Question, answer_question
+from emulators.window.model.answers import answer_question, explore_from_here, offer_conditions
 from emulators.window.model.bookmarking import BookmarkController
 from emulators.window.model.comparison import avoid_violation, compare_branches
-from emulators.window.model.conditions import offer_conditions
-from emulators.window.model.exploration import explore_from_here
 from emulators.window.model.goals import RunGoal
 from emulators.window.model.navigation import SLICE_SECONDS
 from emulators.window.model.run_controller import RunController
-from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.qt_helpers import signal
 
 ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver", "execute_typed", "set_live")
@@ -82,7 +77,7 @@ class ThreadRequest(NamedTuple):
 class RunThread(QObject):
     """Owns a run, and moves it in short slices so that new requests are not kept waiting.
 
-    A request names a method of `RunController`, or one of the handlers that `_find_handler` lists.
+    A request names a method of `RunController`, or one of the `_other_handlers`.
     """
 
     reported = signal(str, object)
@@ -93,8 +88,20 @@ class RunThread(QObject):
     ) -> None:
         """Prepare to run `config`, or to open the recording at `path`, and to go to `step`."""
         super().__init__()
-        self._controller = RunController(config, self._report)
-        self._bookmarks = BookmarkController(self._controller)
+        controller = RunController(config, self._report)
+        self._controller = controller
+        self._bookmarks = BookmarkController(controller)
+        self._other_handlers: dict[str, Callable[..., None]] = {
+            "why": partial(answer_question, controller),
+            "explore": partial(explore_from_here, controller, self._should_cancel_search),
+            "offer_conditions": partial(offer_conditions, controller),
+            "compare": partial(compare_branches, controller),
+            "avoid_violation": partial(avoid_violation, controller),
+            "put_bookmark": self._bookmarks.put_bookmark,
+            "remove_bookmark": self._bookmarks.remove_bookmark,
+            "go_to_bookmark": self._bookmarks.go_to_bookmark,
+            "turn_page": self._bookmarks.turn_page,
+        }
         program = ""  # The program of a recording is searched for.
         self._open_request = ThreadRequest("open", (path, program, step))
         self._thread = threading.Thread(target=self._main, name="run", daemon=True)
@@ -216,63 +223,6 @@ class RunThread(QObject):
             self._close_run()
             self._report("idle", self._request_count)
 
-    def _close_run(self) -> None:
-        """Close the run and its copies, which only this thread may do."""
-        controller = self._controller
-        with controller.output.capture():
-            controller.pause()  # The goal may hold a search, with a copy of its own.
-            self._attempt(controller.lookahead.close)
-            if controller.is_loaded:
-                self._attempt(controller.stepper.close)
-
-    def _handle(self, request: ThreadRequest) -> None:
-        """Carry out a request, and adjust when Play goes on after it."""
-        controller = self._controller
-        handler = self._find_handler(request.name)
-        if request.name in ACTION_REQUESTS:
-            old_position = controller.stepper.position
-            handler(*request.arguments)
-            if controller.goal is not None and controller.stepper.position != old_position:
-                self._next_slice_due = running_time() + _READING_SECONDS
-        else:
-            handler(*request.arguments)
-            if request.name == "run":  # Do not wait out the pause of a previous, slower speed.
-                self._next_slice_due = 0.0
-
-    def _find_handler(self, name: str) -> Callable[..., None]:
-        """Return the function for a request. For most, that is the controller's own method."""
-        controller = self._controller
-        other_handlers: dict[str, Callable[..., None]] = {
-            "compare": partial(compare_branches, controller),
-            "avoid_violation": partial(avoid_violation, controller),
-            "why": self._answer,
-            "offer_conditions": partial(offer_conditions, controller),
-            "explore": partial(explore_from_here, controller, self._should_cancel_search),
-            "put_bookmark": self._bookmarks.put_bookmark,
-            "remove_bookmark": self._bookmarks.remove_bookmark,
-            "go_to_bookmark": self._bookmarks.go_to_bookmark,
-            "turn_page": self._bookmarks.turn_page,
-        }
-        if name in other_handlers:
-            return other_handlers[name]
-        method: Callable[..., None] = getattr(controller, name)
-        return method
-
-    def _answer(self, question_number: int, position: int, question: Question) -> None:
-        controller = self._controller
-        if isinstance(question, str) and question:
-            controller.rebuild_if_closed()
-            question = ShownNames(controller.config, controller.stepper).translate_question(
-                question
-            )
-        answer_question(controller, question_number, position, question)
-
-    def _should_cancel_search(self) -> bool:
-        """Return whether the window is closing, or the user has asked for something else."""
-        with self._condition:
-            has_request = any(request.name not in _VIEW_REQUESTS for request in self._requests)
-            return has_request or self._controller.is_closing
-
     def _wait_for_request(self) -> ThreadRequest | None:
         """Block until there is something to do, and return it as a request.
 
@@ -312,6 +262,30 @@ class RunThread(QObject):
             return False
         return controller.stepper.is_waiting or controller.allowed_time < self._next_step_time
 
+    def _handle(self, request: ThreadRequest) -> None:
+        """Carry out a request, and adjust when Play goes on after it."""
+        controller = self._controller
+        if request.name in self._other_handlers:
+            handler = self._other_handlers[request.name]
+        else:
+            handler = getattr(controller, request.name)
+
+        if request.name in ACTION_REQUESTS:
+            old_position = controller.stepper.position
+            handler(*request.arguments)
+            if controller.goal is not None and controller.stepper.position != old_position:
+                self._next_slice_due = running_time() + _READING_SECONDS
+        else:
+            handler(*request.arguments)
+            if request.name == "run":  # Do not wait out the pause of a previous, slower speed.
+                self._next_slice_due = 0.0
+
+    def _should_cancel_search(self) -> bool:
+        """Return whether the window is closing, or the user has asked for something else."""
+        with self._condition:
+            has_request = any(request.name not in _VIEW_REQUESTS for request in self._requests)
+            return has_request or self._controller.is_closing
+
     def _report_progress(self, request: ThreadRequest) -> None:
         """After a request, send a snapshot if one is needed, and say whether the run is moving."""
         controller = self._controller
@@ -347,15 +321,19 @@ class RunThread(QObject):
         if controller.stepper.emulator.closed:  # A replay could not start, which was reported.
             return
         is_slow = controller.goal is None or is_slow_enough_to_animate(controller.goal.speed)
-        with controller.output.capture():
-            snapshot = controller.snapshot_maker.take_snapshot(
-                controller.config, controller.stepper, controller.output.text, slow=is_slow
-            )
-            snapshot = replace(snapshot, next_time=controller.find_next_step_time())
-        snapshot = _add_undo_descriptions(snapshot, controller.edits)
+        snapshot = controller.take_snapshot(is_slow)
         self._next_step_time = snapshot.next_time or 0
         self._is_snapshot_shown = False
         self._report("snapshot", self._bookmarks.add_to_snapshot(snapshot))
+
+    def _close_run(self) -> None:
+        """Close the run and its copies, which only this thread may do."""
+        controller = self._controller
+        with controller.output.capture():
+            controller.pause()  # The goal may hold a search, with a copy of its own.
+            self._attempt(controller.lookahead.close)
+            if controller.is_loaded:
+                self._attempt(controller.stepper.close)
 
     def _attempt(self, function: Callable[[], object]) -> None:
         """Call a function. If it fails, stop the run and tell the window why."""
@@ -372,17 +350,3 @@ class RunThread(QObject):
         """Pass a report to the window's thread, unless the window has already been destroyed."""
         with contextlib.suppress(RuntimeError):
             self.reported.emit(name, value)
-
-
-def _add_undo_descriptions(snapshot: Snapshot, edits: UndoHistory) -> Snapshot:
-    """Return a copy of a snapshot that says what Undo and Redo would do."""
-    device_names = collect_device_names(snapshot.devices)
-
-    def describe_edit(edit: Edit | None) -> str:
-        return "" if edit is None else with_names(edit.description, device_names)
-
-    return replace(
-        snapshot,
-        undo_description=describe_edit(edits.next_undo),
-        redo_description=describe_edit(edits.next_redo),
-    )

@@ -6,7 +6,7 @@ method can be called without a window.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -262,10 +262,7 @@ class Session(QObject):
     def _play_at(self, speed: PlaySpeed) -> None:
         """Tell both the run and the window's clock to go on at this speed."""
         self._requested_speed = speed
-        if speed.follows_clock:
-            self.request("run", speed.value, speed.follows_clock)
-        else:
-            self.request("run", speed.value)  # This is the only form that a story accepts.
+        self.request("run", speed.value, speed.follows_clock)
         self.playback.start(speed)
 
     def set_speed(self, speed: float, follows_clock: bool = False) -> None:
@@ -374,13 +371,15 @@ class Session(QObject):
             return refusals.NOT_LOADED
         if self.story is not None:
             return refusals.STORY_IS_READ_ONLY
-        if subject == NO_SELECTION:
-            return refusals.find_refusal(
-                snapshot, kind, device=self.selected_device, serial=self.selected_message
-            )
-        if kind == "release":  # Without a subject, this would be about all messages.
-            return refusals.find_message_refusal(snapshot, kind, subject)
-        return refusals.find_refusal(snapshot, kind, device=subject, serial=subject)
+        has_subject = subject != NO_SELECTION
+        if kind in refusals.DEVICE_ACTIONS:
+            device = subject if has_subject else self.selected_device
+            return refusals.find_device_refusal(snapshot, kind, device)
+        # Without a subject, "release" is about all messages.
+        if kind in refusals.MESSAGE_ACTIONS or (kind == "release" and has_subject):
+            serial = subject if has_subject else self.selected_message
+            return refusals.find_message_refusal(snapshot, kind, serial)
+        return snapshot.refusals.get(kind, "")
 
     # -- selecting
 
@@ -481,22 +480,26 @@ class Session(QObject):
             self.busy.emit(is_busy)
 
     @pyqtSlot(str, object)
-    def _on_report(self, name: str, value: object) -> None:
+    def _on_report(self, name: str, value: Any) -> None:
         """Handle a report from the run. Most are just passed on, as the signal of the same name."""
         if self._is_closed:
             return
-        handlers: dict[str, Callable[[Any], None]] = {
-            "snapshot": self._on_snapshot,
-            "config": self._on_run_opened,
-            "filter_checked": self.set_filter,
-            "searched": self._on_searched,
-            "running": self._on_running,
-            "idle": self._on_idle,
-        }
-        if name in handlers:
-            handlers[name](value)
-        else:
-            getattr(self, name).emit(value)
+        match name:
+            case "snapshot":
+                self._on_snapshot(value)
+            case "config":
+                self._on_run_opened(value)
+            case "idle":
+                self._on_idle(value)
+            case "filter_checked":
+                self.set_filter(value)
+            case "searched":
+                self.searched_states = value
+            case "running":
+                self.is_running = value
+                self.running.emit(value)
+            case _:
+                getattr(self, name).emit(value)
 
     def _on_snapshot(self, snapshot: Snapshot) -> None:
         """Adopt a new snapshot, let the views show it, and then let the run go on."""
@@ -542,13 +545,6 @@ class Session(QObject):
         self.select(NO_SELECTION)
         self.select_device(NO_SELECTION)
         self.opened.emit(config)
-
-    def _on_searched(self, state_count: int | None) -> None:
-        self.searched_states = state_count
-
-    def _on_running(self, is_running: bool) -> None:
-        self.is_running = is_running
-        self.running.emit(is_running)
 
     def _on_idle(self, request_number: int) -> None:
         """Note that the run is at rest, unless a later request is already on its way to it."""

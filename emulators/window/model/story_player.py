@@ -1,17 +1,19 @@
-"""Plays a stored story in the window. It takes the same requests as a run, but runs no program."""
+"""Plays a stored story in the window. It takes the same requests as a run, but runs no program.
+
+A run has to search for its next stop, in slices of time. A story has all its steps at hand, so each
+move is done at once. Its stops are the steps that pass the filter, and the pages of its captions.
+"""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from msgspec.structs import replace
 from PyQt6.QtCore import QObject, Qt, QTimer
 
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.export.formats import FORMATS, SLIDE_FORMATS, check_path
-from emulators.export.run_data import story_to_data
 from emulators.visualization.annotation_search import NO_FURTHER_KEY_MOMENT
 from emulators.visualization.description import NO_ROW, Step
 from emulators.visualization.history import EventIndex
@@ -19,7 +21,7 @@ from emulators.visualization.landmarks import find_landmarks
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Caption, Story
-from emulators.window.model.run_controller import export_run
+from emulators.window.model.run_controller import export_story
 from emulators.window.model.snapshot import (
     NO_BRANCH,
     NO_STEP,
@@ -206,8 +208,11 @@ class StoryPlayer(QObject):
         """Go to the last step."""
         self.go_to(self._last_step)
 
-    def run(self, speed: float) -> None:
-        """Play up to the next caption, at `speed` steps per second, or 0 for the maximum."""
+    def run(self, speed: float, follows_clock: bool = False) -> None:
+        """Play up to the next caption, at `speed` steps per second, or 0 for the maximum.
+
+        A story has no simulated time, so it never `follows_clock`.
+        """
         interval_ms = round(1000 / speed) if speed else 0
         self._timer.start(interval_ms)
         self.reported.emit("running", True)
@@ -234,11 +239,7 @@ class StoryPlayer(QObject):
         """Export the story in the format that the suffix of the path selects."""
         file = Path(path)
         check_path(file, *FORMATS, *SLIDE_FORMATS)
-        if file.suffix.lower() in SLIDE_FORMATS:
-            self.reported.emit("slides_wanted", (self._story, file))
-            return
-        story = self._story if self._shows_code else replace(self._story, sources=())
-        self.reported.emit("noted", export_run(story_to_data(story), file))
+        export_story(self._story, file, self._shows_code, self.reported.emit)
 
     # -- moving
 
@@ -249,35 +250,6 @@ class StoryPlayer(QObject):
             self.pause()
         self._send_snapshot()
         self._report_if_idle(self._request_count)
-
-    def _find_nearest_caption(self, forwards: bool) -> StoryPosition | None:
-        """Return the next or the previous position that has a caption, or None."""
-        if forwards:
-            later = [position for position in self._caption_pages if position > self._position]
-            return min(later, default=None)
-        earlier = [position for position in self._caption_pages if position < self._position]
-        return max(earlier, default=None)
-
-    def _find_adjacent_position(self, forwards: bool) -> StoryPosition:
-        """Return the next or the previous position that passes the filter or has a caption."""
-        candidates = [StoryPosition(self._find_nearest_stop(self._step_filter, forwards))]
-        if caption_position := self._find_nearest_caption(forwards):
-            candidates.append(caption_position)
-        if forwards:
-            # On a later page of the last step, the stop that was found is the first page.
-            return max(self._position, min(candidates))
-        return max(candidates)
-
-    def _find_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> int:
-        """Return the next or the previous step that passes a filter, or else the last or first."""
-        boundary = self._last_step if forwards else self._first_step
-        direction = 1 if forwards else -1
-        for number in range(self._position.step + direction, boundary, direction):
-            step = self._steps[number]
-            event = None if step.event == NO_ROW else self._story.rows[step.event]
-            if step_filter.stops_at(step, event):
-                return number
-        return boundary
 
     def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
         """Go to the next or the previous step that passes a filter, but not past a caption."""
@@ -303,6 +275,35 @@ class StoryPlayer(QObject):
         self.pause()
         self._position = position
         self._send_snapshot()
+
+    def _find_adjacent_position(self, forwards: bool) -> StoryPosition:
+        """Return the next or the previous position that passes the filter or has a caption."""
+        candidates = [StoryPosition(self._find_nearest_stop(self._step_filter, forwards))]
+        if caption_position := self._find_nearest_caption(forwards):
+            candidates.append(caption_position)
+        if forwards:
+            # On a later page of the last step, the stop that was found is the first page.
+            return max(self._position, min(candidates))
+        return max(candidates)
+
+    def _find_nearest_caption(self, forwards: bool) -> StoryPosition | None:
+        """Return the next or the previous position that has a caption, or None."""
+        if forwards:
+            later = [position for position in self._caption_pages if position > self._position]
+            return min(later, default=None)
+        earlier = [position for position in self._caption_pages if position < self._position]
+        return max(earlier, default=None)
+
+    def _find_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> int:
+        """Return the next or the previous step that passes a filter, or else the last or first."""
+        boundary = self._last_step if forwards else self._first_step
+        direction = 1 if forwards else -1
+        for number in range(self._position.step + direction, boundary, direction):
+            step = self._steps[number]
+            event = None if step.event == NO_ROW else self._story.rows[step.event]
+            if step_filter.stops_at(step, event):
+                return number
+        return boundary
 
     # -- snapshots
 

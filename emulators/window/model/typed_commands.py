@@ -114,20 +114,15 @@ class TypedCommands:
             self._session.select_device(0 if actor == NOBODY else actor)
         self._session.view_wanted.emit(view)
 
-    # -- messages in transit
-
     def _show_queue(self, device: int | None) -> None:
-        """Show the list of messages in transit. With a device, select its first message."""
-        serials = [] if device is None else self._list_serials_to(device)
+        """Show the list of messages in transit. With a device, select the first message to it."""
+        if device is not None:
+            self._check_device(device)
+        waiting = self._session.waiting
+        serials = [message.serial for message in waiting if message.destination == device]
         self._session.view_wanted.emit("queue")
         if serials:
             self._session.select_message(serials[0])
-
-    def _list_serials_to(self, device: int) -> list[int]:
-        """Return the numbers of the messages in transit to a device. Raises `UsageError`."""
-        self._check_device(device)
-        messages = self._require_snapshot().waiting
-        return [message.serial for message in messages if message.destination == device]
 
     # -- bookmarks and files
 

@@ -1,6 +1,7 @@
 """Asks the "why" questions of a window, and remembers the way back through their answers.
 
-A question never moves the run. The user moves it by choosing a step of the answer.
+A question never moves the run. The user moves it by choosing a step of the answer. Answers
+that follow from each other form a trail, along which Back returns.
 """
 
 from __future__ import annotations
@@ -51,6 +52,8 @@ class WhyNavigator(QObject):
         session.compared.connect(lambda comparison: self.close())
         session.opened.connect(lambda config: self._forget_answers())
 
+    # -- what is shown
+
     @property
     def answer(self) -> WhyAnswer | None:
         """The answer that is shown."""
@@ -79,6 +82,13 @@ class WhyNavigator(QObject):
             return self._closed_trail_start is not None
         return len(self._trail) > 1 or self.is_away
 
+    @property
+    def can_trace_message(self) -> bool:
+        """Whether `ask_again` would ask about a selected message or an answer, and not the step."""
+        if self._find_selected_message() != NO_MESSAGE:
+            return True
+        return self.answer is not None and self._is_run_at_step_of(self.answer)
+
     def find_highlighted_rows(self) -> tuple[int, ...]:
         """Return the events so far of the shown answer's messages, until the run moves on."""
         answer = self.answer
@@ -87,11 +97,20 @@ class WhyNavigator(QObject):
         messages = {step.message for step in answer.retelling.steps if step.message}
         return tuple(event.row for event in self._session.events if event.message in messages)
 
-    def set_quiet(self, is_quiet: bool) -> None:
-        """Choose whether a failure is explained only when the user asks."""
-        self._is_quiet = is_quiet
-        if is_quiet and self.answer is not None and self.answer.explains_failure:
-            self.close()
+    def _is_run_at_step_of(self, answer: WhyAnswer) -> bool:
+        """Return whether the run is at one of the steps that an answer is about or refers to."""
+        snapshot = self._session.snapshot
+        if snapshot is None:
+            return False
+        if answer.explains_failure and snapshot.step.is_focused:
+            return True
+        why = answer.why
+        step_numbers = {answer.position, why.step}
+        step_numbers.update(step.step for step in why.steps + answer.retelling.steps)
+        step_numbers.update(line.step for line in why.lines)
+        return snapshot.position in step_numbers
+
+    # -- asking
 
     def ask(self, question: Question) -> None:
         """Ask a question about the current step. A story has no program that could answer it."""
@@ -113,13 +132,6 @@ class WhyNavigator(QObject):
         """Ask a further question about the step of the shown answer, wherever the run is."""
         if self.answer is not None:
             self._send_question(subject, self.answer.position)
-
-    @property
-    def can_trace_message(self) -> bool:
-        """Whether `ask_again` would ask about a selected message or an answer, and not the step."""
-        if self._find_selected_message() != NO_MESSAGE:
-            return True
-        return self.answer is not None and self._is_run_at_step_of(self.answer)
 
     def ask_again(self) -> None:
         """Handle the "Why?" key, by choosing the question that fits the situation.
@@ -155,6 +167,24 @@ class WhyNavigator(QObject):
     def _send_question(self, question: Question, position: int) -> None:
         self._session.request("why", self._start_question(), position, question)
 
+    def _on_answered(self, answer: WhyAnswer) -> None:
+        """Show an answer, unless its question has been superseded or canceled."""
+        if answer.question_number != self._pending_question:
+            return
+        self._pending_question = None
+        if answer.explains_failure:
+            self._failure_answer = answer
+            self._has_explained_failure = True
+            self._trail = []
+        else:
+            # Asking again should follow this answer, and not be about the selected message.
+            self._session.select(NO_SELECTION)
+            self._session.select_message(NO_MESSAGE)
+        self._trail.append(answer)
+        self.changed.emit()
+
+    # -- going back and closing
+
     def back(self) -> None:
         """Go one stage back through the questions that the user has asked.
 
@@ -187,6 +217,12 @@ class WhyNavigator(QObject):
         """Stop waiting for an answer. If it still comes, it is ignored."""
         self._pending_question = None
 
+    def set_quiet(self, is_quiet: bool) -> None:
+        """Choose whether a failure is explained only when the user asks."""
+        self._is_quiet = is_quiet
+        if is_quiet and self.answer is not None and self.answer.explains_failure:
+            self.close()
+
     def _forget_answers(self) -> None:
         """Drop all answers, because they are about another run or branch."""
         self._failure_answer = None
@@ -195,34 +231,7 @@ class WhyNavigator(QObject):
         self._closed_trail_start = None
         self.close()
 
-    def _is_run_at_step_of(self, answer: WhyAnswer) -> bool:
-        """Return whether the run is at one of the steps that an answer is about or refers to."""
-        snapshot = self._session.snapshot
-        if snapshot is None:
-            return False
-        if answer.explains_failure and snapshot.step.is_focused:
-            return True
-        why = answer.why
-        step_numbers = {answer.position, why.step}
-        step_numbers.update(step.step for step in why.steps + answer.retelling.steps)
-        step_numbers.update(line.step for line in why.lines)
-        return snapshot.position in step_numbers
-
-    def _on_answered(self, answer: WhyAnswer) -> None:
-        """Show an answer, unless its question has been superseded or canceled."""
-        if answer.question_number != self._pending_question:
-            return
-        self._pending_question = None
-        if answer.explains_failure:
-            self._failure_answer = answer
-            self._has_explained_failure = True
-            self._trail = []
-        else:
-            # Asking again should follow this answer, and not be about the selected message.
-            self._session.select(NO_SELECTION)
-            self._session.select_message(NO_MESSAGE)
-        self._trail.append(answer)
-        self.changed.emit()
+    # -- following the run
 
     def _on_busy(self, is_busy: bool) -> None:
         if not is_busy:  # A question that the run has refused is never answered.
