@@ -26,9 +26,9 @@ These texts appear in reports, but come from elsewhere:
   ``verdicts/single_case.py``, and the comparison with passed runs in ``failures/closeness.py``.
 - "Step through it" is in `emulators.runs.replay_hint`.
 - The steps that lead to a failure are from `emulators.explanation`, whose docstring lists where
-  each part is worded. "Step by step, in …" is in ``explanation/answer.py``. "starts", "continues",
-  "a timer of … fires" and "receives 3 messages together" are in `describe_cause` in
-  ``explanation/step_text.py``. The sentence for a single event is in ``events/wording.py``.
+  each part is worded. "Step by step, in …" is in ``explanation/answer.py``. "starts", "wakes up",
+  "a timer of … fires" and "receives 3 messages together" are in ``explanation/headlines.py``.
+  The sentence for a single event is in ``events/wording.py``.
 - The names of outcomes, such as "not tested", are in `emulators.base.outcomes`. Those of a
   student's status, such as "needs a look", are in `emulators.grading.grades`.
 - The note and the comment in a gradebook are in `emulators.classroom.gradebook.rows`.
