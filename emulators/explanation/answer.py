@@ -178,22 +178,19 @@ def _get_file_name(line: WhyLine) -> str:
 def _format_step(number: int, step: WhyStep) -> list[str]:
     """Return the rows of a numbered step. Its effect goes beside it if it fits, or else below."""
     text = f"{number}. {step.text}"
-    if not step.effect:
-        return _wrap(text)
     single_row = f"{text}  {step.effect}"
-    if len(single_row) <= _MAX_WIDTH:
+    if step.effect and len(single_row) <= _MAX_WIDTH:
         return [single_row]
-    return [*_wrap(text), _STEP_INDENT + step.effect]
-
-
-def _wrap(text: str) -> list[str]:
-    return textwrap.wrap(
+    rows = textwrap.wrap(
         text,
         _MAX_WIDTH,
         subsequent_indent=_STEP_INDENT,
         break_long_words=False,
         break_on_hyphens=False,
     )
+    if step.effect:
+        rows.append(_STEP_INDENT + step.effect)
+    return rows
 
 
 def _format_code(lines: list[WhyLine], with_file_names: bool) -> Iterator[str]:

@@ -10,7 +10,11 @@ from emulators.events.value_text import format_message
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.line_text import describe_execution
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
-from emulators.explanation.status_text import describe_device_status, describe_message_fate
+from emulators.explanation.status_text import (
+    describe_activity,
+    describe_last_message,
+    describe_message_fate,
+)
 from emulators.explanation.step_text import format_actor, prepare_describer
 from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TraceHistory
@@ -26,7 +30,10 @@ def compose_answer_sentence(graph: DependenceGraph, criterion: SlicingCriterion)
     if subject in history.values and criterion.call is None:
         return _describe_last_change(history, criterion)
     if subject.kind == subjects.DEVICE:
-        return describe_device_status(graph, criterion)
+        assert subject.device is not None
+        name = capitalize_first(format_actor(subject.device, history.names))
+        activity = describe_activity(history, subject.device)
+        return f"{name} {activity}. {describe_last_message(graph, criterion)}"
     if subject.kind == subjects.IGNORED and event is not None:
         return _describe_handling(graph, criterion, event.envelope)
     if event is not None:
@@ -41,6 +48,59 @@ def compose_answer_sentence(graph: DependenceGraph, criterion: SlicingCriterion)
         return f"{line} skipped the code for {subject.path[0]}."
     values = describe_execution(execution, history.names)
     return f"{line} caused this: {values}." if values else f"{line} caused this."
+
+
+def _describe_last_change(history: TraceHistory, criterion: SlicingCriterion) -> str:
+    """Say how an attribute of a device got its value."""
+    owner = format_actor(criterion.subject.device, history.names)
+    name = f"{history.values[criterion.subject].name} of {owner}"
+    if not criterion.changes:
+        return f"Nothing has set {name}."
+
+    change = criterion.changes[-1]
+    old, new = format_pair(change.old, change.new)
+    if change.is_restart:
+        return f"{name} was lost in a restart: it was {old}, and is now {new}."
+    if change.is_untraced:
+        return f"{name} became {new} in a part of this long run that was not traced."
+    if change.cause is None and change.execution is None:
+        return f"{name} has been {new} from the start."
+
+    writer = _format_location(change.execution).capitalize()
+    if change.old is ABSENT:
+        return f"{writer} set {name} to {new}."
+    if change.new is ABSENT:
+        return f"{writer} removed {name}, which was {old}."
+    if old == new:  # the difference is in a part that the texts omit
+        return f"{writer} changed {name}."
+    return f"{writer} replaced {old} with {new} in {name}."
+
+
+def _describe_handling(
+    graph: DependenceGraph, criterion: SlicingCriterion, envelope: RawEnvelope
+) -> str:
+    """Say what the receiver did with a message, or why the message never arrived.
+
+    `envelope` is the message, and `criterion.cause` is its receipt if there was one.
+    """
+    history = graph.history
+    receiver = format_actor(envelope[DESTINATION], history.names)
+    message = f"{format_message(envelope)} from {format_actor(envelope[SENDER], history.names)}"
+    receipt = criterion.cause
+    if receipt is None:
+        return f"{message} {describe_message_fate(history, envelope[SERIAL])}."
+    if graph.has_had_effect(receipt):
+        suffix = " together with others" if receipt.is_merged else ""
+        return f"{capitalize_first(receiver)} handled {message}{suffix}."
+    if criterion.blocking_condition is not None:
+        line = _format_location(criterion.decisive_execution).capitalize()
+        return f"{line} of {receiver} ignored {message}."
+    return f"No line of {receiver}'s program changed or sent anything in response to {message}."
+
+
+def _format_location(execution: Execution | None) -> str:
+    """Return "line 12" for an execution. None stands for code that is not traced."""
+    return "given code" if execution is None else f"line {execution.statement.lines[0]}"
 
 
 def compose_fact(history: TraceHistory, criterion: SlicingCriterion) -> str:
@@ -70,56 +130,3 @@ def compose_fact(history: TraceHistory, criterion: SlicingCriterion) -> str:
     if change.old is ABSENT or old == new:
         return f"{name} becomes {new}."
     return f"{name} changes from {old} to {new}."
-
-
-def _format_location(execution: Execution | None) -> str:
-    """Return "line 12" for an execution. None stands for code that is not traced."""
-    return "given code" if execution is None else f"line {execution.statement.lines[0]}"
-
-
-def _describe_handling(
-    graph: DependenceGraph, criterion: SlicingCriterion, envelope: RawEnvelope
-) -> str:
-    """Say what the receiver did with a message, or why the message never arrived.
-
-    `envelope` is the message, and `criterion.cause` is its receipt if there was one.
-    """
-    history = graph.history
-    receiver = format_actor(envelope[DESTINATION], history.names)
-    message = f"{format_message(envelope)} from {format_actor(envelope[SENDER], history.names)}"
-    receipt = criterion.cause
-    if receipt is None:
-        return f"{message} {describe_message_fate(history, envelope[SERIAL])}."
-    if graph.has_had_effect(receipt):
-        suffix = " together with others" if receipt.is_merged else ""
-        return f"{capitalize_first(receiver)} handled {message}{suffix}."
-    if criterion.blocking_condition is not None:
-        line = _format_location(criterion.decisive_execution).capitalize()
-        return f"{line} of {receiver} ignored {message}."
-    return f"No line of {receiver}'s program changed or sent anything in response to {message}."
-
-
-def _describe_last_change(history: TraceHistory, criterion: SlicingCriterion) -> str:
-    """Say how an attribute of a device got its value."""
-    owner = format_actor(criterion.subject.device, history.names)
-    name = f"{history.values[criterion.subject].name} of {owner}"
-    if not criterion.changes:
-        return f"Nothing has set {name}."
-
-    change = criterion.changes[-1]
-    old, new = format_pair(change.old, change.new)
-    if change.is_restart:
-        return f"{name} was lost in a restart: it was {old}, and is now {new}."
-    if change.is_untraced:
-        return f"{name} became {new} in a part of this long run that was not traced."
-    if change.cause is None and change.execution is None:
-        return f"{name} has been {new} from the start."
-
-    writer = _format_location(change.execution).capitalize()
-    if change.old is ABSENT:
-        return f"{writer} set {name} to {new}."
-    if change.new is ABSENT:
-        return f"{writer} removed {name}, which was {old}."
-    if old == new:  # the difference is in a part that the texts omit
-        return f"{writer} changed {name}."
-    return f"{writer} replaced {old} with {new} in {name}."

@@ -14,14 +14,18 @@ from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
 from emulators.explanation.answer_sentence import compose_answer_sentence, compose_fact
-from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.dependences import (
+    DependenceGraph,
+    Slice,
+    compute_slice,
+    list_near_executions,
+)
 from emulators.explanation.execution_traits import is_in_constructor, may_have_effect
 from emulators.explanation.history_search import IsProvided
 from emulators.explanation.omissions.lost_state import find_loss_in_restart
 from emulators.explanation.omissions.search import find_omissions
 from emulators.explanation.report_helpers import attach_device_names
 from emulators.explanation.selection import Selection
-from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.slicing_criteria.finder import find_criterion
 from emulators.explanation.status_text import compose_notes
@@ -70,16 +74,6 @@ def build_chain(
     return _add_cause_and_names(why, history, criteria[0]) if criteria else why
 
 
-def _build_graph(
-    history: TraceHistory, all_subjects: Sequence[Subject], is_provided: IsProvided
-) -> DependenceGraph:
-    """Build a graph that favors the keys of the first value, such as 5 in ``table[5]``."""
-    values = [subject for subject in all_subjects if subject.kind == subjects.VALUE]
-    keys = values[0].path[1:] if values else ()
-    integer_keys = [key for key in keys if isinstance(key, int)]
-    return DependenceGraph(history, integer_keys, is_provided)
-
-
 def _choose_central_criteria(
     criteria: Sequence[SlicingCriterion], named_subjects: Collection[Subject]
 ) -> list[SlicingCriterion]:
@@ -93,6 +87,15 @@ def _choose_central_criteria(
         if criterion.subject.kind == subjects.DEVICE and criterion.subject not in named_subjects
     ]
     return named_criteria + device_criteria
+
+
+def _find_raising_execution(criteria: Sequence[SlicingCriterion]) -> Execution | None:
+    """Return the execution that raised an exception, if the violation is about one."""
+    for criterion in criteria:
+        event = criterion.traced_event
+        if event is not None and event.kind == "fail" and criterion.decisive_execution:
+            return criterion.decisive_execution
+    return None
 
 
 def _choose_focus(
@@ -109,33 +112,31 @@ def _choose_focus(
 
     leads: dict[Statement, Execution] = {}
     for criterion in criteria:
-        candidates = [criterion.decisive_execution]
-        if criterion.changes and criterion.origin:  # Provided code may only store the result.
-            handling = reversed(graph.get_executions(criterion.origin.cause))
-            candidates += [
-                other for other in handling if other.writes and graph.has_seen_keys(other)
-            ]
-        if criterion.subject.kind == subjects.IGNORED:
-            candidates += criterion.suspects
-        own = [other for other in candidates if other and not graph.is_provided(other.statement)]
+        lead = _find_lead(graph, criterion)
         # Besides the first subject, a second counts if it is known which line has made it.
-        if own and (not leads or own[0] is criterion.origin):
-            leads.setdefault(own[0].statement, own[0])
+        if lead is not None and (not leads or lead is criterion.origin):
+            leads.setdefault(lead.statement, lead)
     focus += list(leads.values())[:2]
 
     if raiser is not None:  # The last write to what it reads counts even if its line is shown.
         writers = [write.execution for _, write in raiser.reads if write is not None]
         updates = [writer for writer in writers if not is_in_constructor(writer)]
-        focus += [writer for writer in updates[-1:] if not graph.is_provided(writer.statement)]
+        if updates and not graph.is_provided(updates[-1].statement):
+            focus.append(updates[-1])
     return focus
 
 
-def _find_raising_execution(criteria: Sequence[SlicingCriterion]) -> Execution | None:
-    """Return the execution that raised an exception, if the violation is about one."""
-    for criterion in criteria:
-        event = criterion.traced_event
-        if event is not None and event.kind == "fail" and criterion.decisive_execution:
-            return criterion.decisive_execution
+def _find_lead(graph: DependenceGraph, criterion: SlicingCriterion) -> Execution | None:
+    """Return the execution in the student's own code that says most about a subject."""
+    candidates = [criterion.decisive_execution]
+    if criterion.changes and criterion.origin:  # Provided code may only store the result.
+        handling = reversed(graph.get_executions(criterion.origin.cause))
+        candidates += [other for other in handling if other.writes and graph.has_seen_keys(other)]
+    if criterion.subject.kind == subjects.IGNORED:
+        candidates += criterion.suspects
+    for candidate in candidates:
+        if candidate is not None and not graph.is_provided(candidate.statement):
+            return candidate
     return None
 
 
@@ -173,6 +174,34 @@ def answer_question(history: TraceHistory, subject: Subject, step: int | None) -
     return _add_cause_and_names(why, history, criterion)
 
 
+def _find_answering_executions(
+    history: TraceHistory, criterion: SlicingCriterion
+) -> list[Execution]:
+    """Return the executions that answer a question by themselves."""
+    subject = criterion.subject
+    executions = []
+    if subject.kind == subjects.DEVICE and subject.device in history.waiting:
+        executions.append(history.waiting[subject.device])
+    executions.append(criterion.decisive_execution)
+    return [execution for execution in executions if execution] or criterion.suspects[:1]
+
+
+def _find_answer_clock(
+    history: TraceHistory, criterion: SlicingCriterion, answers: Sequence[Execution]
+) -> int:
+    """Return the clock up to which faults can have a part in the answer to a question.
+
+    That is just after the first answering execution, or the history's `goal_clock` if there is none
+    or the subject is a device. It is never before the subject's last change.
+    """
+    if answers and criterion.subject.kind != subjects.DEVICE:
+        clock = answers[0].number + 1
+    else:
+        clock = history.goal_clock
+    change_clocks = [change.clock for change in criterion.changes]
+    return max([clock, *change_clocks])
+
+
 def _find_inputs(cause: Cause | None, distances: Slice) -> tuple[int, ...]:
     """Return the numbers of the messages that have gone into the handling of a cause."""
     if cause is None:
@@ -207,38 +236,21 @@ def _list_contributions(last_write: Write) -> list[Cause]:
     return causes
 
 
-def _find_answering_executions(
-    history: TraceHistory, criterion: SlicingCriterion
-) -> list[Execution]:
-    """Return the executions that answer a question by themselves."""
-    subject = criterion.subject
-    executions = []
-    if subject.kind == subjects.DEVICE and subject.device in history.waiting:
-        executions.append(history.waiting[subject.device])
-    executions.append(criterion.decisive_execution)
-    return [execution for execution in executions if execution] or criterion.suspects[:1]
+# What violations and questions share
 
 
-def _find_answer_clock(
-    history: TraceHistory, criterion: SlicingCriterion, answers: Sequence[Execution]
-) -> int:
-    """Return the clock up to which faults can have a part in the answer to a question.
-
-    That is just after the first answering execution, or the history's `goal_clock` if there is none
-    or the subject is a device. It is never before the subject's last change.
-    """
-    if answers and criterion.subject.kind != subjects.DEVICE:
-        clock = answers[0].number + 1
-    else:
-        clock = history.goal_clock
-    change_clocks = [change.clock for change in criterion.changes]
-    return max([clock, *change_clocks])
-
-
-# Where the stepping views go from an explanation
+def _build_graph(
+    history: TraceHistory, all_subjects: Sequence[Subject], is_provided: IsProvided
+) -> DependenceGraph:
+    """Build a graph that favors the keys of the first value, such as 5 in ``table[5]``."""
+    values = [subject for subject in all_subjects if subject.kind == subjects.VALUE]
+    keys = values[0].path[1:] if values else ()
+    integer_keys = [key for key in keys if isinstance(key, int)]
+    return DependenceGraph(history, integer_keys, is_provided)
 
 
 def _add_cause_and_names(why: Why, history: TraceHistory, criterion: SlicingCriterion) -> Why:
+    """Add the step and the message to which the stepping views go next, and the devices' names."""
     cause = _find_cause(criterion)
     message = cause.envelope[SERIAL] if cause and cause.envelope else 0
     why = replace(why, step=_find_causing_step(history, criterion), message=message)

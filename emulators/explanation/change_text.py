@@ -29,7 +29,11 @@ def describe_change(watched_value: WatchedValue, old: object, new: object) -> st
 def format_change(name: str, old: Any, new: Any) -> str:
     """Describe what has happened to `name`, given its snapshots before and after a write."""
     if old == new:
-        return _format_unchanged(name, new)
+        if not is_whole(new):  # a part that the snapshot omits may have changed
+            return f"{name} = {format_value(new)}"
+        if new is ABSENT:
+            return f"{name} is still not there"
+        return f"{name} stays {format_value(new)}"
     if new is ABSENT:
         return f"{name} is removed, was {format_value(old)}"
 
@@ -48,31 +52,22 @@ def format_change(name: str, old: Any, new: Any) -> str:
     return f"{name} = {new_text}, was {old_text}"
 
 
-def _format_unchanged(name: str, snapshot: Any) -> str:
-    """Describe a write that has left the snapshot of a value as it was."""
-    if not is_whole(snapshot):  # a part that the snapshot omits may have changed
-        return f"{name} = {format_value(snapshot)}"
-    if snapshot is ABSENT:
-        return f"{name} is still not there"
-    return f"{name} stays {format_value(snapshot)}"
-
-
-def _describe_difference(old: Any, new: Any) -> str:
-    """Say how a collection has changed, as in "gets 4 and loses 1". Return "" if it is unknown."""
+def _describe_difference(old: Any, new: Any) -> str | None:
+    """Say how a collection has changed, as in "gets 4 and loses 1", if that is known."""
     if not isinstance(old, Collection) or not isinstance(new, Collection):
-        return ""
+        return None
     if new.kind is tuple:  # its parts have places, and are not added or removed
-        return ""
+        return None
     is_truncated = len(old.items) < old.length or len(new.items) < new.length
     if is_truncated:
-        return f"has {new.length} items, had {old.length}" if new.length != old.length else ""
+        return f"has {new.length} items, had {old.length}" if new.length != old.length else None
 
     phrases = []
     if added_items := tuple(item for item in new.items if item not in old.items):
         phrases.append(f"gets {_format_items(new, added_items)}")
     if removed_items := tuple(item for item in old.items if item not in new.items):
         phrases.append(f"loses {_format_items(new, removed_items)}")
-    return " and ".join(phrases)
+    return " and ".join(phrases) if phrases else None
 
 
 def _format_items(collection: Collection, items: tuple[Any, ...]) -> str:

@@ -1,13 +1,17 @@
-"""The dynamic dependence graph of a traced run: what each execution of a statement depends on.
+"""The dynamic dependence graph of a traced run, and its slices.
 
-Besides data and control dependences, it has *potential* ones (Gyimóthy, Beszédes and Forgács 1999).
-These lead from a read to the conditions that have skipped a write of the same attribute or
-variable.
+The graph says what each execution of a statement depends on. Besides data and control dependences,
+it has *potential* ones (Gyimóthy, Beszédes and Forgács 1999). These lead from a read to the
+conditions that have skipped a write of the same attribute or variable.
+
+A *slice* has the executions that some starting points depend on. It is the same for a correct
+program and a faulty one: nothing here knows what a line should do.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter, deque
+from collections.abc import Iterable, Iterator, Sequence
 
 from emulators.explanation.execution_traits import is_in_constructor
 from emulators.explanation.history_search import (
@@ -20,11 +24,38 @@ from emulators.explanation.history_search import (
 from emulators.explanation.tracing.executions import Execution, Write
 from emulators.explanation.tracing.statements import Statement
 
+Slice = dict[Execution, int]
+"""Executions, the nearest first, each with the number of dependences that lead to it."""
+
+_NEAR_DISTANCE = 3
+_MAX_SLICE_SIZE = 400
+_MAX_EXECUTIONS_PER_STATEMENT = 3
+"""Without this limit, a counter would fill the slice with its own past."""
 _FRAMEWORK_ATTRIBUTES = frozenset(
     {"medium", "index", "number_of_devices", "id", "source", "destination"}
 )
 """The attributes that the framework sets, so that no line of the program is responsible."""
 _MAX_WRITE_LOOK_BACK = 40
+
+
+def compute_slice(graph: DependenceGraph, starts: Iterable[Execution]) -> Slice:
+    """Follow the dependences back from `starts`, breadth first."""
+    distances = dict.fromkeys(starts, 0)
+    queue = deque(distances)
+    visits: Counter[Statement] = Counter()
+    while queue and len(distances) < _MAX_SLICE_SIZE:
+        execution = queue.popleft()
+        for source in graph.find_dependences(execution):
+            if source not in distances and visits[source.statement] < _MAX_EXECUTIONS_PER_STATEMENT:
+                visits[source.statement] += 1
+                distances[source] = distances[execution] + 1
+                queue.append(source)
+    return distances
+
+
+def list_near_executions(distances: Slice, limit: int = _NEAR_DISTANCE) -> list[Execution]:
+    """Return the part of a slice that has much to do with its starting points."""
+    return [execution for execution, distance in distances.items() if distance <= limit]
 
 
 class DependenceGraph(HistorySearch):
@@ -49,20 +80,6 @@ class DependenceGraph(HistorySearch):
         controls = _find_controls(execution, preceding)
         yield from controls
         yield from self._find_triggers(execution, is_nested=bool(controls))
-
-    def _find_triggers(self, execution: Execution, is_nested: bool) -> Iterator[Execution]:
-        """Yield the caller, the senders of the messages that are used, and the start of a timer."""
-        messages = list(reversed(execution.messages))
-        caller = execution.call.caller
-        if caller is not None and not caller.statement.function.is_body:
-            yield caller
-        elif not is_nested:  # A nested line gets there through its conditions.
-            messages.append(execution.cause)
-        for message in messages:
-            if sender := self.find_responsible_execution(self.find_send(message)):
-                yield sender
-        if execution.cause.origin is not None:
-            yield execution.cause.origin
 
     def _find_variable_sources(
         self, reader: Execution, name: str, preceding: list[Execution]
@@ -127,6 +144,20 @@ class DependenceGraph(HistorySearch):
             yield from self.find_skipping_conditions(
                 [f".{attribute}"], device, since=clock, before=reader.number
             )
+
+    def _find_triggers(self, execution: Execution, is_nested: bool) -> Iterator[Execution]:
+        """Yield the caller, the senders of the messages that are used, and the start of a timer."""
+        messages = list(reversed(execution.messages))
+        caller = execution.call.caller
+        if caller is not None and not caller.statement.function.is_body:
+            yield caller
+        elif not is_nested:  # A nested line gets there through its conditions.
+            messages.append(execution.cause)
+        for message in messages:
+            if sender := self.find_responsible_execution(self.find_send(message)):
+                yield sender
+        if execution.cause.origin is not None:
+            yield execution.cause.origin
 
 
 def _find_latest_assignment(name: str, preceding: Sequence[Execution]) -> Execution | None:

@@ -7,7 +7,7 @@ from bisect import bisect_left
 
 from emulators.events.snapshots import OPAQUE
 from emulators.explanation.tracing.executions import BATCH, OUTSIDE, Execution, Write
-from emulators.explanation.tracing.statements import StatementKind
+from emulators.explanation.tracing.statements import Statement, StatementKind
 
 _MAX_ITERATION_LENGTH = 40
 """How many executions back the start of an iteration is looked for."""
@@ -71,6 +71,12 @@ def has_iterated(execution: Execution) -> bool:
     return execution.statement.kind is StatementKind.LOOP and bool(execution.outcome)
 
 
+def begins_iteration(statement: Statement) -> bool:
+    """Return whether a statement takes the next item of a ``for`` loop."""
+    # A `case` has the same kind, but it has a pattern as its node.
+    return statement.kind is StatementKind.ITEM and not statement.nodes
+
+
 def find_iteration(execution: Execution) -> Execution | None:
     """Return the execution that began the ``for`` iteration in which this one lies, if any."""
     # The call does not list the conditions of comprehensions, so search for the whole statement.
@@ -83,10 +89,7 @@ def find_iteration(execution: Execution) -> Execution | None:
     end = bisect_left(executions, outermost.number, key=lambda other: other.number) + 1
     start = max(0, end - _MAX_ITERATION_LENGTH)
     for candidate in reversed(executions[start:end]):
-        statement = candidate.statement
-        # A `case` has the same kind, but it has a pattern as its node.
-        is_iteration = statement.kind is StatementKind.ITEM and not statement.nodes
-        if is_iteration and statement.loop == loop:
+        if begins_iteration(candidate.statement) and candidate.statement.loop == loop:
             return candidate
     return None
 

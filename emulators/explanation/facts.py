@@ -70,6 +70,23 @@ class Fact(NamedTuple):
         return f"{self.claim} ({self.values})" if self.values else self.claim
 
 
+def find_facts(execution: Execution) -> list[Fact]:
+    """Return the facts that decided an execution of a condition, in the order of evaluation."""
+    test = execution.statement.nodes[0]
+    if execution.outcome is None or not isinstance(test, ast.expr):
+        return []
+
+    values = ExpressionValues(execution)
+    # After a long comprehension, the values of later operands are not recorded any more.
+    is_evaluated = values.is_evaluated if values.is_complete else None
+
+    facts_by_claim = {}
+    for operand, is_true in find_deciding_operands(test, bool(execution.outcome), is_evaluated):
+        fact = _make_fact(operand, is_true, values, execution.statement.function.variables)
+        facts_by_claim[fact.claim] = fact
+    return list(facts_by_claim.values())
+
+
 def find_deciding_operands(
     test: ast.expr, outcome: bool, is_evaluated: Callable[[ast.expr], bool] | None
 ) -> Iterator[tuple[ast.expr, bool]]:
@@ -100,85 +117,62 @@ def find_deciding_operands(
             yield from find_deciding_operands(evaluated_operands[-1], outcome, is_evaluated)
 
 
-def find_facts(execution: Execution) -> list[Fact]:
-    """Return the facts that decided an execution of a condition, in the order of evaluation."""
-    test = execution.statement.nodes[0]
-    if execution.outcome is None or not isinstance(test, ast.expr):
-        return []
+def _make_fact(
+    node: ast.expr, is_true: bool, values: ExpressionValues, variables: frozenset[str]
+) -> Fact:
+    """Return the fact that follows from an operand of the condition being true or false.
 
-    values = ExpressionValues(execution)
-    condition = _EvaluatedCondition(values, execution.statement.function.variables)
-    # After a long comprehension, the values of later operands are not recorded any more.
-    is_evaluated = values.is_evaluated if values.is_complete else None
+    `variables` are the names of the local variables of the condition's function.
+    """
+    if isinstance(node, ast.Compare):
+        if len(node.ops) == 1:
+            return _make_comparison_fact(node, is_true, values, variables)
+        code = _format_code(node)
+        return Fact(node, code if is_true else f"not ({code})")
 
-    facts_by_claim = {}
-    for operand, is_true in find_deciding_operands(test, bool(execution.outcome), is_evaluated):
-        fact = condition.make_fact(operand, is_true)
-        facts_by_claim[fact.claim] = fact
-    return list(facts_by_claim.values())
+    code = _format_operand(node)
+    value = is_true if called_name(node) in ("all", "any") else values.get(node)
+    # A message that the tracer saw arrive is opaque, but an older message is a record.
+    is_object = node in values.last_values and (value is OPAQUE or isinstance(value, Record))
+    if is_true and is_object:
+        return Fact(node, f"{code} is not None", left=value, sign="is not", right=None)
+    if value is OPAQUE:
+        return Fact(node, code if is_true else f"not {code}")
+    return _make_value_fact(node, code, value)
 
 
-class _EvaluatedCondition:
-    """One execution of a condition, with the values that its parts had."""
+def _make_comparison_fact(
+    node: ast.Compare, is_true: bool, values: ExpressionValues, variables: frozenset[str]
+) -> Fact:
+    left_node = node.left
+    right_node = node.comparators[0]
+    left = values.get(left_node)
+    right = values.get(right_node)
+    sign = SIGNS[type(node.ops[0])]
+    if sign in _EQUALITY_SIGNS and _is_symbol(right_node, right, variables) and _is_simple(left):
+        # "state is WANTED" says more than "state != State.HELD".
+        return _make_value_fact(node, _format_code(left_node), left)
 
-    def __init__(self, values: ExpressionValues, local_variables: frozenset[str]) -> None:
-        self._values = values
-        self._local_variables = local_variables
+    prefix = ""
+    if not is_true:
+        if _has_opposite(left, sign, right):
+            sign = OPPOSITES[sign]
+        else:
+            prefix = "not "
+    claim = f"{prefix}{_format_operand(left_node)} {sign} {_format_operand(right_node)}"
+    compared_values = _format_compared_values(left, sign, right, prefix)
+    if compared_values == claim:
+        compared_values = ""
+    return Fact(node, claim, left, sign, right, compared_values)
 
-    def make_fact(self, node: ast.expr, is_true: bool) -> Fact:
-        """Return the fact that follows from an operand of the condition being true or false."""
-        if isinstance(node, ast.Compare):
-            if len(node.ops) == 1:
-                return self._make_comparison_fact(node, is_true)
-            code = _format_code(node)
-            return Fact(node, code if is_true else f"not ({code})")
 
-        code = _format_operand(node)
-        value = is_true if called_name(node) in ("all", "any") else self._values.get(node)
-        # A message that the tracer saw arrive is opaque, but an older message is a record.
-        is_object = node in self._values.last_values and (
-            value is OPAQUE or isinstance(value, Record)
-        )
-        if is_true and is_object:
-            return Fact(node, f"{code} is not None", left=value, sign="is not", right=None)
-        if value is OPAQUE:
-            return Fact(node, code if is_true else f"not {code}")
-        return _make_value_fact(node, code, value)
-
-    def _make_comparison_fact(self, node: ast.Compare, is_true: bool) -> Fact:
-        """Return the fact that follows from a comparison of two operands being true or false."""
-        left_node = node.left
-        right_node = node.comparators[0]
-        left = self._values.get(left_node)
-        right = self._values.get(right_node)
-        sign = SIGNS[type(node.ops[0])]
-        if sign in _EQUALITY_SIGNS and self._is_symbol(right_node) and _is_simple(left):
-            # "state is WANTED" says more than "state != State.HELD".
-            return _make_value_fact(node, _format_code(left_node), left)
-
-        prefix = ""
-        if not is_true:
-            if _has_opposite(left, sign, right):
-                sign = OPPOSITES[sign]
-            else:
-                prefix = "not "
-        claim = f"{prefix}{_format_operand(left_node)} {sign} {_format_operand(right_node)}"
-        values = _format_compared_values(left, sign, right, prefix)
-        if values == claim:
-            values = ""
-        return Fact(node, claim, left, sign, right, values)
-
-    def _is_symbol(self, node: ast.expr) -> bool:
-        """Return whether an expression is a constant other than a number, such as `State.HELD`."""
-        names = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)}
-        if not names.isdisjoint(self._local_variables):
-            return False
-        value = self._values.get(node)
-        return _is_simple(value) and type(value) not in (int, float)
+def _is_symbol(node: ast.expr, value: Any, variables: frozenset[str]) -> bool:
+    """Return whether an expression is a constant other than a number, such as `State.HELD`."""
+    names = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)}
+    return names.isdisjoint(variables) and _is_simple(value) and type(value) not in (int, float)
 
 
 def _make_value_fact(node: ast.expr, code: str, snapshot: Any) -> Fact:
-    """Return the fact that the expression `code` has a value, as in ``state is WANTED``."""
     return Fact(node, f"{code} is {format_value(snapshot, _MAX_VALUE_LENGTH)}", left=snapshot)
 
 
@@ -211,7 +205,6 @@ def _has_opposite(left: Any, sign: str, right: Any) -> bool:
 
 
 def _is_totally_ordered(snapshot: Any) -> bool:
-    """Return whether a value has a total order, so that ``not a < b`` means ``a >= b``."""
     if isinstance(snapshot, Collection):
         is_sequence = snapshot.kind in (tuple, list)
         return is_sequence and all(_is_totally_ordered(item) for item in snapshot.items)

@@ -21,7 +21,7 @@ from emulators.events.text_output import format_fault_reason
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import shorten_message
-from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
 from emulators.explanation.tracing.positions import locate_event
@@ -48,9 +48,15 @@ def draft_fault_steps(
 
     `selection` has the executions that are shown under those steps. All losses share one step.
     """
-    faults = _list_candidates(history, criteria, selection, clock)
+    faults = list_faults(history, clock)
+    if criteria and _is_local_exception(criteria[0], selection):
+        raiser = criteria[0].subject.device
+        faults = [
+            fault for fault in faults if fault.kind in _DEVICE_FAULTS and fault.device == raiser
+        ]
     if not faults:
         return []
+
     devices = {step.device for step in steps}
     devices.update(criterion.subject.device for criterion in criteria)
     devices.discard(None)
@@ -81,24 +87,10 @@ def draft_fault_steps(
     return drafts[:_MAX_FAULT_STEPS]
 
 
-def _list_candidates(
-    history: TraceHistory,
-    criteria: Sequence[SlicingCriterion],
-    selection: Sequence[Execution],
-    clock: int,
-) -> list[TracedEvent]:
-    """Return the faults up to `clock`. For a local exception, return only those of its device."""
-    faults = [
-        event
-        for event in history.traced_events
-        if event.kind in FAULT_BY_EVENT and event.clock <= clock
-    ]
-    if criteria and _is_local_exception(criteria[0], selection):
-        device = criteria[0].subject.device
-        return [
-            fault for fault in faults if fault.kind in _DEVICE_FAULTS and fault.device == device
-        ]
-    return faults
+def list_faults(history: TraceHistory, clock: int) -> list[TracedEvent]:
+    """Return all faults up to `clock`."""
+    events = history.traced_events
+    return [event for event in events if event.kind in FAULT_BY_EVENT and event.clock <= clock]
 
 
 def _is_local_exception(criterion: SlicingCriterion, selection: Sequence[Execution]) -> bool:
@@ -153,12 +145,10 @@ def _drop_repaired_losses(
 
 
 def _identify_stream(envelope: RawEnvelope) -> tuple[int, int, type]:
-    """Return a key that is equal for messages of the same class on the same link."""
     return envelope[SENDER], envelope[DESTINATION], envelope[CLASS]
 
 
 def _collect_serials(criteria: Sequence[SlicingCriterion], kinds: Collection[str]) -> set[object]:
-    """Return the serial numbers of the messages that subjects of these `kinds` name."""
     return {criterion.subject.path[0] for criterion in criteria if criterion.subject.kind in kinds}
 
 
@@ -174,7 +164,10 @@ def _choose_message_faults(
     """Return the last duplication, delay and corruption of a message that the steps are about."""
     causes = [step.cause for step in steps if step.cause is not None]
     receivers = {cause.device for cause in causes}
-    serials = _collect_received_serials(causes) | _collect_serials(criteria, [subjects.IGNORED])
+    serials = _collect_serials(criteria, [subjects.IGNORED])
+    for cause in causes:
+        envelopes = [receipt.envelope for receipt in [cause, *cause.batch]]
+        serials.update(envelope[SERIAL] for envelope in envelopes if envelope is not None)
     originals = {history.find_original(serial) for serial in serials}
 
     last_by_kind: dict[str, TracedEvent] = {}
@@ -188,16 +181,6 @@ def _choose_message_faults(
         if (is_forged and fault.device in receivers) or history.find_original(serial) in originals:
             last_by_kind[fault.kind] = fault
     return list(last_by_kind.values())
-
-
-def _collect_received_serials(causes: Sequence[Cause]) -> set[int]:
-    """Return the numbers of the messages that some causes consist of, singly or in a batch."""
-    serials = set()
-    for cause in causes:
-        for receipt in [cause, *cause.batch]:
-            if receipt.envelope is not None:
-                serials.add(receipt.envelope[SERIAL])
-    return serials
 
 
 def _choose_device_faults(

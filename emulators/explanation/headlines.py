@@ -64,8 +64,8 @@ def _describe_cause(
         return subject, shorten_message(history.describer.predicate(cause.event), cause.event)
     if cause.kind == START:
         return subject, "starts"
-    if cause.kind == BATCH and _takes_messages(step):
-        return subject, _describe_batch(history, step)
+    if cause.kind == BATCH and (receipt_phrase := _describe_batch(history, step)):
+        return subject, receipt_phrase
 
     has_verb = bool(actions) and not actions[0].startswith("its ")
     if cause.kind == BATCH:
@@ -81,13 +81,11 @@ def _describe_cause(
     return f"{when}, {actor}", None if has_verb else "wakes up"
 
 
-def _takes_messages(step: TracedStep) -> bool:
-    has_receipt = any(event.kind == "receive" for event in step.events)
-    return has_receipt or step.cause.batch[-1].taken_by in step.executions
-
-
-def _describe_batch(history: TraceHistory, step: TracedStep) -> str:
+def _describe_batch(history: TraceHistory, step: TracedStep) -> str | None:
+    """Say which messages a step receives together. None means that an earlier step took them."""
     receipts = [event for event in step.events if event.kind == "receive"]
+    if not receipts and step.cause.batch[-1].taken_by not in step.executions:
+        return None
     if 0 < len(receipts) <= _MAX_NAMED_RECEIPTS:
         messages = [
             f"{format_message(receipt.envelope, MAX_MESSAGE_LENGTH)} from "
@@ -139,9 +137,8 @@ def _group_events(step: TracedStep, required_events: Collection[int]) -> list[li
         if event.kind == "fail" and previous and previous[0].kind == "undeliverable":
             del groups[event.number - 1]  # The failure names the message and its address.
         if event.kind == "send":
-            groups.setdefault(format_message(event.envelope, _MAX_COMPARED_LENGTH), []).append(
-                event
-            )
+            message = format_message(event.envelope, _MAX_COMPARED_LENGTH)
+            groups.setdefault(message, []).append(event)
         elif event.kind != "receive" and (event.kind != "call" or event.number in required_events):
             groups[event.number] = [event]
     return list(groups.values())

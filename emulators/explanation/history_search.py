@@ -119,8 +119,7 @@ class HistorySearch:
     ) -> list[Execution]:
         """Return a device's conditions that have skipped any of `effects` between two clocks.
 
-        The result has one execution for each statement, the latest first. Loops that have run
-        their body come last, because they only may have left something out.
+        The result has one execution for each statement, sorted by `sort_conditions`.
         """
         conditions = []
         for statement, outcomes in self._get_skipping_outcomes(frozenset(effects)).items():
@@ -130,9 +129,7 @@ class HistorySearch:
             recent_executions = [execution for execution in executions if execution.number > since]
             if condition := self._choose_decision(recent_executions, outcomes):
                 conditions.append(condition)
-        return sorted(
-            conditions, key=lambda condition: (has_iterated(condition), -condition.number)
-        )
+        return sort_conditions(conditions)
 
     def _choose_decision(
         self, executions: Sequence[Execution], outcomes: Collection[bool]
@@ -140,11 +137,12 @@ class HistorySearch:
         """Return the first of a condition's `executions` that had one of the `outcomes`, or None.
 
         An execution that has worked on the keys in question, such as 3 for ``table[3]``, is
-        preferred.
+        preferred. One that only waits for a message does not count.
         """
         fallback = None
         for execution in executions:
-            if not _has_decided(execution, outcomes):
+            has_outcome = execution.outcome is not None and bool(execution.outcome) in outcomes
+            if not has_outcome or is_idle(execution):
                 continue
             if not self._keys or self.has_seen_keys(execution):
                 return execution
@@ -223,7 +221,6 @@ class HistorySearch:
         return None
 
     def _find_previous_receipt(self, event: TracedEvent) -> Cause | None:
-        """Return the last message that the device of an event received before that event."""
         for earlier_event in list_preceding(self.history.traced_events, event.number):
             if earlier_event.kind == "receive" and earlier_event.device == event.device:
                 return earlier_event.cause
@@ -247,6 +244,11 @@ def sort_latest_first(executions: Iterable[Execution]) -> list[Execution]:
     return sorted(executions, key=lambda execution: execution.number, reverse=True)
 
 
+def sort_conditions(conditions: Iterable[Execution]) -> list[Execution]:
+    """Put the latest first, but loops that have run last: they only may have left something out."""
+    return sorted(conditions, key=lambda condition: (has_iterated(condition), -condition.number))
+
+
 def drop_repeated_statements(executions: Iterable[Execution]) -> list[Execution]:
     """Keep only the first of these executions for each statement."""
     by_statement: dict[Statement, Execution] = {}
@@ -267,10 +269,3 @@ def _index_constants(history: TraceHistory) -> dict[str, dict[str, Execution]]:
             for name in statement.bound_names:
                 constants.setdefault(name, {})[function.class_name] = executions[-1]
     return constants
-
-
-def _has_decided(condition: Execution, outcomes: Collection[bool]) -> bool:
-    """Return whether a condition had one of `outcomes`, and did more than wait for a message."""
-    if condition.outcome is None:
-        return False
-    return bool(condition.outcome) in outcomes and not is_idle(condition)

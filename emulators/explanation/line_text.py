@@ -105,7 +105,14 @@ class _LineDescriber:
 
         Call `describe_result` first, so that the values which it mentions are left out.
         """
-        inputs = self._list_comprehension_variables()
+        inputs = []
+        if (
+            self._statement.kind is StatementKind.FILTER
+        ):  # it may read its comprehension's variables
+            for name, value in self._list_bindings():
+                if name in self._statement.read_names:
+                    inputs.append(_format_input(name, value))
+
         redundant_nodes = self._find_redundant_expressions()
         for node, value in self._values.last_values.items():
             is_reference = isinstance(node, _REFERENCES)
@@ -179,19 +186,12 @@ class _LineDescriber:
         }
         phrases = []
         for write in list(last_writes.values())[:_MAX_WRITES]:
-            if write.new is not OPAQUE and not self._is_obvious(write):
+            is_plain_value = write.new is ABSENT or _is_literal(self._right_side)
+            is_obvious = write.old is ABSENT and is_plain_value  # the code shows the whole effect
+            if write.new is not OPAQUE and not is_obvious:
                 target = self._format_target(write, owner=parts[write.target])
                 phrases.append(format_change(target, write.old, write.new))
         return phrases
-
-    def _is_obvious(self, write: Write) -> bool:
-        """Return whether a write needs no comment, because the code shows its whole effect.
-
-        The target must not have existed before, and must now be either a literal or still absent.
-        """
-        if write.old is not ABSENT:
-            return False
-        return write.new is ABSENT or _is_literal(self._right_side)
 
     def _format_target(self, write: Write, owner: ast.expr) -> str:
         """Name what was written, as in ``table[5]``. `owner` is the expression for the object."""
@@ -224,29 +224,17 @@ class _LineDescriber:
         # The text of the message already has the values that went into it.
         self._values.mentioned.update(self._values.last_values)
         kind, envelope = sends[0]
-        receiver = self._format_receiver(kind, envelope[DESTINATION])
+        destination = envelope[DESTINATION]
+        if kind == "undeliverable" and type(destination) is not int:  # it may be any object
+            receiver = "nobody"
+        elif int(destination) == self._execution.cause.device:
+            receiver = "itself"
+        else:
+            receiver = device_name(int(destination), self._names)
         suffix = " and others" if len(sends) > 1 else ""
         return f"sends {format_message(envelope)} to {receiver}{suffix}"
 
-    def _format_receiver(self, event_kind: str, destination: Any) -> str:
-        # The destination of an undeliverable message may be any object.
-        if event_kind == "undeliverable" and type(destination) is not int:
-            return "nobody"
-        if int(destination) == self._execution.cause.device:
-            return "itself"
-        return device_name(int(destination), self._names)
-
     # Inputs
-
-    def _list_comprehension_variables(self) -> list[str]:
-        """Return "name = value" for the loop variables that a comprehension's condition reads."""
-        if self._statement.kind is not StatementKind.FILTER:
-            return []
-        return [
-            _format_input(name, value)
-            for name, value in self._list_bindings()
-            if name in self._statement.read_names
-        ]
 
     def _find_redundant_expressions(self) -> set[ast.AST]:
         """Return the expressions that have no single value, or whose value the result implies."""

@@ -13,6 +13,7 @@ from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import display_path
 from emulators.events.scalar_text import cut_text
 from emulators.explanation.answer import WhyLine
+from emulators.explanation.execution_traits import begins_iteration
 from emulators.explanation.line_text import describe_execution, describe_result, summarize_execution
 from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
@@ -46,18 +47,9 @@ def list_lines(
 
     lines = []
     for function, function_executions in by_function.items():
-        owners: dict[int, Execution] = {}
-        ending_in: dict[int, list[Execution]] = {}
-        for execution in function_executions:
-            numbers = _list_code_lines(function, execution.statement.lines)
-            for number in [*_find_heads(function, function.node, numbers[0]), *numbers]:
-                owners.setdefault(number, execution)
-            if not _has_pending_write(history, execution):
-                ending_in.setdefault(numbers[-1], []).append(execution)
-
+        owners, ending_in = _assign_lines(history, function, function_executions)
         marked_line = marked.statement.lines[0] if marked in function_executions else None
         for number, owner in sorted(owners.items()):
-            # The values of a statement go beside its last line.
             ending_here = ending_in.get(number, [])
             is_relevant = any(execution in relevant for execution in ending_here)
             comment = _compose_comment(ending_here, executions, history.names, is_relevant)
@@ -81,6 +73,24 @@ def list_lines(
             )
             lines.append(line)
     return lines
+
+
+# Which lines are shown
+
+
+def _assign_lines(
+    history: TraceHistory, function: SourceFunction, executions: Sequence[Execution]
+) -> tuple[dict[int, Execution], dict[int, list[Execution]]]:
+    """Return two maps by line number: for whom a line is shown, and whose values go beside it."""
+    owners: dict[int, Execution] = {}
+    ending_in: dict[int, list[Execution]] = {}
+    for execution in executions:
+        numbers = _list_code_lines(function, execution.statement.lines)
+        for number in [*_find_heads(function, function.node, numbers[0]), *numbers]:
+            owners.setdefault(number, execution)
+        if not _has_pending_write(history, execution):  # Values go beside a statement's last line.
+            ending_in.setdefault(numbers[-1], []).append(execution)
+    return owners, ending_in
 
 
 def _list_code_lines(function: SourceFunction, lines: range) -> list[int]:
@@ -129,42 +139,49 @@ def _has_pending_write(history: TraceHistory, execution: Execution) -> bool:
     )
 
 
+def _format_code(line: str) -> str:
+    """Prepare a line of source for display: without its comment, printable, and not too long."""
+    code = _remove_comment(line).rstrip().expandtabs(_TAB_SIZE)
+    return replace_unprintable(cut_text(code, _MAX_CODE_LENGTH))
+
+
+def _remove_comment(line: str) -> str:
+    if "#" not in line:
+        return line
+    # The "#" may be part of a string. Tokenizing fails if the statement goes on in the next line.
+    with contextlib.suppress(tokenize.TokenError, SyntaxError):
+        for token in tokenize.generate_tokens(io.StringIO(line).readline):
+            if token.type == tokenize.COMMENT:
+                _, column = token.start
+                return line[:column]
+    return line
+
+
+# The comment beside a line
+
+
 def _compose_comment(
     executions: Sequence[Execution],
     shown: Mapping[Execution, str],
     names: Names,
     is_relevant: bool,
 ) -> str:
-    """Describe a line's innermost execution in full, and only the results of those around it."""
+    """Return the comment for the executions that end in a line: only what a reader needs."""
     if not executions:
         return ""
-    *outer_executions, innermost = executions
+    comment = _describe_executions(executions, names, is_relevant)
+    innermost = executions[-1]
     statement = innermost.statement
-    # What a line has read before a wait is out of date.
-    has_received = innermost.messages and not statement.effects.isdisjoint(RECEIVE_CALLS)
-    is_complete = innermost.bound_values or innermost.outcome is not None
-    has_waited = (has_received and is_complete) or _find_start(innermost) > innermost.number
-    has_inputs = is_relevant and not has_waited
-    describe = describe_execution if has_inputs else describe_result
-    texts = [describe(innermost, names)]
-    texts += [describe_result(execution, names) for execution in reversed(outer_executions)]
-    if (
-        statement.kind is StatementKind.ITEM
-        and not statement.nodes
-        and outer_executions
-        and all(texts)
-    ):
-        comment = f"{texts[-1]}, here {texts[0]}"
-    else:
-        comment = "; ".join(text for text in texts if text)
-
     turn = shown[innermost]
     code = _format_code(statement.function.source[statement.lines[-1] - 1])
-    is_test = statement.kind is StatementKind.TEST and innermost.outcome is not None
-    if not is_relevant and is_test and len(comment) > _MAX_BRIEF_REASON:
-        comment = str(bool(innermost.outcome))
-    elif not is_relevant and not is_test and (turn or len(code + comment) > _MAX_BRIEF_WIDTH):
-        comment = ""
+
+    if not is_relevant:
+        is_test = statement.kind is StatementKind.TEST and innermost.outcome is not None
+        if is_test and len(comment) > _MAX_BRIEF_REASON:
+            comment = str(bool(innermost.outcome))
+        elif not is_test and (turn or len(code + comment) > _MAX_BRIEF_WIDTH):
+            comment = ""
+
     is_plain_true = comment == "True" and (statement.is_while or not turn)
     if is_plain_true and _has_body_below(innermost, shown):
         return ""  # the body below it says so
@@ -173,6 +190,23 @@ def _compose_comment(
     if not turn or statement.is_endless:
         return comment
     return f"{turn}: {comment}" if comment else turn
+
+
+def _describe_executions(executions: Sequence[Execution], names: Names, is_relevant: bool) -> str:
+    """Describe a line's innermost execution in full, and only the results of those around it."""
+    *outer_executions, innermost = executions
+    statement = innermost.statement
+    # What a line has read before a wait is out of date.
+    has_received = innermost.messages and not statement.effects.isdisjoint(RECEIVE_CALLS)
+    is_complete = innermost.bound_values or innermost.outcome is not None
+    has_waited = (has_received and is_complete) or _find_start(innermost) > innermost.number
+    describe = describe_execution if is_relevant and not has_waited else describe_result
+    texts = [describe(innermost, names)]
+    texts += [describe_result(execution, names) for execution in reversed(outer_executions)]
+
+    if begins_iteration(statement) and outer_executions and all(texts):
+        return f"{texts[-1]}, here {texts[0]}"
+    return "; ".join(text for text in texts if text)
 
 
 def _sends_literals(execution: Execution) -> bool:
@@ -206,21 +240,3 @@ def _has_body_below(condition: Execution, shown: Mapping[Execution, str]) -> boo
         and statement.lines[-1] < other.statement.lines[0] < statement.block.stop
         for other, turn in shown.items()
     )
-
-
-def _format_code(line: str) -> str:
-    """Prepare a line of source for display: without its comment, printable, and not too long."""
-    code = _remove_comment(line).rstrip().expandtabs(_TAB_SIZE)
-    return replace_unprintable(cut_text(code, _MAX_CODE_LENGTH))
-
-
-def _remove_comment(line: str) -> str:
-    if "#" not in line:
-        return line
-    # The "#" may be part of a string. Tokenizing fails if the statement goes on in the next line.
-    with contextlib.suppress(tokenize.TokenError, SyntaxError):
-        for token in tokenize.generate_tokens(io.StringIO(line).readline):
-            if token.type == tokenize.COMMENT:
-                _, column = token.start
-                return line[:column]
-    return line

@@ -52,6 +52,25 @@ class CutShort(Untraceable):
         super().__init__(f"it executes more than {statements:,} statements before it gets there")
 
 
+def answer_with_tracer(about: Sequence[Subject], answer: Callable[[Tracer], Why]) -> Why:
+    """Call `answer` with a new tracer for some subjects, and free its history afterward.
+
+    If `answer` fails, the result is a `Why` whose `problem` gives the reason.
+    """
+    tracer = Tracer(about)
+    with rare_garbage_collection(_ALLOCATIONS_BETWEEN_COLLECTIONS):
+        try:
+            return answer(tracer)
+        except Untraceable as error:
+            reason = str(error)
+        except (Exception, Killed, Unresponsive, SystemExit) as error:
+            reason = describe(error)
+        finally:
+            tracer.forget()
+    why = Why(problem=f"The run could not be traced: {reason}.")
+    return attach_device_names(why, tracer.names)
+
+
 def make_repetition(
     config: RunConfig, recording: Path | None, about: Sequence[Subject]
 ) -> Repetition:
@@ -81,15 +100,12 @@ def make_repetition(
             # A run that the tracer has ended early departs from its recording, too.
             if result.departure and not (tracer.is_cut or tracer.has_stopped):
                 raise Untraceable(DIVERGENCE_REASON)
-            if any(_may_concern_results(subject) for subject in about):
+            # The question may be about `print_result`, which is called only after the run.
+            names = [subject.path[0] for subject in about if subject.path]
+            if "fail" in names or "print_result" in names:
                 run.emulator.print_result()
 
     return repeat
-
-
-def _may_concern_results(subject: Subject) -> bool:
-    """Return whether a subject may be about `print_result`, which is called after the run."""
-    return bool(subject.path) and subject.path[0] in ("fail", "print_result")
 
 
 def trace(
@@ -138,7 +154,6 @@ class _EmptyInput(io.StringIO):
     was_read = False
 
     def readline(self, size: int = -1, /) -> str:  # type: ignore[override]
-        """Record the attempt to read, and signal the end of the input."""
         self.was_read = True
         return ""
 
@@ -153,22 +168,3 @@ def _empty_stdin() -> Iterator[_EmptyInput]:
         yield empty_input
     finally:
         sys.stdin = original_stdin
-
-
-def answer_with_tracer(about: Sequence[Subject], answer: Callable[[Tracer], Why]) -> Why:
-    """Call `answer` with a new tracer for some subjects, and free its history afterward.
-
-    If `answer` fails, the result is a `Why` whose `problem` gives the reason.
-    """
-    tracer = Tracer(about)
-    with rare_garbage_collection(_ALLOCATIONS_BETWEEN_COLLECTIONS):
-        try:
-            return answer(tracer)
-        except Untraceable as error:
-            reason = str(error)
-        except (Exception, Killed, Unresponsive, SystemExit) as error:
-            reason = describe(error)
-        finally:
-            tracer.forget()
-    why = Why(problem=f"The run could not be traced: {reason}.")
-    return attach_device_names(why, tracer.names)

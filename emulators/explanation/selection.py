@@ -10,11 +10,15 @@ import ast
 from collections.abc import Iterable, Iterator, Sequence
 
 from emulators.explanation.answer import Why, WhyLine
-from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.dependences import (
+    DependenceGraph,
+    Slice,
+    compute_slice,
+    list_near_executions,
+)
 from emulators.explanation.execution_traits import find_iteration, is_idle, is_in_constructor
 from emulators.explanation.history_search import list_preceding
 from emulators.explanation.listing import list_lines
-from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
 from emulators.explanation.steps import StepIndex, TracedStep
 from emulators.explanation.tracing.executions import RESUME, START, Execution
 from emulators.explanation.tracing.statements import SourceFunction, Statement
@@ -63,6 +67,8 @@ class Selection:
         self._focus_slice = compute_slice(graph, [*list(distances)[:1], *focus])
         self._relevant = set(list_near_executions(self._focus_slice, _RELEVANT_DISTANCE))
 
+    # Which steps are expanded
+
     def expand_focus(self) -> None:
         """Expand the steps that have to be shown."""
         for execution in self._focus:
@@ -71,44 +77,49 @@ class Selection:
     def expand_causes(self) -> None:
         """Expand further steps, until there are two, or three if they fit."""
         # What has led to the focus comes before the other subjects.
-        history = self.graph.history
         candidates = list_near_executions(self._focus_slice)
         candidates += list_near_executions(self._distances, limit=1)
-        for execution in self._iter_unshown(candidates):
+        for execution in self._iter_unshown(self._drop_constructions(candidates)):
             is_required = len(self.excerpts) < _MIN_EXPANDED_STEPS
-            is_worth_a_step = is_required or execution in self._relevant or _has_acted(execution)
-            if is_worth_a_step and not self._is_in_construction(execution):
+            if is_required or execution in self._relevant or _has_acted(execution):
                 self._expand(execution, is_required)
 
-        # If that is little, the fault may lie further back, or be a line that is missing.
-        candidates = [other for other in self._distances if not self._is_in_construction(other)]
-        candidates += list_near_executions(self._focus_slice)  # now with initial values
-        recent = [] if self._marked else list_preceding(history.executions, history.goal_clock)
-        devices = {execution.cause.device for execution in candidates} or set(history.devices)
-        candidates += [
-            other
-            for other in recent
-            if other.cause.device in devices and not self._is_in_construction(other)
-        ]
-        for execution in self._iter_unshown(candidates):
+        for execution in self._iter_unshown(self._list_remote_candidates()):
             if len(self.excerpts) < _MIN_EXPANDED_STEPS:
                 self._expand(execution, is_required=not self.excerpts)
         if not self.excerpts and self._hides_provided_code:  # That is then the best there is.
             self._hides_provided_code = False
             self.expand_causes()
 
-    def list_lines(self, excerpt: Excerpt) -> list[WhyLine]:
-        """Return the lines of an excerpt, with their values."""
-        return list_lines(self.graph.history, excerpt, self._marked, self._relevant)
+    def _list_remote_candidates(self) -> list[Execution]:
+        """If the near steps say little, the fault may lie further back, or be a missing line."""
+        history = self.graph.history
+        candidates = self._drop_constructions(self._distances)
+        candidates += list_near_executions(self._focus_slice)  # now with initial values
+        if self._marked is None:
+            devices = {execution.cause.device for execution in candidates} or set(history.devices)
+            recent = list_preceding(history.executions, history.goal_clock)
+            candidates += self._drop_constructions(
+                other for other in recent if other.cause.device in devices
+            )
+        return candidates
 
-    def is_relevant_change(self, execution: Execution) -> bool:
-        """Return whether an execution changes a value in a line that the question depends on."""
-        if execution.events or is_in_constructor(execution) or not self.is_worth_a_line(execution):
-            return False
-        has_changed = any(write.has_changed for write in execution.writes)
-        return has_changed and any(
-            other.statement is execution.statement for other in self._near_executions
+    def _drop_constructions(self, executions: Iterable[Execution]) -> list[Execution]:
+        steps = self.steps.by_execution
+        return [
+            other for other in executions if other not in steps or not steps[other].is_construction
+        ]
+
+    def _iter_unshown(self, executions: Iterable[Execution]) -> Iterator[Execution]:
+        """Filter lazily, because each step that is expanded meanwhile shows more lines."""
+        return (
+            other for other in executions if self._is_new(other) and self.is_worth_a_line(other)
         )
+
+    def _is_new(self, execution: Execution) -> bool:
+        statement = execution.statement
+        line = (statement.function.display_function.title, statement.lines[0])
+        return not (line in self._shown_lines or statement.is_dispatch or is_idle(execution))
 
     def _expand(self, lead: Execution, is_required: bool) -> None:
         """Expand the step of an execution, if at least the function that it is in fits."""
@@ -127,6 +138,12 @@ class Selection:
             return
 
         self._relevant.update([lead, *self.graph.find_dependences(lead)])
+        self._add_excerpt(step, parts)
+
+    # Which lines of a step are shown
+
+    def _add_excerpt(self, step: TracedStep, parts: Sequence[Excerpt]) -> None:
+        """Show a step's first part, those in the focus, and others that add something and fit."""
         focus_statements = {other.statement for other in step.executions if other in self._focus}
         excerpt: Excerpt = {}
         for part in parts:
@@ -145,20 +162,6 @@ class Selection:
 
     def _count_rows(self, excerpt: Excerpt) -> int:
         return len(Why(lines=tuple(self.list_lines(excerpt))).text()) - 1  # without the heading
-
-    def _is_in_construction(self, execution: Execution) -> bool:
-        step = self.steps.by_execution.get(execution)
-        return step is not None and step.is_construction
-
-    def _iter_unshown(self, executions: Iterable[Execution]) -> Iterator[Execution]:
-        return (
-            other for other in executions if self._is_new(other) and self.is_worth_a_line(other)
-        )
-
-    def _is_new(self, execution: Execution) -> bool:
-        statement = execution.statement
-        line = (statement.function.display_function.title, statement.lines[0])
-        return not (line in self._shown_lines or statement.is_dispatch or is_idle(execution))
 
     def _split_by_function(self, step: TracedStep, lead: Execution) -> list[Excerpt]:
         """Return what each function would show of a step. That of `lead` comes first."""
@@ -196,6 +199,10 @@ class Selection:
             -execution.number,
         )
 
+    def list_lines(self, excerpt: Excerpt) -> list[WhyLine]:
+        """Return the lines of an excerpt, with their values."""
+        return list_lines(self.graph.history, excerpt, self._marked, self._relevant)
+
     def is_worth_a_line(self, execution: Execution) -> bool:
         """Return whether an execution is shown if its function is."""
         statement = execution.statement
@@ -211,6 +218,15 @@ class Selection:
         if statement.is_dispatch and execution.outcome is False:
             return not self.graph.has_had_effect(execution.cause)
         return not _is_boilerplate(statement)
+
+    def is_relevant_change(self, execution: Execution) -> bool:
+        """Return whether an execution changes a value in a line that the question depends on."""
+        if execution.events or is_in_constructor(execution) or not self.is_worth_a_line(execution):
+            return False
+        has_changed = any(write.has_changed for write in execution.writes)
+        return has_changed and any(
+            other.statement is execution.statement for other in self._near_executions
+        )
 
 
 def _is_trivial(step: TracedStep, parts: Sequence[Excerpt]) -> bool:

@@ -18,19 +18,15 @@ from emulators.properties import subjects
 _MAX_SUBJECTS_WITH_NOTES = 2
 
 
-def describe_device_status(graph: DependenceGraph, criterion: SlicingCriterion) -> str:
-    """Say where a device waits or how it has ended, and what became of the last message to it."""
-    device = criterion.subject.device
-    assert device is not None
-    name = capitalize_first(device_name(device, graph.history.names))
-    activity = describe_activity(graph.history, device)
-    return f"{name} {activity}. {describe_last_message(graph, criterion)}"
-
-
 def describe_activity(history: TraceHistory, device: int) -> str:
     """Return a phrase such as "waits in line 12" or "has crashed", to follow a device's name."""
     if device not in history.waiting:
-        outcome = _find_outcome(history, device)
+        outcomes = [
+            kind
+            for kind, _, event_device, _ in history.iter_events()
+            if event_device == device and kind in ("crash", "fail", "end")
+        ]
+        outcome = outcomes[-1] if outcomes else "end"
         return "has crashed" if outcome == "crash" else WORDINGS[outcome].past
 
     wait = history.waiting[device]
@@ -41,15 +37,6 @@ def describe_activity(history: TraceHistory, device: int) -> str:
         return "has not started"
     # It may have begun to wait in a part of the run that was not traced.
     return "is waiting" if history.gaps else "waits in given code"
-
-
-def _find_outcome(history: TraceHistory, device: int) -> str:
-    """Return the kind of the last event that stopped a device: "crash", "fail" or "end"."""
-    outcome = "end"
-    for kind, _, event_device, _ in history.iter_events():
-        if event_device == device and kind in ("crash", "fail", "end"):
-            outcome = kind
-    return outcome
 
 
 def is_busy(history: TraceHistory, device: int) -> bool:
@@ -99,7 +86,6 @@ def describe_message_fate(history: TraceHistory, serial: int) -> str:
 
 
 def _find_lost_envelope(history: TraceHistory, serial: int) -> RawEnvelope | None:
-    """Return the envelope with this number if the network has lost it, and otherwise None."""
     envelope: RawEnvelope
     for _, _, _, envelope in history.iter_events("lose"):
         if envelope[SERIAL] == serial:
@@ -116,31 +102,28 @@ def compose_notes(
     """
     if not criteria:
         return []
-    notes = [_describe_unset_attribute(history, criteria[0])]
+    notes = []
+    subject = criteria[0].subject
+    is_whole_attribute = subject in history.values and len(subject.path) == 1
+    if is_whole_attribute and not criteria[0].changes:
+        owner = capitalize_first(format_actor(subject.device, history.names))
+        notes.append(f"{owner} has never had a value for {subject.path[0]}.")
+
     if not is_mail_covered:
         first_criteria = criteria[:_MAX_SUBJECTS_WITH_NOTES]
-        notes += [_describe_unreceived_message(history, criterion) for criterion in first_criteria]
-    return [note for note in notes if note]
+        mail_notes = [_describe_unreceived_message(history, other) for other in first_criteria]
+        notes += [note for note in mail_notes if note is not None]
+    return notes
 
 
-def _describe_unset_attribute(history: TraceHistory, criterion: SlicingCriterion) -> str:
-    """Return a note if the subject is an attribute that never had a value, and otherwise ""."""
-    subject = criterion.subject
-    is_whole_attribute = subject in history.values and len(subject.path) == 1
-    if not is_whole_attribute or criterion.changes:
-        return ""
-    owner = capitalize_first(format_actor(subject.device, history.names))
-    return f"{owner} has never had a value for {subject.path[0]}."
-
-
-def _describe_unreceived_message(history: TraceHistory, criterion: SlicingCriterion) -> str:
-    """Return a note if the subject is a message that was never received, and otherwise ""."""
+def _describe_unreceived_message(history: TraceHistory, criterion: SlicingCriterion) -> str | None:
+    """Return a note if the subject is a message that was never received."""
     send = criterion.traced_event
     if criterion.subject.kind != subjects.IGNORED or send is None or criterion.cause is not None:
-        return ""
+        return None
     envelope = send.envelope
     if _find_lost_envelope(history, envelope[SERIAL]) is not None:  # a loss gets a step of its own
-        return ""
+        return None
     message = format_message(envelope, MAX_MESSAGE_LENGTH)
     sender = device_name(envelope[SENDER], history.names)
     destination = device_name(envelope[DESTINATION], history.names)

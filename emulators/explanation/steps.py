@@ -78,6 +78,7 @@ class StepIndex:
         return None if cause is None else self._steps.get(self._first_causes.get(cause, cause))
 
     def _add_execution(self, execution: Execution, previous: Execution | None) -> None:
+        """Put an execution into its step. `previous` is the one before it in the same call."""
         cause = self._first_causes.get(execution.cause, execution.cause)
         call = None
         if cause.kind in (START, OUTSIDE):
@@ -120,16 +121,9 @@ class StepIndex:
     ) -> TracedStep:
         """Return a new step, or that of `wait` if it has only paused to read the clock."""
         step = self._last_steps.get(cause.device)
-        if step and wait and cause.kind == RESUME and self.by_execution.get(wait) is step:
-            is_pause = cause.time - wait.cause.time == Scheduler.clock_read_duration
-            turns = (
-                sum(other.statement is wait.statement for other in step.executions)
-                if is_pause
-                else 0
-            )
-            if 0 < turns <= _MAX_CLOCK_TURNS:
-                self._first_causes[cause] = step.cause
-                return step
+        if step and wait and self.by_execution.get(wait) is step and _is_pause(step, wait, cause):
+            self._first_causes[cause] = step.cause
+            return step
         step = TracedStep(cause, position, call)
         self._steps[call or cause] = step
         return step
@@ -187,6 +181,14 @@ class StepIndex:
         )
 
 
+def _is_pause(step: TracedStep, wait: Execution, cause: Cause) -> bool:
+    """Return whether a cause merely resumes a step whose line `wait` has read the clock."""
+    if cause.kind != RESUME or cause.time - wait.cause.time != Scheduler.clock_read_duration:
+        return False
+    turns = sum(other.statement is wait.statement for other in step.executions)
+    return 0 < turns <= _MAX_CLOCK_TURNS
+
+
 def _is_awaited(cause: Cause) -> bool:
     """Return whether a cause is a message that a line has taken alone, with a call that waits."""
     taker = cause.taken_by
@@ -206,13 +208,14 @@ def _find_inseparable_batches(history: TraceHistory) -> dict[Cause, Cause]:
     ]
     causes.sort(key=lambda cause: cause.device or 0)  # Other devices may run in between.
     turns = Counter(cause for cause, _ in groupby(causes))
+
+    def is_inseparable(message: Cause) -> bool:
+        return message.is_merged or turns[message] > 1 or message not in history.by_cause
+
     batches: dict[Cause, Cause] = {}
     for cause in history.by_cause:
         if cause.batch and cause.batch[0] in batches:
             batches[cause] = batches[cause.batch[0]]
-        elif not all(map(_is_awaited, cause.batch)) and any(
-            message.is_merged or turns[message] > 1 or message not in history.by_cause
-            for message in cause.batch
-        ):
+        elif not all(map(_is_awaited, cause.batch)) and any(map(is_inseparable, cause.batch)):
             batches.update(dict.fromkeys(cause.batch, cause))
     return batches

@@ -1,33 +1,39 @@
 """Arranges an explanation in order of time: the expanded steps, and those that take one row.
 
 A short run is listed whole. Of a long one, only the steps and faults that concern the subjects are
-listed, because most of its causal past is routine, such as heartbeats.
+listed, because most of its causal past is routine, such as heartbeats. Beside a step stands its
+*effect* on the values in question, such as "term stays 2".
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from emulators.base.device_names import capitalize_first
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
+from emulators.events.snapshots import ABSENT
 from emulators.explanation.answer import Why, WhyStep
-from emulators.explanation.faults import draft_fault_step, draft_fault_steps
+from emulators.explanation.change_text import describe_change
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import is_in_constructor
+from emulators.explanation.faults import draft_fault_step, draft_fault_steps, list_faults
 from emulators.explanation.headlines import compose_headline
 from emulators.explanation.hidden_changes import describe_hidden_changes
 from emulators.explanation.history_search import list_preceding
 from emulators.explanation.line_text import describe_result
-from emulators.explanation.selection import Selection
+from emulators.explanation.selection import Excerpt, Selection
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_effects import StepEffect, collect_step_effects
 from emulators.explanation.step_text import format_actor
 from emulators.explanation.steps import TracedStep
-from emulators.explanation.tracing.executions import OUTSIDE
+from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.tracing.mailboxes import find_events
 from emulators.explanation.tracing.positions import locate_event
+from emulators.explanation.tracing.watched_values import WatchedValue
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
 _MAX_STEPS_IN_SHORT_RUN = 8
@@ -36,6 +42,7 @@ _MAX_CONTEXT_STEPS = 2
 """How many steps of a long run are listed without code, because they concern a subject."""
 _MAX_PRINTED_PER_STEP = 3
 _MAX_EFFECTS_PER_STEP = 2
+_MAX_CHANGES_PER_VALUE = 2
 
 
 class Timeline:
@@ -51,13 +58,9 @@ class Timeline:
         self._history = selection.graph.history
         self._criteria = criteria
         self._shown = {other for excerpt in selection.excerpts.values() for other in excerpt}
-        events = [criterion.traced_event for criterion in criteria]
-        self._required_events = {event.number for event in events if event is not None}
-        for expanded, excerpt in selection.excerpts.items():
-            sends = {
-                event.execution: event.number for event in expanded.events if event.kind == "send"
-            }
-            self._required_events.update(sends[line] for line in excerpt if line in sends)
+        self._required_events = _find_required_events(selection, criteria)
+        """The numbers of the events that the headlines must name."""
+
         self._steps: dict[TracedStep, list[StepDraft]] = {step: [] for step in selection.excerpts}
         """The steps of devices, each with the omissions in it."""
         self._other_steps: list[StepDraft] = []
@@ -69,7 +72,7 @@ class Timeline:
                 self._steps.setdefault(step, []).append(draft)
 
         self._effects: dict[TracedStep, list[StepEffect]] = {}
-        for cause, effects in collect_step_effects(selection.graph, criteria).items():
+        for cause, effects in _collect_effects(selection.graph, criteria).items():
             if step := selection.steps.find(cause):
                 self._effects.setdefault(step, []).extend(effects)
         context = [step for step in self._effects if step not in self._steps]
@@ -79,11 +82,7 @@ class Timeline:
     def add_whole_run(self) -> bool:
         """Add all events up to the violation if they are few, and return whether they were."""
         history = self._history
-        faults = [
-            event
-            for event in history.traced_events
-            if event.kind in FAULT_BY_EVENT and event.clock <= history.goal_clock
-        ]
+        faults = list_faults(history, history.goal_clock)
         steps = [
             step
             for step in self._selection.steps.in_order
@@ -116,52 +115,64 @@ class Timeline:
     def build(self) -> Why:
         """Return an explanation with the steps and their lines."""
         selection = self._selection
-        effects = [effect for step in self._steps for effect in self._list_effects(step)]
-        described = self._shown | {effect.execution for effect in effects if effect.execution}
-        names = {step: self._list_named_values(step) for step in self._steps}
-        hidden_changes = describe_hidden_changes(selection.steps, described, names)
+        hidden_changes = self._describe_hidden_changes()
         traced_steps = {self._draft_step(step): step for step in self._steps}
         drafts = self._sort_with_crashes(list(traced_steps))
 
+        # Constants stand above the steps, unless a step shows them.
         evidence = {execution for draft in drafts for execution in draft.evidence}
         definitions = [other for other in selection.definitions if other not in evidence]
         lines = selection.list_lines(dict.fromkeys(definitions, ""))
-        shown_statements = {execution.statement for execution in self._shown}
+
         steps = []
         for draft in drafts:
-            text = draft.text
-            excerpt = {
-                other: ""
-                for other in draft.evidence
-                if other.statement not in shown_statements
-                and (draft.is_fault or selection.is_worth_a_line(other))
-            }
-            printed: list[str] = []
-            messages = draft.lost_messages
-            if step := traced_steps.get(draft):
-                transfers = [event for event in step.events if event.kind in ("send", "receive")]
-                messages = tuple(event.envelope[SERIAL] for event in transfers)
+            step = traced_steps.get(draft)
+            if step is None:
+                excerpt = self._excerpt_evidence(draft)
+            else:
                 excerpt = selection.excerpts.get(step, {})
-                printed = self._list_printed(step)
-                if step in hidden_changes:
-                    text += f" {hidden_changes[step]}"
+            if step in hidden_changes:
+                draft.text += f" {hidden_changes[step]}"
             first_index = len(lines)
             lines += selection.list_lines(excerpt)
-            envelope = draft.cause.envelope if draft.cause else None
-            finished_step = WhyStep(
-                text=replace_unprintable(text),
-                effect=replace_unprintable(draft.effect),
-                step=min(draft.step, self._history.steps + 1),
-                device=draft.device,
-                message=envelope[SERIAL] if envelope else 0,
-                is_fault=draft.is_fault,
-                lines=tuple(range(first_index, len(lines))),
-                printed=tuple(printed),
-                messages=messages,
-                is_omission=step is not None and bool(self._steps[step]),
-            )
-            steps.append(finished_step)
+            steps.append(self._finish_step(draft, step, range(first_index, len(lines))))
         return Why(steps=tuple(steps), lines=tuple(lines))
+
+    def _excerpt_evidence(self, draft: StepDraft) -> Excerpt:
+        """Return the lines for a fault or for the end of the run, unless another step has them."""
+        shown_statements = {execution.statement for execution in self._shown}
+        return {
+            execution: ""
+            for execution in draft.evidence
+            if execution.statement not in shown_statements
+            and (draft.is_fault or self._selection.is_worth_a_line(execution))
+        }
+
+    def _finish_step(self, draft: StepDraft, step: TracedStep | None, lines: range) -> WhyStep:
+        """Turn a draft into plain data. `step` is None for a fault, or for the end of the run."""
+        messages = draft.lost_messages
+        if step is not None:
+            transfers = [event for event in step.events if event.kind in ("send", "receive")]
+            messages = tuple(event.envelope[SERIAL] for event in transfers)
+        envelope = draft.cause.envelope if draft.cause else None
+        return WhyStep(
+            text=replace_unprintable(draft.text),
+            effect=replace_unprintable(draft.effect),
+            step=min(draft.step, self._history.steps + 1),
+            device=draft.device,
+            message=envelope[SERIAL] if envelope else 0,
+            is_fault=draft.is_fault,
+            lines=tuple(lines),
+            printed=() if step is None else tuple(self._list_printed(step)),
+            messages=messages,
+            is_omission=step is not None and bool(self._steps[step]),
+        )
+
+    def _describe_hidden_changes(self) -> dict[TracedStep, str]:
+        effects = [effect for step in self._steps for effect in self._list_effects(step)]
+        described = self._shown | {effect.execution for effect in effects if effect.execution}
+        names = {step: self._list_named_values(step) for step in self._steps}
+        return describe_hidden_changes(self._selection.steps, described, names)
 
     def _list_named_values(self, step: TracedStep) -> set[str]:
         """Return the words in the comments of a step, and the attributes in its code."""
@@ -227,3 +238,91 @@ class Timeline:
             else:
                 drafts.append(draft)
         return drafts
+
+
+def _find_required_events(selection: Selection, criteria: Sequence[SlicingCriterion]) -> set[int]:
+    """Return the numbers of the subjects' events, and of the last send of each shown line."""
+    events = [criterion.traced_event for criterion in criteria]
+    numbers = {event.number for event in events if event is not None}
+    for step, excerpt in selection.excerpts.items():
+        sends = {event.execution: event.number for event in step.events if event.kind == "send"}
+        numbers.update(sends[execution] for execution in excerpt if execution in sends)
+    return numbers
+
+
+# What the steps have done to the subjects
+
+
+class StepEffect(NamedTuple):
+    """What a step has done to a value. Its `text` does not name the device."""
+
+    text: str
+    clock: int
+    execution: Execution | None = None
+
+
+def _collect_effects(
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
+) -> dict[Cause, list[StepEffect]]:
+    """Return the causes that concern the subjects, each with what it has done to their values.
+
+    The most important cause comes first. A cause may have no effects, as for an ignored message.
+    """
+    all_values = graph.history.values
+    all_subjects = [criterion.subject for criterion in criteria]
+    values = [all_values[subject] for subject in all_subjects if subject in all_values]
+    effects_by_cause: dict[Cause, list[StepEffect]] = {}
+    for criterion in criteria:
+        for cause, effects in _find_effects(graph, criterion, values):
+            is_first_subject = criterion is criteria[0]
+            if cause is not None and (effects or is_first_subject or criterion.traced_event):
+                effects_by_cause.setdefault(cause, []).extend(effects)
+    return effects_by_cause
+
+
+def _find_effects(
+    graph: DependenceGraph, criterion: SlicingCriterion, values: Sequence[WatchedValue]
+) -> Iterator[tuple[Cause | None, list[StepEffect]]]:
+    """Yield each cause that matters to a criterion's subject, together with its effects.
+
+    These are the causes of a value's last changes, the causes for which a device should have acted,
+    and the cause of an event. Where a device should have acted, the effects say what became of each
+    of the watched `values`.
+    """
+    history = graph.history
+    for change in reversed(criterion.changes[-_MAX_CHANGES_PER_VALUE:]):
+        is_initial = change.execution is not None and is_in_constructor(change.execution)
+        if not change.is_restart and not is_initial:
+            text = describe_change(history.values[criterion.subject], change.old, change.new)
+            yield change.cause, [StepEffect(text, change.clock, change.execution)]
+
+    if criterion.cause is not None:
+        yield criterion.cause, _describe_effects_on_values(graph, criterion.cause, values)
+    if criterion.blocking_condition is not None:
+        cause = criterion.blocking_condition.cause
+        yield cause, _describe_effects_on_values(graph, cause, values)
+
+    event = criterion.traced_event
+    if event is not None and event.kind not in FAULT_BY_EVENT and criterion.cause is None:
+        yield event.cause, []
+
+
+def _describe_effects_on_values(
+    graph: DependenceGraph, cause: Cause, values: Sequence[WatchedValue]
+) -> list[StepEffect]:
+    """For each value of the cause's device, say how the cause changed it, or that it did not."""
+    executions = graph.get_executions(cause)
+    effects = []
+    for watched_value in values:
+        if watched_value.subject.device != cause.device:
+            continue
+        if changes := [change for change in watched_value.changes if change.cause is cause]:
+            last_change = changes[-1]
+            text = describe_change(watched_value, last_change.old, last_change.new)
+            effects.append(StepEffect(text, last_change.clock, last_change.execution))
+        elif executions:
+            clock = executions[-1].number
+            earlier_changes = watched_value.list_changes_until(clock)
+            value = earlier_changes[-1].new if earlier_changes else ABSENT
+            effects.append(StepEffect(describe_change(watched_value, old=value, new=value), clock))
+    return effects

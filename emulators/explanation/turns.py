@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 
+from emulators.explanation.execution_traits import begins_iteration
 from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.statements import SourceFunction, Statement, StatementKind
 
@@ -72,7 +73,7 @@ def _list_loop_heads(statement: Statement) -> list[Statement]:
     """Return the statements that begin each iteration of the loops around a statement."""
     heads = []
     for head in statement.function.statements:
-        is_head = head.is_while or (head.kind is StatementKind.ITEM and not head.nodes)
+        is_head = head.is_while or begins_iteration(head)
         if is_head and head.function is statement.function and head.loop is not None:
             is_own_loop = statement.kind is StatementKind.LOOP and statement.lines == head.lines
             if statement.lines[0] in head.loop and not is_own_loop:

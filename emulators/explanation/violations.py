@@ -6,7 +6,7 @@ far enough, and checks that the replay really has the same violation.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import cached_property
 
 from emulators.base.errors import Unresponsive
@@ -24,8 +24,6 @@ from emulators.properties.textbook.deadlock_and_termination import NEVER_ENDS_HI
 from emulators.properties.violation import Violation
 from emulators.runs.recorded_violation import RecordedViolation, event_key
 
-_NO_FAILURE_PROPERTY = "no_failure"
-_EFFORT_PROPERTY = "effort"
 _WAITING_PROPERTIES = ("deadlock", "termination")
 _MESSAGE_SUBJECT_KINDS = (subjects.MESSAGE, subjects.IGNORED)
 _EVENT_SUBJECT_KINDS = (*_MESSAGE_SUBJECT_KINDS, subjects.EVENT)
@@ -51,7 +49,7 @@ def is_flood(violation: Violation, has_flooded: bool) -> bool:
     if has_flooded and violation.at_end and not is_about_value:
         return True
     never_ends = violation.property == "termination" and NEVER_ENDS_HINT in violation.hint
-    return never_ends or violation.property in (_EFFORT_PROPERTY, "no_flood")
+    return never_ends or violation.property in ("effort", "no_flood")
 
 
 def is_endless_loop(violation: Violation) -> bool:
@@ -76,24 +74,12 @@ def has_seen_enough(tracer: Tracer, all_subjects: Sequence[Subject]) -> bool:
     for subject in all_subjects:
         if subject.kind == subjects.CALL:  # a check may make the call when the run is over
             return False
-        if subject.kind == subjects.IGNORED and not _is_received(tracer, subject):
+        if subject.kind == subjects.IGNORED and tracer.find_receipt(subject.path[0]) is None:
             return False
     return True
 
 
-def _is_received(tracer: Tracer, subject: Subject) -> bool:
-    """Return whether the message that a subject names, or a copy of it, has been received."""
-    return tracer.find_receipt(subject.path[0]) is not None
-
-
-def make_stop_condition(
-    violation: Violation, tracer: Tracer
-) -> Callable[[TracedEvent | None], bool]:
-    """Return the function with which a tracer finds out that its replay has reached a violation."""
-    return _ViolationDetector(violation, tracer).is_reached
-
-
-class _ViolationDetector:
+class ViolationDetector:
     """Follows a replay until it has reached a violation that is known from the original run."""
 
     def __init__(self, violation: Violation, tracer: Tracer) -> None:
@@ -104,7 +90,7 @@ class _ViolationDetector:
         self._is_about_events = bool(violation.events) and kinds.issubset(_EVENT_SUBJECT_KINDS)
         self._is_about_messages = bool(kinds) and kinds.issubset(_MESSAGE_SUBJECT_KINDS)
         has_details = bool(violation.events or violation.about)
-        self._is_any_failure = violation.property == _NO_FAILURE_PROPERTY and not has_details
+        self._is_any_failure = violation.property == "no_failure" and not has_details
 
     @cached_property
     def _checkers(self) -> list[PropertyInterface]:
@@ -132,7 +118,8 @@ class _ViolationDetector:
             return True
         # Of a long run, the part up to the receipt of the messages in question is enough.
         if self._is_about_messages and self._tracer.progress > _LONG_RUN_STATEMENTS:
-            return all(_is_received(self._tracer, subject) for subject in self._violation.about)
+            serials = [subject.path[0] for subject in self._violation.about]
+            return all(self._tracer.find_receipt(serial) is not None for serial in serials)
         return False
 
 
@@ -191,7 +178,7 @@ def find_subjects_in_run(
 
 def _has_violation(tracer: Tracer, violation: Violation) -> bool:
     """Return whether a replay has the violation, as far as its events and checkers can tell."""
-    if violation.property == _NO_FAILURE_PROPERTY and not any(tracer.iter_events("fail")):
+    if violation.property == "no_failure" and not any(tracer.iter_events("fail")):
         return False
     replayed_events = {event_key(event) for event in tracer.iter_events()}
     if any(event_key(event) not in replayed_events for event in violation.events):
@@ -259,7 +246,6 @@ def find_flood_subjects(
 
 
 def _is_after_trace(tracer: Tracer, subject: Subject) -> bool:
-    """Return whether a subject is an event or a message that the replay did not get to."""
     if subject.kind == subjects.EVENT:
         return tracer.find_event(subject) is None
     return subject.kind in _MESSAGE_SUBJECT_KINDS and subject.path[0] not in tracer.sends

@@ -6,8 +6,12 @@ from collections.abc import Hashable, Sequence
 
 from emulators.events.snapshots import scalars_in, snapshot
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.execution_traits import has_iterated
-from emulators.explanation.history_search import BEFORE_RUN, drop_repeated_statements
+from emulators.explanation.history_search import (
+    BEFORE_RUN,
+    drop_repeated_statements,
+    sort_conditions,
+    sort_latest_first,
+)
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
@@ -60,36 +64,26 @@ def _choose_call(calls: Sequence[CallRecord], arguments: Sequence[Hashable]) -> 
     """Return the first call that had these `arguments`. If none did, return the first of all."""
     # Only numbers and strings are compared, because a subject has tuples in place of lists.
     expected_scalars = list(scalars_in(tuple(arguments)))
-    if expected_scalars:
-        for call in calls:
-            if _list_argument_scalars(call) == expected_scalars:
-                return call
+    if not expected_scalars:
+        return calls[0]
+    for call in calls:
+        is_method = call.function.parameters[:1] == ("self",)
+        values = call.arguments[1:] if is_method else call.arguments
+        snapshots = tuple(snapshot(value, _MAX_ARGUMENT_ITEMS) for value in values)
+        if list(scalars_in(snapshots)) == expected_scalars:
+            return call
     return calls[0]
-
-
-def _list_argument_scalars(call: CallRecord) -> list[object]:
-    """Return the numbers and strings in the arguments of a call, apart from ``self``."""
-    parameters = call.function.parameters
-    is_method = bool(parameters) and parameters[0] == "self"
-    arguments = call.arguments[1:] if is_method else call.arguments
-    snapshots = tuple(snapshot(argument, _MAX_ARGUMENT_ITEMS) for argument in arguments)
-    return list(scalars_in(snapshots))
 
 
 def _find_deciding_execution(call: CallRecord, arguments: Sequence[Hashable]) -> Execution:
     """Return the last execution of a call that used the first argument, or else its very last."""
     if arguments:
         for execution in reversed(call.executions):
-            if arguments[0] in _collect_used_scalars(execution):
+            keys = {write.key for write in execution.writes}
+            values = execution.bound_values + tuple(value for _, value in execution.values)
+            if arguments[0] in keys.union(scalars_in(values)):
                 return execution
     return call.executions[-1]
-
-
-def _collect_used_scalars(execution: Execution) -> set[Hashable]:
-    """Return the keys that an execution wrote, and the numbers and strings in its values."""
-    keys = {write.key for write in execution.writes}
-    expression_values = tuple(value for _, value in execution.values)
-    return keys.union(scalars_in(execution.bound_values + expression_values))
 
 
 def find_variable_criterion(
@@ -132,9 +126,7 @@ def find_missing_call_criterion(graph: DependenceGraph, subject: Subject) -> Sli
         conditions += graph.find_skipping_conditions(
             effects, device, since=BEFORE_RUN, before=clock
         )
-    # The latest come first, but loops that ran their bodies are the least likely.
-    conditions.sort(key=lambda condition: (has_iterated(condition), -condition.number))
-    conditions = drop_repeated_statements(conditions)
+    conditions = drop_repeated_statements(sort_conditions(conditions))
 
     criterion = SlicingCriterion(subject, suspects=conditions + find_callers(graph, subject))
     if conditions:
@@ -153,10 +145,8 @@ def find_callers(graph: DependenceGraph, subject: Subject) -> list[Execution]:
         callers += [
             execution for execution in last_executions if effect in execution.statement.effects
         ]
-    callers.sort(key=lambda execution: execution.number, reverse=True)
-    return drop_repeated_statements(callers)
+    return drop_repeated_statements(sort_latest_first(callers))
 
 
 def _list_devices(history: TraceHistory, subject: Subject) -> list[int]:
-    """Return the device that a subject names, or all devices if it names none."""
     return history.devices if subject.device is None else [subject.device]
