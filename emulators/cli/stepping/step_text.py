@@ -9,7 +9,7 @@ from emulators.base.device_names import NO_NAMES, Names, name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
 from emulators.visualization.annotations import describe_annotation_value
 from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, StateLine, Step
-from emulators.visualization.narration.state_lines import name_devices_in_route
+from emulators.visualization.narration.state import name_devices_in_route
 from emulators.visualization.sentences import collect_device_names
 
 CHANGE_MARKER = "*"

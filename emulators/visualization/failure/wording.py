@@ -21,7 +21,7 @@ from emulators.visualization.description import (
     Sentence,
     Step,
 )
-from emulators.visualization.narration.aside import NOTE_SEPARATOR, join_notes
+from emulators.visualization.narration.headline import NOTE_SEPARATOR, join_notes
 from emulators.visualization.sentences import (
     build_event_sentence,
     collect_device_names,

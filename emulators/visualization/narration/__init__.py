@@ -4,7 +4,7 @@ Start with `narrator`, which divides the events into steps. The other modules fa
 
 - The picture of a step: `step_builder` assembles it from the `scene`, the `rows` and the
   `controls`. `device_inspection` and `state_reader` read the devices.
-- Its sentences: `headline` and `aside` compose them from a `headline_draft`.
+- Its sentences: `headline` composes them from a `headline_draft`, out of `event_sentences`.
 - What becomes known only later: `handling_tracker` follows a device's work on its messages, with
   `batch_tracker` for messages that arrive together and `reasons` for why it answers or not.
 - What is added to finished steps: `key_moment_tracker`, `step_observations` and `program_output`.

@@ -8,19 +8,31 @@ than the step before. Messages whose effects cannot be told apart in this way fo
 last step of the group shows their combined effect.
 
 The device's work is divided by checkpoints (see `receive_batch`), and segment `i` lies between
-checkpoints `i` and `i + 1`. Segment 0 is what the device does before its first receipt. This module
-only computes with the indices of messages, checkpoints and segments.
+checkpoints `i` and `i + 1`. Segment 0 is what the device does before its first receipt.
+
+`plan_batch` finds what changes in each segment, then which messages may have caused that, and from
+those causes it plans the steps.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from itertools import zip_longest
+from itertools import pairwise, zip_longest
 from typing import NamedTuple
 
-MessageIndices = frozenset[int]
-"""Some messages of a batch, given by their positions in it."""
-NO_MESSAGES: MessageIndices = frozenset()
+from emulators.visualization.description import EventRow
+from emulators.visualization.narration.headline import OUTCOME_KINDS
+from emulators.visualization.narration.receive_batch import (
+    NO_MESSAGES,
+    BatchCheckpoint,
+    MessageIndices,
+    ReceiveBatch,
+)
+from emulators.visualization.narration.state import MESSAGE, StateNode
+from emulators.visualization.narration.state_changes import (
+    find_changed_attributes,
+    find_changed_variables,
+)
 
 FIRST_RECEIPT = 1
 """The index of the checkpoint at the first receipt, and of the segment that begins there."""
@@ -54,7 +66,150 @@ class StepPlan(NamedTuple):
     """Whether a later step of the same group shows the effect."""
 
 
-def find_causes_of_changes(
+def plan_batch(
+    batch: ReceiveBatch, actions: Sequence[EventRow], *, has_stop_event: bool, has_violation: bool
+) -> list[StepPlan]:
+    """Return a plan for each step of a batch: first the receipts, then the sends.
+
+    `actions` are the device's events during the batch that are not steps, such as log lines. The
+    two flags describe the step of the last receipt: whether the device enters the critical section
+    or fails there, and whether a property is violated there.
+    """
+    checkpoints = batch.checkpoints
+    segments = _build_segments(checkpoints, actions)
+    dropped = batch.find_dropped_messages()
+    causes = _find_causes_of_changes(segments, checkpoints[-1].stored, dropped)
+    first_send = min(_find_sends(segments), default=len(segments))
+    segments_before_send = segments[:first_send]
+
+    # A stop or a violation has to stay at the last receipt's step. So all messages that may have
+    # caused it join the last group, whose effects that step shows.
+    last_group_start = len(batch.receipts)
+    if has_stop_event:
+        last_group_start = _find_last_handled_message(segments_before_send)
+    if has_violation:
+        suspects: MessageIndices = NO_MESSAGES.union(*causes[:first_send])
+        last_group_start = min([last_group_start, *suspects])
+    *plans, last_plan = _plan_receipt_steps(segments, causes, batch.first_index, last_group_start)
+
+    remaining_actions = select_events_between(
+        actions, checkpoints[last_plan.event_checkpoint], checkpoints[first_send]
+    )
+    has_outcome = any(action.kind in OUTCOME_KINDS for action in remaining_actions)
+    # For the same reason, that step has to show all the work up to the first send.
+    if has_violation or has_stop_event or has_outcome:
+        last_plan = _extend_plan(
+            last_plan, segments_before_send, len(batch.receipts), has_stop_event
+        )
+    return [*plans, last_plan, *_plan_send_steps(segments, last_plan)]
+
+
+def _find_last_handled_message(segments: Sequence[WorkSegment]) -> int:
+    """Return the message that was in hand last (the earliest, if several were), or else 0."""
+    for segment in reversed(segments):
+        if segment.in_hand:
+            return min(segment.in_hand)
+    return 0
+
+
+def _extend_plan(
+    plan: StepPlan, segments: Sequence[WorkSegment], message_count: int, has_stop_event: bool
+) -> StepPlan:
+    """Extend the plan of the last receipt so that it shows all of `segments`.
+
+    If something happens in the added part with no message in hand, any message may be its cause,
+    so the step then stands for all of them.
+    """
+    added_segments = segments[plan.state_checkpoint :]
+    has_unattributed_change = any(
+        segment.has_changes and not segment.in_hand for segment in added_segments
+    )
+    has_unattributed_stop = has_stop_event and not segments[-1].in_hand
+    messages = plan.messages
+    if has_unattributed_change or has_unattributed_stop:
+        messages = range(message_count)
+    end = len(segments)
+    return StepPlan(max(plan.state_checkpoint, end), max(plan.event_checkpoint, end), messages)
+
+
+def select_events_between(
+    events: Sequence[EventRow], start: BatchCheckpoint, end: BatchCheckpoint
+) -> list[EventRow]:
+    """Return those of some events that happened between two checkpoints."""
+    return [event for event in events if start.scene.row_count <= event.row < end.scene.row_count]
+
+
+# -- what changes, and because of which messages
+
+
+def _build_segments(
+    checkpoints: Sequence[BatchCheckpoint], actions: Sequence[EventRow]
+) -> list[WorkSegment]:
+    """Return what the device does between each two neighboring checkpoints.
+
+    Changes of local variables count only as a last resort: if nothing else changes, and the device
+    does not simply handle its messages in the order of their arrival.
+    """
+    segments = [_build_segment(start, end, actions) for start, end in pairwise(checkpoints)]
+    has_changes = any(segment.has_changes for segment in segments[FIRST_RECEIPT:])
+    handling_order = [min(segment.in_hand) for segment in segments if segment.in_hand]
+    is_handled_in_order = bool(handling_order) and handling_order == sorted(handling_order)
+    if has_changes or is_handled_in_order:
+        return segments
+    return [
+        segment._replace(has_changes=_has_changed_variable(start, end), only_queues=False)
+        for segment, (start, end) in zip(segments, pairwise(checkpoints), strict=True)
+    ]
+
+
+def _build_segment(
+    start: BatchCheckpoint, end: BatchCheckpoint, actions: Sequence[EventRow]
+) -> WorkSegment:
+    """Return what the device does between two checkpoints, leaving local variables aside."""
+    before = start.scene.device
+    after = end.scene.device
+    has_visible_effect = (
+        bool(select_events_between(actions, start, end))
+        or before.marks != after.marks
+        or before.style != after.style
+    )
+    changes = find_changed_attributes(before.state, after.state)
+    has_changes = has_visible_effect or bool(changes)
+    only_queues = not has_visible_effect and all(
+        _contains_message(change.old) or _contains_message(change.new) for change in changes
+    )
+
+    in_hand = start.in_hand
+    if start.is_glance and not (has_changes or start.is_send or end.is_send):
+        # Reading a message in passing is not handling it. Its effect comes later.
+        in_hand = NO_MESSAGES
+    return WorkSegment(
+        in_hand=in_hand,
+        received_count=start.received_count,
+        has_changes=has_changes,
+        only_queues=only_queues,
+        newly_stored=end.stored - start.stored,
+        begins_with_send=start.is_send,
+    )
+
+
+def _has_changed_variable(start: BatchCheckpoint, end: BatchCheckpoint) -> bool:
+    """Return whether a local variable that holds no messages differs between two checkpoints."""
+    changes = find_changed_variables(start.scene.device.state, end.scene.device.state)
+    return not all(_involves_message(old) or _involves_message(new) for _, old, new in changes)
+
+
+def _involves_message(node: StateNode | None) -> bool:
+    """Return whether a value is a message, or contains one."""
+    return node is not None and (node.kind == MESSAGE or _contains_message(node))
+
+
+def _contains_message(node: StateNode | None) -> bool:
+    """Return whether a value has a message among its parts, at any depth."""
+    return node is not None and any(_involves_message(part) for part in node.parts.values())
+
+
+def _find_causes_of_changes(
     segments: Sequence[WorkSegment], stored: Collection[int], dropped: Collection[int]
 ) -> list[MessageIndices]:
     """Return, for each segment of a device's work, the messages that may have caused its changes.
@@ -78,7 +233,7 @@ def find_causes_of_changes(
             untouched |= arrivals.difference(dropped)
             last_in_hand = NO_MESSAGES
             received_count = segment.received_count
-        handled_later = _collect_messages_in_hand(segments[index + 1 :])
+        handled_later = NO_MESSAGES.union(*(later.in_hand for later in segments[index + 1 :]))
 
         if segment.in_hand:
             causes = segment.in_hand
@@ -109,14 +264,10 @@ def find_causes_of_changes(
     return causes_by_segment
 
 
-def _collect_messages_in_hand(segments: Sequence[WorkSegment]) -> MessageIndices:
-    messages = NO_MESSAGES
-    for segment in segments:
-        messages |= segment.in_hand
-    return messages
+# -- which step shows it
 
 
-def plan_receipt_steps(
+def _plan_receipt_steps(
     segments: Sequence[WorkSegment],
     causes_by_segment: Sequence[MessageIndices],
     first_message: int,
@@ -125,8 +276,8 @@ def plan_receipt_steps(
     """Return a plan for the step of each message from `first_message` on.
 
     Messages whose effects cannot be told apart form a group, and only the last step of a group
-    shows their combined effect. `causes_by_segment` is the result of `find_causes_of_changes`. The
-    messages from `last_group_start` on stay in one group even if their effects could be told apart.
+    shows their combined effect. The messages from `last_group_start` on stay in one group even if
+    their effects could be told apart.
     """
     last_message = segments[-1].received_count - 1
     effects = {index: causes for index, causes in enumerate(causes_by_segment) if causes}
@@ -186,7 +337,7 @@ def _plan_end_of_group(
     return StepPlan(state_checkpoint, max(previous.event_checkpoint, event_checkpoint), group)
 
 
-def plan_send_steps(segments: Sequence[WorkSegment], last_receipt: StepPlan) -> list[StepPlan]:
+def _plan_send_steps(segments: Sequence[WorkSegment], last_receipt: StepPlan) -> list[StepPlan]:
     """Return a plan for the step of each send, given the plan for the step before the first.
 
     A send shows the rest of the work on its message. But what changes between two sends for the

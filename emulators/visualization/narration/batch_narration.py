@@ -1,27 +1,31 @@
 """Rewrites the steps of a finished batch, so that each message is shown with its own effect.
 
 The steps were first described as they happened: all receipts without any change, and then one
-with the effects of all messages. `batch_planning` says what each step should show instead.
+with the effects of all messages. `attribution` says what each step should show instead.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from emulators.MessageStub import MessageStub
 from emulators.visualization.description import DeviceView, EventRow, Mark, Step
-from emulators.visualization.narration.attribution import FIRST_RECEIPT, StepPlan
-from emulators.visualization.narration.batch_planning import plan_batch, select_events_between
+from emulators.visualization.narration.attribution import (
+    FIRST_RECEIPT,
+    StepPlan,
+    plan_batch,
+    select_events_between,
+)
 from emulators.visualization.narration.device_inspection import EMPTY_SNAPSHOT, DeviceSnapshot
 from emulators.visualization.narration.device_views import has_visible_change
 from emulators.visualization.narration.event_sentences import describe_outcome
 from emulators.visualization.narration.headline import OUTCOME_KINDS
 from emulators.visualization.narration.headline_draft import HeadlineDraft
 from emulators.visualization.narration.receive_batch import BatchCheckpoint, ReceiveBatch
+from emulators.visualization.narration.rows import EventRowBuilder
 from emulators.visualization.narration.scene import Scene
 from emulators.visualization.narration.state import replace_locals
 from emulators.visualization.narration.stored_messages import find_dequeued_messages
@@ -46,7 +50,6 @@ class DraftedStep(NamedTuple):
 class BatchNarrator:
     """Rewrites the steps of one finished batch, given in `original_steps` as first described.
 
-    `build_message_row` returns a row for a message that was received before the batch.
     `templates` are the lecture's `Picture.sentences`.
     """
 
@@ -55,14 +58,14 @@ class BatchNarrator:
         batch: ReceiveBatch,
         original_steps: Sequence[DraftedStep],
         scene: Scene,
-        build_message_row: Callable[[MessageStub], EventRow],
+        row_builder: EventRowBuilder,
         templates: Mapping[str, str] | None,
     ) -> None:
         self._batch = batch
         self._checkpoints = batch.checkpoints
         self._original_steps = original_steps
         self._scene = scene
-        self._build_message_row = build_message_row
+        self._row_builder = row_builder
         self._templates = templates
         self._actor = original_steps[0].step.actor
         self._receipt_step_count = len(batch.receipts) - batch.first_index
@@ -101,11 +104,6 @@ class BatchNarrator:
         indices = find_dequeued_messages(self._batch.queued_messages)
         draft = receipt.draft._replace(dequeued_messages=self._build_queued_rows(indices))
         return [DraftedStep(receipt.step, draft), *sends]
-
-    def _build_queued_rows(self, indices: Iterable[int]) -> list[EventRow]:
-        """Return rows for some of the messages that were queued when the batch began."""
-        queued_messages = self._batch.queued_messages
-        return [self._build_message_row(queued_messages[index].message) for index in indices]
 
     def _plan(self, has_violation: bool) -> list[StepPlan]:
         """Return which part of the device's work each step of the batch shows."""
@@ -146,36 +144,28 @@ class BatchNarrator:
             previous_snapshot = snapshot
         return steps
 
-    def _assign_events(
-        self, draft: HeadlineDraft, previous_plan: StepPlan, plan: StepPlan
-    ) -> HeadlineDraft:
-        """Return a draft with the actions and the dequeued messages since the previous step."""
-        checkpoints = self._checkpoints
-        events = [event for event in draft.events if event not in self._actions]
-        events += select_events_between(
-            self._actions,
-            checkpoints[previous_plan.event_checkpoint],
-            checkpoints[plan.event_checkpoint],
-        )
-        if draft.later_work is not None:
-            events = [event for event in events if event not in draft.later_work.events]
+    def _note_visible_changes(self, steps: Sequence[DraftedStep]) -> list[DraftedStep]:
+        """Recompute the `changes_mark` of each step, and give its draft the view of the device."""
+        previous_devices = self._batch.views_before
+        # Only at the first step can any other device have changed as well.
+        indices_to_compare: Sequence[int] = range(len(previous_devices))
+        new_steps = []
+        for step, draft in steps:
+            devices = step.devices
+            view = devices[self._actor]
+            changes_annotation = has_visible_change(previous_devices, devices, indices_to_compare)
+            new_step = replace(step, changes_mark=changes_annotation)
+            new_draft = draft._replace(
+                actor=view,
+                mark_templates=self._templates if changes_annotation else None,
+                names=collect_device_names(devices),
+            )
+            new_steps.append(DraftedStep(new_step, new_draft))
+            previous_devices = devices
+            indices_to_compare = [view.index]
+        return new_steps
 
-        dequeued_before = set(checkpoints[previous_plan.state_checkpoint].dequeued)
-        dequeued_now = set(checkpoints[plan.state_checkpoint].dequeued)
-        dequeued_messages = self._build_queued_rows(sorted(dequeued_now - dequeued_before))
-        return draft._replace(events=events, dequeued_messages=dequeued_messages)
-
-    def _assign_messages(
-        self, draft: HeadlineDraft, plan: StepPlan, is_receipt: bool
-    ) -> HeadlineDraft:
-        """Return a draft that names the group of a receipt, or the message that a send answers."""
-        receipts = self._batch.receipts
-        messages = [receipts[index].row for index in plan.messages]
-        if is_receipt and len(messages) > 1:
-            return draft._replace(batch=messages)
-        if not is_receipt and len(messages) == 1 and len(receipts) > 1:
-            return draft._replace(cause=messages[0])
-        return draft
+    # -- what a step says
 
     def _include_remaining_work(
         self, step: Step, draft: HeadlineDraft, plan: StepPlan
@@ -220,6 +210,81 @@ class BatchNarrator:
             events=(), names=draft.names, actor=view, mark_templates=self._templates
         )
 
+    def _assign_events(
+        self, draft: HeadlineDraft, previous_plan: StepPlan, plan: StepPlan
+    ) -> HeadlineDraft:
+        """Return a draft with the actions and the dequeued messages since the previous step."""
+        checkpoints = self._checkpoints
+        events = [event for event in draft.events if event not in self._actions]
+        events += select_events_between(
+            self._actions,
+            checkpoints[previous_plan.event_checkpoint],
+            checkpoints[plan.event_checkpoint],
+        )
+        if draft.later_work is not None:
+            events = [event for event in events if event not in draft.later_work.events]
+
+        dequeued_before = set(checkpoints[previous_plan.state_checkpoint].dequeued)
+        dequeued_now = set(checkpoints[plan.state_checkpoint].dequeued)
+        dequeued_messages = self._build_queued_rows(sorted(dequeued_now - dequeued_before))
+        return draft._replace(events=events, dequeued_messages=dequeued_messages)
+
+    def _build_queued_rows(self, indices: Iterable[int]) -> list[EventRow]:
+        """Return rows for some of the messages that were queued when the batch began."""
+        messages = [self._batch.queued_messages[index].message for index in indices]
+        return [self._row_builder.build_stored_message_row(message) for message in messages]
+
+    def _assign_messages(
+        self, draft: HeadlineDraft, plan: StepPlan, is_receipt: bool
+    ) -> HeadlineDraft:
+        """Return a draft that names the group of a receipt, or the message that a send answers."""
+        receipts = self._batch.receipts
+        messages = [receipts[index].row for index in plan.messages]
+        if is_receipt and len(messages) > 1:
+            return draft._replace(batch=messages)
+        if not is_receipt and len(messages) == 1 and len(receipts) > 1:
+            return draft._replace(cause=messages[0])
+        return draft
+
+    # -- what a step shows
+
+    def _compose_snapshot(self, step: Step, plan: StepPlan, is_receipt: bool) -> DeviceSnapshot:
+        """Return the device at the planned checkpoint, with the step's own line and variables."""
+        snapshot = self._checkpoints[plan.state_checkpoint].scene.device
+        if is_receipt:
+            own_checkpoint = self._find_end_of_handling(plan)
+        else:
+            own_checkpoint = self._find_send_checkpoint(step)
+
+        state = snapshot.state
+        if own_checkpoint is not None:
+            state = replace_locals(state, own_checkpoint.scene.device.state)
+        return snapshot._replace(place=step.devices[self._actor].place, state=state)
+
+    def _find_end_of_handling(self, plan: StepPlan) -> BatchCheckpoint | None:
+        """Return the checkpoint whose local variables the step of a receipt should show.
+
+        That is where the device first answers the plan's messages, or else where it last finishes
+        working on them. The result is None if it never works on exactly those messages, or if the
+        plan shows the final state, whose variables stay as they are.
+        """
+        if plan.state_checkpoint == len(self._checkpoints) - 1:
+            return None
+        messages = frozenset(plan.messages)
+        last_end = None
+        for start, end in pairwise(self._checkpoints):
+            if start.in_hand == messages:
+                if end.is_send:
+                    return end
+                last_end = end
+        return last_end
+
+    def _find_send_checkpoint(self, step: Step) -> BatchCheckpoint | None:
+        for checkpoint in self._checkpoints:
+            if checkpoint.is_send and checkpoint.scene.row_count == step.event:
+                return checkpoint
+        return None
+
     def _rebuild_step(
         self,
         step: Step,
@@ -249,76 +314,8 @@ class BatchNarrator:
             is_inner=step.is_inner or plan.is_inner,
         )
 
-    def _compose_snapshot(self, step: Step, plan: StepPlan, is_receipt: bool) -> DeviceSnapshot:
-        """Return the device at the planned checkpoint, with the step's own line and variables."""
-        snapshot = self._checkpoints[plan.state_checkpoint].scene.device
-        if is_receipt:
-            own_checkpoint = self._find_end_of_handling(plan)
-        else:
-            own_checkpoint = self._find_send_checkpoint(step)
 
-        state = snapshot.state
-        if own_checkpoint is not None:
-            state = replace_locals(state, own_checkpoint.scene.device.state)
-        return snapshot._replace(place=step.devices[self._actor].place, state=state)
-
-    def _find_send_checkpoint(self, step: Step) -> BatchCheckpoint | None:
-        """Return the checkpoint that was taken when the message of a step was sent."""
-        for checkpoint in self._checkpoints:
-            if checkpoint.is_send and checkpoint.scene.row_count == step.event:
-                return checkpoint
-        return None
-
-    def _find_end_of_handling(self, plan: StepPlan) -> BatchCheckpoint | None:
-        """Return the checkpoint whose local variables the step of a receipt should show.
-
-        That is where the device first answers the plan's messages, or else where it last finishes
-        working on them. The result is None if it never works on exactly those messages, or if the
-        plan shows the final state, whose variables stay as they are.
-        """
-        if plan.state_checkpoint == len(self._checkpoints) - 1:
-            return None
-        messages = frozenset(plan.messages)
-        last_end = None
-        for start, end in pairwise(self._checkpoints):
-            if start.in_hand == messages:
-                if end.is_send:
-                    return end
-                last_end = end
-        return last_end
-
-    def _note_visible_changes(self, steps: Sequence[DraftedStep]) -> list[DraftedStep]:
-        """Recompute the `changes_mark` of each step, and give its draft the view of the device."""
-        previous_devices = self._batch.views_before
-        # Only at the first step can any other device have changed as well.
-        indices_to_compare: Sequence[int] = range(len(previous_devices))
-        new_steps = []
-        for step, draft in steps:
-            devices = step.devices
-            view = devices[self._actor]
-            changes_annotation = has_visible_change(previous_devices, devices, indices_to_compare)
-            new_step = replace(step, changes_mark=changes_annotation)
-            new_draft = draft._replace(
-                actor=view,
-                mark_templates=self._templates if changes_annotation else None,
-                names=collect_device_names(devices),
-            )
-            new_steps.append(DraftedStep(new_step, new_draft))
-            previous_devices = devices
-            indices_to_compare = [view.index]
-        return new_steps
-
-
-def _find_step_event(step: Step, draft: HeadlineDraft) -> EventRow:
-    """Return the send or the receipt that a step is about."""
-    return next(event for event in draft.events if event.row == step.event)
-
-
-def _replace_view(views: Sequence[DeviceView], new_view: DeviceView) -> tuple[DeviceView, ...]:
-    """Return the views of all devices, with `new_view` in place of that device's old one."""
-    new_views = list(views)
-    new_views[new_view.index] = new_view
-    return tuple(new_views)
+# -- items that a device passes on
 
 
 def _keep_items_until_sent(
@@ -370,6 +367,11 @@ def _find_gap_start(
     return 0 if was_held_at_start else step_count
 
 
+def _find_step_event(step: Step, draft: HeadlineDraft) -> EventRow:
+    """Return the send or the receipt that a step is about."""
+    return next(event for event in draft.events if event.row == step.event)
+
+
 def _list_held_items(annotations: Sequence[Mark]) -> list[Mark]:
     """Return the held items, such as tokens, without highlights so that they compare equal."""
     return [
@@ -377,3 +379,9 @@ def _list_held_items(annotations: Sequence[Mark]) -> list[Mark]:
         for annotation in annotations
         if annotation.kind == "holds"
     ]
+
+
+def _replace_view(views: Sequence[DeviceView], new_view: DeviceView) -> tuple[DeviceView, ...]:
+    new_views = list(views)
+    new_views[new_view.index] = new_view
+    return tuple(new_views)

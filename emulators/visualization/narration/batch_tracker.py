@@ -1,4 +1,8 @@
-"""Tracks the current batch of received messages, and has its steps rewritten when it ends."""
+"""Tracks the current batch of received messages, and has its steps rewritten when it ends.
+
+A batch passes through three modules: `receive_batch` records the device's work on the messages,
+`attribution` plans which part of it each step shows, and `batch_narration` rewrites the steps.
+"""
 
 from __future__ import annotations
 
@@ -138,11 +142,11 @@ class BatchTracker:
             batch.finish(self._get_last_scene(device, flags, last_step.rows))
 
         templates = self._layout.picture.sentences
-        narrator = BatchNarrator(
-            batch, originals, self._scene, self._row_builder.build_stored_message_row, templates
-        )
+        narrator = BatchNarrator(batch, originals, self._scene, self._row_builder, templates)
         with beside_run(self._run.scheduler):
             return narrator.rewrite_steps(has_violation_at(last_receipt.row.step))
+
+    # -- what the tracer reports
 
     def _on_message_switch(self, cause: Cause | None, execution: Execution | None) -> None:
         """Tell the current batch that the tracer has seen its device turn to another message."""
@@ -153,6 +157,8 @@ class BatchTracker:
     def _on_tracer_exhausted(self) -> None:
         if self.current is not None:
             self.current.lose_track()
+
+    # -- snapshots for the checkpoints
 
     def _get_last_scene(self, device: int, flags: Iterable[str], row_count: int) -> SceneSnapshot:
         """Return a device and its surroundings as they were last shown."""

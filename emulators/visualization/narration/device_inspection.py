@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping, Sequence
+from functools import cache
 from types import FrameType
 from typing import Any, NamedTuple
 
@@ -71,7 +72,7 @@ class DeviceInspector:
         self.state_reader = DeviceStateReader()
         self._layout = layout
         self._student_calls = student_calls
-        self._legend_by_class: dict[type, str] = {}
+        self._get_legend: Callable[[type], str] = cache(_read_legend)
 
     def take_snapshot(
         self, device: Any, frames: Sequence[FrameType], stacks: FramesByTask | None
@@ -129,6 +130,20 @@ class DeviceInspector:
         )
         return _Appearance({**declared.style, **custom.style}, annotations)
 
+    def _read_custom_appearance(self, subject: Any) -> _Appearance:
+        """Call ``appearance()`` of a device or a message. If that fails, the error is its text."""
+
+        def read() -> _Appearance:
+            with only_reading(subject):
+                result = subject.appearance()
+            return _parse_appearance(result, getattr(subject, "_number_of_devices", None))
+
+        try:
+            return self._student_calls.call(type(subject), "appearance", read)
+        except (Exception, Unresponsive, SystemExit) as error:
+            problem = safe_str(error) or type(error).__name__
+            return _Appearance(style={"text": shorten(f"appearance(): {problem}")}, marks=())
+
     def _read_declared_appearance(self, field_name: str, subject: Any) -> _Appearance:
         """Apply the function in a field of the lecture's `Picture` to a device or a message."""
         declared_function = getattr(self._layout.picture, field_name)
@@ -146,27 +161,12 @@ class DeviceInspector:
             return _NO_APPEARANCE
         return _NO_APPEARANCE if appearance is None else appearance
 
-    def _read_custom_appearance(self, subject: Any) -> _Appearance:
-        """Call ``appearance()`` of a device or a message. If that fails, the error is its text."""
-
-        def read() -> _Appearance:
-            with only_reading(subject):
-                result = subject.appearance()
-            return _parse_appearance(result, getattr(subject, "_number_of_devices", None))
-
-        try:
-            return self._student_calls.call(type(subject), "appearance", read)
-        except (Exception, Unresponsive, SystemExit) as error:
-            problem = safe_str(error) or type(error).__name__
-            return _Appearance(style={"text": shorten(f"appearance(): {problem}")}, marks=())
-
     def _read_state(self, device: Any, stacks: FramesByTask) -> StateNode:
         """Return the state of a device, with the local variables of the files that are shown."""
-        shown_stacks = {}
-        for task, frames in stacks.items():
-            shown_stacks[task] = [
-                frame for frame in frames if self.is_shown(frame.f_code.co_filename)
-            ]
+        shown_stacks = {
+            task: [frame for frame in frames if self.is_shown(frame.f_code.co_filename)]
+            for task, frames in stacks.items()
+        }
         try:
             return self._student_calls.call(
                 type(device), "state", lambda: self.state_reader.read(device, shown_stacks)
@@ -174,14 +174,8 @@ class DeviceInspector:
         except (Exception, Unresponsive) as error:
             return make_unreadable_state(safe_str(error))
 
-    def _get_legend(self, device_class: type) -> str:
-        if device_class not in self._legend_by_class:
-            self._legend_by_class[device_class] = _read_legend(device_class)
-        return self._legend_by_class[device_class]
-
 
 def _parse_appearance(result: Any, device_count: int | None = None) -> _Appearance:
-    """Divide the result of an ``appearance()`` into the style and the annotations."""
     annotations = parse_annotations(result, device_count)
     style = {key: format_annotation_value(result[key]) for key in STYLE_KEYS if result.get(key)}
     return _Appearance(style, annotations)

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from emulators.base.device_names import choose_name
 from emulators.visualization.annotations import flag_changes
-from emulators.visualization.description import Change, DeviceView, Place, StateLine
+from emulators.visualization.description import Change, DeviceView, Mark, Place, StateLine
 from emulators.visualization.narration.device_inspection import DeviceSnapshot
 from emulators.visualization.narration.state import VALUE
 from emulators.visualization.narration.state_changes import find_changed_lines, summarize_changes
@@ -58,6 +58,7 @@ def build_device_view(
         if not annotations:
             change_phrases = summarize_changes(before.state, look.state)
 
+    text = _choose_text(index, look.style.get("text", ""), role)
     return DeviceView(
         index=index,
         label=_choose_label(index, name),
@@ -70,7 +71,7 @@ def build_device_view(
         changed=changed_lines,
         changes=change_phrases,
         related=look.partners,
-        text=_choose_text(index, look.style.get("text", ""), role),
+        text="" if _is_redundant(text, annotations) else text,
         color=look.style.get("color", ""),
         shape=look.style.get("shape", ""),
         legend=look.legend,
@@ -96,6 +97,16 @@ def _choose_text(index: int, custom_text: str, role: str) -> str:
     return role
 
 
+def _is_redundant(text: str, annotations: Sequence[Mark]) -> bool:
+    """Return whether a device with annotations has a text that repeats one, or is just "None"."""
+    if not text or not annotations:
+        return False
+    if text == "None":
+        return True
+    text_without_ellipsis = text.rstrip("… ")
+    return any(annotation.text in (text, text_without_ellipsis) for annotation in annotations)
+
+
 def _describe_status(flags: Collection[str], place: Place | None) -> str:
     """Return the most important flag of a device in words, or an empty string."""
     if "failed" in flags and place is not None:
@@ -104,16 +115,6 @@ def _describe_status(flags: Collection[str], place: Place | None) -> str:
         if flag in flags:
             return status
     return ""
-
-
-def is_text_redundant(view: DeviceView) -> bool:
-    """Return whether a device with annotations has a text that repeats one, or is just "None"."""
-    if not view.text or not view.marks:
-        return False
-    if view.text == "None":
-        return True
-    text_without_ellipsis = view.text.rstrip("… ")
-    return any(annotation.text in (view.text, text_without_ellipsis) for annotation in view.marks)
 
 
 def clear_highlights(view: DeviceView) -> DeviceView:

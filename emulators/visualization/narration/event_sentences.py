@@ -1,23 +1,30 @@
 """Builds the sentences that can be a headline: for an event, a broadcast, a batch or an outcome.
 
-`headline` chooses among them, and `aside` uses the same sentences for its notes.
+`headline` chooses among them, and uses the others as notes in the aside.
+
+A lecture can declare its own templates in `Picture.sentences`. A key that begins with ``send:`` is
+a pattern for the text of a sent message. Other keys are patterns for the names of annotations. For
+a log, they may end in ``:final`` or ``:replaced``, and are then about just those entries.
 """
 
 from __future__ import annotations
 
+import re
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from fnmatch import fnmatchcase
 
 from emulators.base.device_names import Names, list_devices
-from emulators.visualization.description import EventRow, Part, Sentence
-from emulators.visualization.narration.annotation_sentences import describe_changed_annotation
+from emulators.base.phrases import listed
+from emulators.visualization.annotations import NO_VALUE, get_kind
+from emulators.visualization.description import DeviceView, EventRow, Mark, Part, Sentence
 from emulators.visualization.narration.headline_draft import HeadlineDraft
 from emulators.visualization.narration.reasons import NO_ANSWER
 from emulators.visualization.sentences import (
     build_broadcast_sentence,
     build_event_sentence,
     capitalize,
+    fill_template,
     highlight_devices,
     name_device,
 )
@@ -26,8 +33,11 @@ NETWORK_CHANGE_KINDS = ("partition", "heal")
 MAX_LISTED = 3
 """How many events, messages, devices or changes a headline or an aside lists."""
 
-_SEND_KEY_PREFIX = "send:"
-"""Marks the keys of `Picture.sentences` that are patterns for the text of a sent message."""
+
+_LIST_OF_NUMBERS = re.compile(r"\d{1,9}((, | and )\d{1,9})*")
+
+
+# -- events, broadcasts and batches
 
 
 def describe_event(event: EventRow, draft: HeadlineDraft) -> Sentence:
@@ -42,35 +52,9 @@ def _find_send_template(event: EventRow, draft: HeadlineDraft) -> str:
     if event.kind != "send":
         return ""
     for key, template in draft.lecture_templates.items():
-        pattern = key.removeprefix(_SEND_KEY_PREFIX)
-        if key.startswith(_SEND_KEY_PREFIX) and fnmatchcase(event.text, pattern):
+        if key.startswith("send:") and fnmatchcase(event.text, key.removeprefix("send:")):
             return template
     return ""
-
-
-def describe_outcome(draft: HeadlineDraft) -> Sentence:
-    """Return what a step has led to: the sentence for a changed annotation, or why nothing is sent.
-
-    The sentence is empty if there is neither.
-    """
-    if draft.actor is None:
-        return ()
-    # A reason from after a handover, such as "it has no token", would contradict the picture.
-    silence = None if draft.pending_handovers else draft.silence
-    # That a device defers a message, or waits for more, says more than any annotation.
-    prefers_silence = silence is not None and silence.template != NO_ANSWER
-    if draft.mark_templates and not prefers_silence:
-        annotation_sentence = describe_changed_annotation(
-            draft.actor, draft.mark_templates, draft.names
-        )
-        if annotation_sentence:
-            return annotation_sentence
-
-    receipt = find_receipt(draft.events)
-    if silence is None or receipt is None:
-        return ()
-    sentence = build_event_sentence(receipt, draft.names, silence.template)
-    return _append_reason(sentence, silence.reason, draft.names)
 
 
 def describe_send(send: EventRow, draft: HeadlineDraft) -> Sentence:
@@ -143,6 +127,100 @@ def _list_messages(receipts: Sequence[EventRow]) -> Sentence:
     if len(count_by_text) > MAX_LISTED:
         return (*listing, Part(" …"))
     return listing
+
+
+# -- outcomes
+
+
+def describe_outcome(draft: HeadlineDraft) -> Sentence:
+    """Return what a step has led to: the sentence for a changed annotation, or why nothing is sent.
+
+    The sentence is empty if there is neither.
+    """
+    if draft.actor is None:
+        return ()
+    # A reason from after a handover, such as "it has no token", would contradict the picture.
+    silence = None if draft.pending_handovers else draft.silence
+    # That a device defers a message, or waits for more, says more than any annotation.
+    prefers_silence = silence is not None and silence.template != NO_ANSWER
+    if draft.mark_templates and not prefers_silence:
+        annotation_sentence = _describe_changed_annotation(
+            draft.actor, draft.mark_templates, draft.names
+        )
+        if annotation_sentence:
+            return annotation_sentence
+
+    receipt = find_receipt(draft.events)
+    if silence is None or receipt is None:
+        return ()
+    sentence = build_event_sentence(receipt, draft.names, silence.template)
+    return _append_reason(sentence, silence.reason, draft.names)
+
+
+def _describe_changed_annotation(
+    view: DeviceView, templates: Mapping[str, str], names: Names
+) -> Sentence:
+    """Fill in the first template whose key fits a changed annotation of a device, if any."""
+    changed_annotations = [annotation for annotation in view.marks if annotation.changed]
+    for key, template in templates.items():
+        for annotation in changed_annotations:
+            value = _describe_new_value(key, annotation, names)
+            if value is None:
+                continue
+            parts = {
+                "device": name_device(view.index, names),
+                "name": Part(annotation.name),
+                "value": value,
+                "devices": _reword_as_devices(value, view.index, names),
+            }
+            return fill_template(template, parts)
+    return ()
+
+
+def _describe_new_value(key: str, annotation: Mark, names: Names) -> Part | None:
+    """Return what is new in an annotation, or None if nothing is or the `key` does not fit."""
+    pattern, _, aspect = key.rpartition(":")
+    if annotation.kind == "cells" and aspect in ("final", "replaced"):
+        if not _matches_annotation(pattern, annotation):
+            return None
+        entries = _list_newly_final_cells(annotation) if aspect == "final" else annotation.replaced
+        return Part(entries) if entries else None
+
+    if not _matches_annotation(key, annotation):
+        return None
+    if annotation.kind == "points":  # It points at devices, and `new` has their indices.
+        return name_device(annotation.new[0], names) if annotation.new else None
+    gain = get_kind(annotation).describe_gain(annotation)
+    return None if gain in ("", NO_VALUE) else Part(gain)
+
+
+def _matches_annotation(pattern: str, annotation: Mark) -> bool:
+    """Return whether a pattern fits the name of an annotation, or is the text of a role."""
+    is_that_role = annotation.kind == "role" and annotation.text == pattern
+    return is_that_role or fnmatchcase(annotation.name, pattern)
+
+
+def _list_newly_final_cells(annotation: Mark) -> str:
+    final_count = sum(annotation.numbers)  # A log has either `(final_count,)` or no numbers.
+    # The first `skipped` entries of the log are not among its cells.
+    end = max(0, final_count - annotation.skipped)
+    start = max(0, end - annotation.newly_final)
+    return listed(cell.text for cell in annotation.cells[start:end] if cell.text)
+
+
+def _reword_as_devices(value: Part, actor: int, names: Names) -> Part:
+    """Turn a value such as "1 and 3" into "devices 1 and 3". Any other value stays as it is."""
+    if not _LIST_OF_NUMBERS.fullmatch(value.text):
+        return value
+    indices = [int(number) for number in re.findall(r"\d+", value.text)]
+    if indices == [actor]:
+        return Part("itself", actor)
+    if len(indices) == 1:
+        return name_device(indices[0], names)
+    return Part(list_devices(indices, names))
+
+
+# -- shared with `headline`
 
 
 def find_receipt(events: Sequence[EventRow]) -> EventRow | None:

@@ -94,21 +94,19 @@ class HandlingTracker:
         if self._reason_finder is not None:
             self._reason_finder.add_receipt(row.step, cause, frames)
 
-    def add_send(self, row: EventRow, frames: list[FrameType], snapshot: DeviceSnapshot) -> None:
-        """Add a send that is shown to the current batch. `snapshot` is the sending device."""
-        execution = self._find_sending_execution(row.message)
-        self._batches.add_send(row, execution, frames, snapshot)
-
-    def explain_send(self, row: EventRow, follows_receipt: bool) -> ReasonText | None:
-        """Return why the send just added happens, or None unless it is a message's first answer.
+    def add_send(
+        self, row: EventRow, frames: list[FrameType], sender: DeviceSnapshot, follows_receipt: bool
+    ) -> ReasonText | None:
+        """Add a send that is shown. If it is the first answer to a message, return its reason.
 
         `follows_receipt` says that the device's previous event was a receipt.
         """
-        if self._reason_finder is None:
-            return None
+        execution = self._find_sending_execution(row.message)
+        self._batches.add_send(row, execution, frames, sender)
         batch = self._batches.current
-        if follows_receipt or (batch is not None and batch.is_first_answer):
-            return self._reason_finder.explain_send(self._find_sending_execution(row.message))
+        is_first_answer = follows_receipt or (batch is not None and batch.is_first_answer)
+        if is_first_answer and self._reason_finder is not None:
+            return self._reason_finder.explain_send(execution)
         return None
 
     def _find_sending_execution(self, serial: int) -> Execution | None:
@@ -122,6 +120,8 @@ class HandlingTracker:
             self._pending_drafts[number] = draft
         if self._batches.current is not None:
             self._batches.current.drafts[number] = draft
+
+    # -- revising the steps
 
     def finish_batch(self) -> None:
         """Revise the steps of the current batch, now that the effect of each message is known."""

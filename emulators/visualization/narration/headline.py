@@ -1,17 +1,26 @@
-"""Composes the headline of a step, by choosing among its events.
+"""Composes the two texts of a step, its headline and its aside, by choosing among its events.
 
-The headline stands on its own: it says who acts, on which message, with what outcome, and why.
-The events that it leaves out become notes in the `aside`.
+The headline stands on its own: it says who acts, on which message, with what outcome, and why. The
+aside is the line of short notes above it (`Step.above`). It has the other events of the step, and
+whatever would make the headline too long. `event_sentences` words the single sentences.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from emulators.base.device_names import Names
-from emulators.visualization.description import EventRow, Part, Sentence, Step, is_step_row
-from emulators.visualization.narration.aside import compose_aside, join_notes
+from emulators.base.phrases import listed
+from emulators.scenarios.takeover import TAKEOVER_NOTE
+from emulators.visualization.description import (
+    DeviceView,
+    EventRow,
+    Part,
+    Sentence,
+    Step,
+    is_step_row,
+)
 from emulators.visualization.narration.event_sentences import (
     MAX_LISTED,
     NETWORK_CHANGE_KINDS,
@@ -20,9 +29,11 @@ from emulators.visualization.narration.event_sentences import (
     describe_outcome,
     describe_send,
     find_receipt,
+    join_sentences,
 )
 from emulators.visualization.narration.headline_draft import HeadlineDraft
 from emulators.visualization.sentences import (
+    as_clause,
     build_broadcast_sentence,
     build_event_sentence,
     collect_device_names,
@@ -38,8 +49,8 @@ _DISCONNECTION_KINDS = ("crash", "restart", "partition")
 
 _MAX_LINE_LENGTH = 64
 """About this many characters of a headline fit into one line in a lecture hall."""
-_RECEIVES_AND = "{device} receives {message} and"
-_IS_FROM = "the message is from {from}"
+
+NOTE_SEPARATOR = Part("   ·   ")
 
 
 def compose_headline(draft: HeadlineDraft) -> tuple[Sentence, Sentence]:
@@ -50,29 +61,7 @@ def compose_headline(draft: HeadlineDraft) -> tuple[Sentence, Sentence]:
     losses = _find_losses_caused_by_user(notable_events)
     events = [event for event in notable_events if event not in losses]
     headline, notes = _describe_events(events, draft)
-    return headline, compose_aside(draft, notes, losses)
-
-
-def compose_key_moment_aside(step: Step, rows: Sequence[EventRow]) -> Sentence:
-    """Return the aside of a key moment: what happens in the step, without any outcome.
-
-    `rows` are the events of the whole run.
-    """
-    names = collect_device_names(step.devices)
-    first_row = bisect_left(rows, step.number, hi=step.rows, key=lambda row: row.step)
-    events = [
-        event
-        for event in rows[first_row : step.rows]
-        if is_step_row(event) or event.by_person or event.kind in _DISCONNECTION_KINDS
-    ]
-    notes = []
-    for event in events[-MAX_LISTED:]:
-        if step.broadcast is not None and event.row == step.event:
-            sends = [rows[row] for row in step.broadcast.rows]
-            notes.append(build_broadcast_sentence(sends, len(step.devices), names))
-        else:
-            notes.append(build_event_sentence(event, names))
-    return join_notes(notes)
+    return headline, _compose_aside(draft, notes, losses)
 
 
 def _describe_events(
@@ -119,19 +108,20 @@ def _prepend_receipt(outcome: Sentence, receipt: EventRow, names: Names) -> Sent
         return outcome
     if not to_plain_text(predicate).startswith(" "):  # as in "Node 1's term is 3"
         return outcome
-    sentence = (*build_event_sentence(receipt, names, _RECEIVES_AND), *predicate)
+    beginning = build_event_sentence(receipt, names, "{device} receives {message} and")
+    sentence = (*beginning, *predicate)
     return sentence if len(to_plain_text(sentence)) <= _MAX_LINE_LENGTH else outcome
-
-
-def _mentions_message(sentence: Sentence) -> bool:
-    return any(part.is_message for part in sentence)
 
 
 def _describe_sender(receipt: EventRow, headline: Sentence, names: Names) -> Sentence:
     """Return a note on who has sent a message, unless the headline names the sender already."""
     if any(part.device == receipt.source and not part.is_message for part in headline):
         return ()
-    return build_event_sentence(receipt, names, _IS_FROM)
+    return build_event_sentence(receipt, names, "the message is from {from}")
+
+
+def _mentions_message(sentence: Sentence) -> bool:
+    return any(part.is_message for part in sentence)
 
 
 # -- selecting events
@@ -161,11 +151,6 @@ def _find_losses_caused_by_user(events: Sequence[EventRow]) -> list[EventRow]:
         if event.by_person and event.kind in _DISCONNECTION_KINDS:
             return [later for later in events[position:] if _is_automatic_loss(later)]
     return []
-
-
-def _is_automatic_loss(event: EventRow) -> bool:
-    """Return whether a message is lost without the user having dropped it."""
-    return event.kind == "lose" and not event.by_person
 
 
 def _choose_main_event(events: Sequence[EventRow]) -> EventRow:
@@ -205,3 +190,143 @@ def _is_implied_by(event: EventRow, main_event: EventRow) -> bool:
     if _is_automatic_loss(main_event):  # A loss names its message.
         return event.kind == "send" and event.message == main_event.message
     return False
+
+
+def _is_automatic_loss(event: EventRow) -> bool:
+    """Return whether a message is lost without the user having dropped it."""
+    return event.kind == "lose" and not event.by_person
+
+
+# -- the aside
+
+
+def _compose_aside(
+    draft: HeadlineDraft, event_notes: Iterable[Sentence], losses: Sequence[EventRow]
+) -> Sentence:
+    """Return the aside of a step.
+
+    `event_notes` describe the events that the headline leaves out, except for `losses`, the
+    messages that were lost through an action of the user.
+    """
+    notes: list[Sentence] = []
+    if draft.follows_takeover:
+        notes.append((Part(TAKEOVER_NOTE),))
+    notes.append(_describe_earlier_work(draft))
+    if draft.cause is not None:
+        template = "while it handles {message} from {from}"
+        notes.append(build_event_sentence(draft.cause, draft.names, template))
+    notes.extend(event_notes)
+    if draft.silence is not None:
+        for send in draft.pending_handovers:
+            template = "it is about to send {message} to {to}"
+            notes.append(build_event_sentence(send, draft.names, template))
+
+    if len(losses) == 1:
+        notes.append(describe_event(losses[0], draft))
+    elif losses:
+        notes.append((Part(f"{len(losses)} messages are lost"),))
+
+    dequeued = draft.dequeued_messages
+    if len(dequeued) == 1:
+        template = "it takes {message} from {from} out of its queue"
+        notes.append(build_event_sentence(dequeued[0], draft.names, template))
+    elif dequeued:
+        notes.append((Part(f"It takes {len(dequeued)} earlier messages out of its queue"),))
+
+    notes.append(_describe_later_work(draft))
+    return join_notes(notes)
+
+
+def _describe_earlier_work(draft: HeadlineDraft) -> Sentence:
+    """Describe the visible changes that a device makes before it receives its messages."""
+    work = draft.earlier_work
+    if work is None or work.actor is None:
+        return ()
+    clause = as_clause(describe_outcome(work), work.names)
+    if not clause:
+        include_attributes = bool(work.actor.changes) and not work.mark_templates
+        clause = _describe_changes(work.actor, include_attributes)
+    if not clause:
+        return ()
+    return (Part("Before that: "), *clause)
+
+
+def _describe_later_work(draft: HeadlineDraft) -> Sentence:
+    """Describe what a device does after handling its messages: its last event, and its changes."""
+    work = draft.later_work
+    if work is None or work.actor is None:
+        return ()
+    clauses = []
+    if work.events:
+        last_event = describe_event(work.events[-1], work)
+        clauses.append(as_clause(last_event, work.names))
+    # A lecture with templates has annotations for what matters. The rest is mostly loop counters.
+    include_attributes = draft.may_name_attributes and not draft.lecture_templates
+    clauses.append(_describe_changes(work.actor, include_attributes))
+
+    parts = join_sentences(clauses, Part("; "))
+    if not parts:
+        return ()
+    return (Part("Afterwards: "), *parts)
+
+
+def _describe_changes(view: DeviceView, include_attributes: bool) -> Sentence:
+    """Say which annotations have changed. If none has, attributes may be named instead."""
+    changes = _list_changed_annotations(view)
+    if not changes and include_attributes:
+        changes = _list_changed_attributes(view)
+    if not changes:
+        return ()
+    return (Part(f"it changes {listed(changes[:MAX_LISTED])}"),)
+
+
+def _list_changed_annotations(view: DeviceView) -> list[str]:
+    """Return a phrase for each changed annotation, such as "term to 3" or "votes"."""
+    phrases = []
+    for annotation in view.marks:
+        if not annotation.changed:
+            continue
+        name = annotation.name or f"its {annotation.kind}"
+        if annotation.text:
+            phrases.append(f"{name} to {annotation.text}")
+        else:
+            phrases.append(name)
+    return phrases
+
+
+def _list_changed_attributes(view: DeviceView) -> list[str]:
+    names = []
+    for change in view.changed:
+        # The changed line may be nested, so search upward for the attribute that contains it.
+        lines_upward = reversed(view.state[: change.line + 1])
+        top_line = next(line for line in lines_upward if line.depth == 0)
+        if not top_line.is_function and top_line.name not in names:
+            names.append(top_line.name)
+    return names
+
+
+def compose_key_moment_aside(step: Step, rows: Sequence[EventRow]) -> Sentence:
+    """Return the aside of a key moment: what happens in the step, without any outcome.
+
+    `rows` are the events of the whole run.
+    """
+    names = collect_device_names(step.devices)
+    first_row = bisect_left(rows, step.number, hi=step.rows, key=lambda row: row.step)
+    events = [
+        event
+        for event in rows[first_row : step.rows]
+        if is_step_row(event) or event.by_person or event.kind in _DISCONNECTION_KINDS
+    ]
+    notes = []
+    for event in events[-MAX_LISTED:]:
+        if step.broadcast is not None and event.row == step.event:
+            sends = [rows[row] for row in step.broadcast.rows]
+            notes.append(build_broadcast_sentence(sends, len(step.devices), names))
+        else:
+            notes.append(build_event_sentence(event, names))
+    return join_notes(notes)
+
+
+def join_notes(notes: Iterable[Sentence]) -> Sentence:
+    """Join notes into an aside, skipping the empty ones."""
+    return join_sentences(notes, NOTE_SEPARATOR)

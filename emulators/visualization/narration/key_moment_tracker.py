@@ -57,6 +57,8 @@ class KeyMomentTracker:
     def __init__(
         self, layout: LectureLayout, student_calls: StudentCallGuard, rows: Sequence[EventRow]
     ) -> None:
+        self.steps: list[int] = []
+        """The steps that have a key moment so far, in ascending order."""
         self._rows = rows
         self._layout = layout
         self._student_calls = student_calls
@@ -65,8 +67,6 @@ class KeyMomentTracker:
         self._state_by_device: dict[int, Any] = {}
         """What the lecture has read from each device at the end of its last turn."""
         self._crashed_devices: frozenset[int] = frozenset()
-        self._key_steps: list[int] = []
-        """The steps that have a key moment, in ascending order."""
         self._text_by_step: dict[int, str] = {}
         self._steps_led_by_crash: set[int] = set()
         """The steps whose key moment is not their headline, because a crash has followed it."""
@@ -79,7 +79,6 @@ class KeyMomentTracker:
             self._finder = self._call_lecture(partial(self._start_finder, create_finder))
 
     def _start_finder(self, create_finder: Callable[[], KeyMoments]) -> KeyMoments:
-        """Create the lecture's finder, and let it read the initial state of each device."""
         finder = create_finder()
         for index, port in self._run.ports.items():
             self._state_by_device[index] = finder.read(port.device)
@@ -92,11 +91,6 @@ class KeyMomentTracker:
             return sys.maxsize
         oldest_turn = next(iter(self._open_turns.values()))
         return oldest_turn.steps[0]
-
-    @property
-    def steps(self) -> Sequence[int]:
-        """The steps that have a key moment so far, in ascending order."""
-        return self._key_steps
 
     def has_open_turn(self, device: int) -> bool:
         """Return whether a device has had an event since its last turn ended."""
@@ -115,10 +109,10 @@ class KeyMomentTracker:
             if device in self._open_turns:  # A restart would replace the device that has worked.
                 self._end_turn(device)
             self._steps_led_by_crash.add(step)
-        turn = self._open_turns.get(device)
-        if turn is None:
-            turn = _OpenTurn()
-            self._open_turns[device] = turn
+
+        if device not in self._open_turns:
+            self._open_turns[device] = _OpenTurn()
+        turn = self._open_turns[device]
         turn.events.append(as_event(event))
         turn.steps.append(step)
         if kind == "crash":
@@ -130,9 +124,8 @@ class KeyMomentTracker:
             self._end_turn(device)
 
     def set_suspended(self, device: int, is_suspended: bool) -> None:
-        """Note whether a device that has stopped running is still in the middle of its turn."""
-        if device in self._open_turns:
-            self._open_turns[device].is_suspended = is_suspended
+        """Note whether a device with an open turn has stopped in the middle of it."""
+        self._open_turns[device].is_suspended = is_suspended
 
     def end_finished_turns(self) -> None:
         """End the turns of all devices that are not suspended in the middle of one."""
@@ -146,7 +139,6 @@ class KeyMomentTracker:
             self._end_turn(device)
 
     def _end_turn(self, device: int) -> None:
-        """Close the open turn of a device, and record its key moments."""
         turn = self._open_turns.pop(device)
         self._call_lecture(partial(self._record_key_moments, device, turn))
 
@@ -164,7 +156,7 @@ class KeyMomentTracker:
             step = turn.find_step(event)
             sentence = shorten(text)
             if step not in self._text_by_step:
-                insort(self._key_steps, step)
+                insort(self.steps, step)
             self._text_by_step[step] = sentence
             self._steps_led_by_crash.discard(step)
 
@@ -177,10 +169,10 @@ class KeyMomentTracker:
 
     def add_to(self, step: Step) -> Step:
         """Return a step with the latest key moment, which is its headline if it happens there."""
-        count_so_far = bisect_right(self._key_steps, step.number)
+        count_so_far = bisect_right(self.steps, step.number)
         if count_so_far == 0:
             return step
-        key_step = self._key_steps[count_so_far - 1]
+        key_step = self.steps[count_so_far - 1]
         sentence = highlight_devices(
             self._text_by_step[key_step], collect_device_names(step.devices)
         )

@@ -2,6 +2,9 @@
 
 A step is *open* from its first event until its device stops or the next step begins. Then it is
 described. `handling_tracker` may still revise it, until it is *settled*.
+
+Two calls drive everything: `on_event` gives an event its row and may open a step, and `_after_task`
+closes the step when its device waits. A step that nobody wants, as in a jump, only gets its rows.
 """
 
 from __future__ import annotations
@@ -162,7 +165,6 @@ class Narrator(Observer, ProgramRewriter):
         )
 
     def _create_reason_finder(self) -> ReasonFinder | None:
-        """Return a finder for the messages that a device begins to handle, if reasons are on."""
         if not self._gives_reasons:
             return None
         return ReasonFinder(
@@ -300,27 +302,6 @@ class Narrator(Observer, ProgramRewriter):
             self.scene.note_event(kind, row.device)
             self._last_row_by_device[row.device] = row
 
-    def _update_tracer(self, number: int, is_receipt: bool) -> None:
-        """Wake the tracer for the code that follows the event of a step, or put it to sleep.
-
-        That code does the work of step `number` and leads to the next step, so it is traced if
-        either of them shows the state of the devices.
-        """
-        may_trace = self._is_tracing and not self._events_to_skip
-        if may_trace and (self._needs_tracing(number) or self._needs_tracing(number + 1)):
-            self._tracer.begin_step(is_receipt, self._handling.is_active)
-        else:
-            self._tracer.sleep()
-
-    def _needs_tracing(self, number: int) -> bool:
-        """Return whether a step will be described with the state of the devices."""
-        can_add_row = len(self.rows) < self._max_rows
-        return self.is_wanted(number) and can_add_row and self.shows_state(number)
-
-    def _get_current_step(self) -> int:
-        """Return the step to which an event belongs now: the open one, or else the next."""
-        return self.step_count if self._open_step is not None else self.step_count + 1
-
     def _process_event(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         """Pass an event on to the trackers, and give it a row if it is to have one."""
         kind, _, device, _ = event
@@ -373,6 +354,10 @@ class Narrator(Observer, ProgramRewriter):
             self._close_step()
             self._handling.finish_batch()
 
+    def _get_current_step(self) -> int:
+        """Return the step to which an event belongs now: the open one, or else the next."""
+        return self.step_count if self._open_step is not None else self.step_count + 1
+
     def _after_task(self, item: Resumable | None) -> None:
         """End the open step when its device waits. The scheduler calls this after each task."""
         if item is None or self._run is None:
@@ -405,6 +390,25 @@ class Narrator(Observer, ProgramRewriter):
         self._handling.finish()
         self.key_moments.end_finished_turns()
 
+    # -- tracing
+
+    def _update_tracer(self, number: int, is_receipt: bool) -> None:
+        """Wake the tracer for the code that follows the event of a step, or put it to sleep.
+
+        That code does the work of step `number` and leads to the next step, so it is traced if
+        either of them shows the state of the devices.
+        """
+        may_trace = self._is_tracing and not self._events_to_skip
+        if may_trace and (self._needs_tracing(number) or self._needs_tracing(number + 1)):
+            self._tracer.begin_step(is_receipt, self._handling.is_active)
+        else:
+            self._tracer.sleep()
+
+    def _needs_tracing(self, number: int) -> bool:
+        """Return whether a step will be described with the state of the devices."""
+        can_add_row = len(self.rows) < self._max_rows
+        return self.is_wanted(number) and can_add_row and self.shows_state(number)
+
     # -- steps
 
     def _begin_step(self, row: EventRow, frames: list[FrameType]) -> OpenStep:
@@ -430,9 +434,8 @@ class Narrator(Observer, ProgramRewriter):
 
         # The step is a send, so the device is captured now, before it goes on.
         snapshot = self.scene.take_snapshot(device, frames)
-        self._handling.add_send(row, frames, snapshot)
         follows_receipt = previous_row is not None and previous_row.kind == "receive"
-        reason = self._handling.explain_send(row, follows_receipt)
+        reason = self._handling.add_send(row, frames, snapshot, follows_receipt)
         if reason is not None:
             self._send_series = self._send_series.add_reason(reason)
         return OpenStep(row, place, snapshot)
@@ -450,7 +453,6 @@ class Narrator(Observer, ProgramRewriter):
             self.steps[previous_step.number] = replace(previous_step, is_inner=True)
 
     def _close_step(self, *, is_followed_by_send: bool = False) -> None:
-        """Close the open step, if there is one, and describe it if it is wanted."""
         step = self._open_step
         if step is None:
             return

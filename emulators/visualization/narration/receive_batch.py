@@ -17,7 +17,6 @@ from emulators.explanation.tracing.threads import find_message_scope
 from emulators.inspection.attributes import variables_of
 from emulators.inspection.frames import local_variables
 from emulators.visualization.description import DeviceView, EventRow
-from emulators.visualization.narration.attribution import NO_MESSAGES, MessageIndices
 from emulators.visualization.narration.device_inspection import DeviceSnapshot
 from emulators.visualization.narration.headline_draft import HeadlineDraft
 from emulators.visualization.narration.stored_messages import (
@@ -30,6 +29,10 @@ from emulators.visualization.narration.surroundings import Surroundings
 MAX_BATCH_STEPS = 200
 """A batch is tracked for at most this many steps."""
 _MAX_CHECKPOINTS = 4 * MAX_BATCH_STEPS
+
+MessageIndices = frozenset[int]
+"""Some messages of a batch, given by their positions in it."""
+NO_MESSAGES: MessageIndices = frozenset()
 
 
 class SceneSnapshot(NamedTuple):
@@ -222,6 +225,24 @@ class ReceiveBatch:
         self._add_checkpoint(final_scene)
         self._share_joint_work()
 
+    def _share_joint_work(self) -> None:
+        """Attribute a statement that combines several messages, such as a sum, to all of them.
+
+        Such a statement writes or sends its result at its end, so after its last checkpoint.
+        """
+        last_checkpoints: dict[Execution, int] = {}
+        for index, checkpoint in enumerate(self.checkpoints):
+            if checkpoint.execution is not None:
+                for execution in checkpoint.execution.iter_call_stack():
+                    last_checkpoints[execution] = index
+
+        for execution, index in last_checkpoints.items():
+            checkpoint = self.checkpoints[index]
+            messages = self._get_indices(execution.messages)
+            has_result = bool(execution.writes or execution.events)
+            if checkpoint.is_glance and len(messages) > 1 and has_result:
+                self.checkpoints[index] = checkpoint._replace(in_hand=checkpoint.in_hand | messages)
+
     # -- the message in hand
 
     def switch_message(
@@ -268,24 +289,6 @@ class ReceiveBatch:
             and execution.statement.kind is not StatementKind.LOOP
             and not find_message_scope(cause, execution).is_firm
         )
-
-    def _share_joint_work(self) -> None:
-        """Attribute a statement that combines several messages, such as a sum, to all of them.
-
-        Such a statement writes or sends its result at its end, so after its last checkpoint.
-        """
-        last_checkpoints: dict[Execution, int] = {}
-        for index, checkpoint in enumerate(self.checkpoints):
-            if checkpoint.execution is not None:
-                for execution in checkpoint.execution.iter_call_stack():
-                    last_checkpoints[execution] = index
-
-        for execution, index in last_checkpoints.items():
-            checkpoint = self.checkpoints[index]
-            messages = self._get_indices(execution.messages)
-            has_result = bool(execution.writes or execution.events)
-            if checkpoint.is_glance and len(messages) > 1 and has_result:
-                self.checkpoints[index] = checkpoint._replace(in_hand=checkpoint.in_hand | messages)
 
     def _add_checkpoint(
         self, scene: SceneSnapshot, execution: Execution | None = None, *, is_send: bool = False

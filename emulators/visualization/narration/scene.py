@@ -1,4 +1,9 @@
-"""Keeps the picture of a run's devices and their surroundings up to date, step by step."""
+"""Keeps the picture of a run's devices and their surroundings up to date, step by step.
+
+Inspecting a device is slow, so an event only marks it as *dirty*, and `update` takes *snapshots* of
+the dirty ones. A device's *view* shows its snapshot, and highlights what differs from an earlier
+one, its *baseline*.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +29,6 @@ from emulators.visualization.narration.device_views import (
     build_device_view,
     clear_highlights,
     has_visible_change,
-    is_text_redundant,
 )
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 from emulators.visualization.narration.stack_frames import select_program_frames
@@ -151,18 +155,16 @@ class Scene:
         """If a device has failed, return its snapshot with the line of the failure as its place."""
         if "failed" not in self.flags[index]:
             return snapshot
-        failures = (failure for failure in self._run.failures if failure.device == index)
-        first_failure = next(failures, None)
-        if first_failure is None or not first_failure.place:
+        failures = [failure for failure in self._run.failures if failure.device == index]
+        if not failures or not failures[0].place:
             return snapshot
-        location = first_failure.place
+        location = failures[0].place
         return snapshot._replace(place=self._inspector.make_place(location.file, location.line))
 
     def _rebuild_views(
         self, updated_devices: set[int], devices_to_clear: set[int]
     ) -> tuple[DeviceView, ...]:
         """Return the views of all devices: new ones for some, and others without highlights."""
-        ports = self._run.ports
         old_roles = self._roles
         if updated_devices:
             self._roles = self._layout.roles(self._run.devices)
@@ -172,7 +174,7 @@ class Scene:
             for index in updated_devices:
                 views[index] = self._build_current_view(index)
         else:  # A new role may rename any device.
-            views = [self._build_current_view(index) for index in ports]
+            views = [self._build_current_view(index) for index in self._run.ports]
         for index in devices_to_clear:
             views[index] = clear_highlights(views[index])
         return tuple(views)
@@ -254,8 +256,6 @@ class Scene:
         # Changes are put into words only in a run in which no device has annotations.
         if view.changes and any(other.marks for other in self._snapshots.values()):
             view = replace(view, changes=())
-        if is_text_redundant(view):
-            view = replace(view, text="")
         return view
 
     def _build_current_view(self, index: int) -> DeviceView:
@@ -270,7 +270,6 @@ class Scene:
         return self._outlines
 
     def _build_outline(self, index: int) -> DeviceView:
-        """Return a view with only the name and the flags of a device."""
         name = self.get_last_snapshot(index).style.get("name", "")
         snapshot = EMPTY_SNAPSHOT._replace(style={"name": name})
         flags = self._get_visible_flags(index)

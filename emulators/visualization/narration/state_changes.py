@@ -13,14 +13,14 @@ from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.visualization.description import Change
 from emulators.visualization.narration.state import (
     DICT,
-    EMPTY_STATE,
     FUNCTION,
     LIST,
+    MAX_SUMMARY_LENGTH,
     OBJECT,
     SET,
     StateNode,
+    is_entry_label,
 )
-from emulators.visualization.narration.state_lines import MAX_SUMMARY_LENGTH, is_entry_label
 
 _MAX_SUMMARIZED_CHANGES = 2
 
@@ -33,13 +33,6 @@ class PartChange(NamedTuple):
     new: StateNode | None
 
 
-class NodeChange(NamedTuple):
-    """An attribute or a variable that differs. A side that does not exist is `EMPTY_STATE`."""
-
-    old: StateNode
-    new: StateNode
-
-
 class _ListEntry(NamedTuple):
     key: Any
     node: StateNode
@@ -48,18 +41,15 @@ class _ListEntry(NamedTuple):
 # -- which attributes and variables differ
 
 
-def find_changed_attributes(before: StateNode, now: StateNode) -> list[NodeChange]:
+def find_changed_attributes(before: StateNode, now: StateNode) -> list[PartChange]:
     """Return the attributes that differ between two states."""
     if before is now:
         return []
-    return [
-        NodeChange(change.old or EMPTY_STATE, change.new or EMPTY_STATE)
-        for change in _compare_parts(before, now)
-        if isinstance(change.key, str)  # The key of a running function is a tuple.
-    ]
+    # The other parts are running functions, whose keys are tuples.
+    return [change for change in _compare_parts(before, now) if isinstance(change.key, str)]
 
 
-def find_changed_variables(before: StateNode, now: StateNode) -> list[NodeChange]:
+def find_changed_variables(before: StateNode, now: StateNode) -> list[PartChange]:
     """Return the local variables that differ, in the functions that are running in both states."""
     changes = []
     for key, part in now.parts.items():
@@ -67,18 +57,6 @@ def find_changed_variables(before: StateNode, now: StateNode) -> list[NodeChange
             # The variables of a function are its parts, just like the attributes of a device.
             changes += find_changed_attributes(before.parts[key], part)
     return changes
-
-
-def _is_different(before: StateNode, now: StateNode) -> bool:
-    """Return whether two nodes differ in their text or in any of their parts."""
-    if before is now:
-        return False
-    if before.text != now.text:
-        return True
-    if not now.parts:
-        return False
-    first_change = next(_compare_parts(before, now), None)
-    return first_change is not None
 
 
 def _compare_parts(before: StateNode, now: StateNode) -> Iterator[PartChange]:
@@ -113,9 +91,12 @@ def _compare_parts(before: StateNode, now: StateNode) -> Iterator[PartChange]:
 
 def _compare_resized_list(before: StateNode, now: StateNode) -> Iterator[PartChange]:
     """Yield how a list has grown or shrunk. Entries that have only moved do not count."""
-    first_index = max(_count_unread_entries(before), _count_unread_entries(now))
-    old_entries = _list_entries_from(before, first_index)
-    new_entries = _list_entries_from(now, first_index)
+    # Of a long list, only the end has been read. Begin where both versions are known.
+    old_unread = before.size - len(before.parts)
+    new_unread = now.size - len(now.parts)
+    first_index = max(old_unread, new_unread)
+    old_entries = _list_entries(before, skipped=first_index - old_unread)
+    new_entries = _list_entries(now, skipped=first_index - new_unread)
     common_count = _count_common_prefix(old_entries, new_entries)
     del old_entries[:common_count]
     del new_entries[:common_count]
@@ -133,15 +114,8 @@ def _compare_resized_list(before: StateNode, now: StateNode) -> Iterator[PartCha
                 yield PartChange(new.key, old.node, new.node)
 
 
-def _count_unread_entries(node: StateNode) -> int:
-    """Return how many entries at the start of a list are not among the parts of its node."""
-    return node.size - len(node.parts)
-
-
-def _list_entries_from(node: StateNode, first_index: int) -> list[_ListEntry]:
-    """Return the entries of a list from an index on, which must not lie in its unread start."""
-    parts = islice(node.parts.items(), first_index - _count_unread_entries(node), None)
-    return [_ListEntry(key, part) for key, part in parts]
+def _list_entries(node: StateNode, skipped: int) -> list[_ListEntry]:
+    return [_ListEntry(key, part) for key, part in islice(node.parts.items(), skipped, None)]
 
 
 def _count_common_prefix(old_entries: list[_ListEntry], new_entries: list[_ListEntry]) -> int:
@@ -151,6 +125,18 @@ def _count_common_prefix(old_entries: list[_ListEntry], new_entries: list[_ListE
             break
         count += 1
     return count
+
+
+def _is_different(before: StateNode, now: StateNode) -> bool:
+    """Return whether two nodes differ in their text or in any of their parts."""
+    if before is now:
+        return False
+    if before.text != now.text:
+        return True
+    if not now.parts:
+        return False
+    first_change = next(_compare_parts(before, now), None)
+    return first_change is not None
 
 
 # -- which lines differ
@@ -251,7 +237,6 @@ def _describe_change(name: str, before: StateNode | None, now: StateNode) -> Ite
 
 
 def _describe_part_change(name: str, kind: str, change: PartChange) -> Iterator[str]:
-    """Yield phrases for how one part has changed in a value with this `name` and `kind`."""
     key, old, new = change
     if new is None:
         assert old is not None
@@ -268,7 +253,6 @@ def _describe_part_change(name: str, kind: str, change: PartChange) -> Iterator[
 
 
 def _summarize_value(node: StateNode) -> str:
-    """Return the value of a node as a short text."""
     if type(node.constant) in IMMUTABLE_TYPES:
         return format_value(node.constant, MAX_SUMMARY_LENGTH)
     return cut_text(node.text or "…", MAX_SUMMARY_LENGTH)

@@ -11,9 +11,9 @@ import contextlib
 import operator
 import queue
 from collections import Counter, deque
-from collections.abc import Collection, Iterable, Mapping, Reversible, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Reversible, Sequence
 from enum import Enum
-from functools import partial
+from functools import cache, partial
 from itertools import islice
 from types import (
     BuiltinFunctionType,
@@ -41,6 +41,8 @@ from emulators.visualization.narration.state import (
     FUNCTION,
     HIDDEN,
     LIST,
+    MAX_INLINE_MESSAGE_LENGTH,
+    MAX_SUMMARY_LENGTH,
     MESSAGE,
     NOT_CONSTANT,
     OBJECT,
@@ -50,14 +52,10 @@ from emulators.visualization.narration.state import (
     VALUE,
     StateNode,
     collect_lines,
-    make_root_node,
-)
-from emulators.visualization.narration.state_lines import (
-    MAX_INLINE_MESSAGE_LENGTH,
-    MAX_SUMMARY_LENGTH,
     format_label,
     lay_out_lines,
     make_leaf,
+    make_root_node,
 )
 
 FramesByTask = Mapping[int, Sequence[FrameType]]
@@ -82,8 +80,6 @@ _BASES_BY_KIND: dict[str, tuple[type, ...]] = {
     MESSAGE: (MessageStub,),
     HIDDEN: (Device, type, ModuleType, FunctionType, MethodType, BuiltinFunctionType, partial),
 }
-_COMPREHENSION_ARGUMENT = ".0"
-"""The hidden variable through which Python passes a comprehension its iterable."""
 _HIDDEN_NODE = StateNode(HIDDEN, "", ())
 
 
@@ -105,8 +101,8 @@ class DeviceStateReader:
     def __init__(self) -> None:
         self.hidden_attributes: Collection[str] = ()
         """The names of the devices' attributes that are left out."""
-        self._kind_by_class: dict[type, str] = {}
-        self._attribute_readers: dict[type, OwnAttributes] = {}
+        self._get_node_kind: Callable[[type], str] = cache(_choose_node_kind)
+        self._get_own_attributes: Callable[[type], OwnAttributes] = cache(OwnAttributes)
         self._last_state_by_device_id: dict[int, StateNode] = {}
         self._ancestor_ids: list[int] = []
         """The values that contain the one being read, to detect cycles."""
@@ -116,7 +112,7 @@ class DeviceStateReader:
     def read(self, device: object, stacks: FramesByTask) -> StateNode:
         """Return the state of a device. If nothing has changed, it is the same node as before."""
         previous = self._last_state_by_device_id.get(id(device), EMPTY_STATE)
-        attributes = self._read_attributes(device)
+        attributes = self._get_own_attributes(type(device)).of(device)
         if self.hidden_attributes:
             attributes = {
                 name: value
@@ -215,7 +211,7 @@ class DeviceStateReader:
     ) -> StateNode:
         """Return the node of a collection, an object or a message, together with its parts."""
         value_type = type(value)
-        kind = self._kind_by_class[value_type]
+        kind = self._get_node_kind(value_type)
         size, keys, values = self._list_entries(kind, value, limit=min(budget, _MAX_ENTRIES))
 
         # If the value still has the very same constants, there is no need to descend into it.
@@ -241,6 +237,37 @@ class DeviceStateReader:
             if isinstance(value, (tuple, frozenset)):
                 node.constant = value
         return node
+
+    def _list_entries(
+        self, kind: str, value: Any, limit: int
+    ) -> tuple[int, Sequence[Any], list[Any]]:
+        """Return a value's number of entries, and the keys and the values of those that are read.
+
+        Of a collection with more than `limit` entries, only the last ones are read.
+        """
+        if kind == RECORD:
+            return len(value), value._fields, list(value)
+        if kind not in COLLECTION_KINDS:
+            attributes = self._get_own_attributes(type(value)).of(value)
+            if kind == MESSAGE:
+                fields = vars(value)  # Reading its properties could run code of the program.
+                route = {"source": fields.get("_source"), "destination": fields.get("_destination")}
+                attributes = route | attributes
+            names = list(islice(attributes, _MAX_ENTRIES))
+            return len(attributes), names, list(islice(attributes.values(), _MAX_ENTRIES))
+
+        is_queue = kind == LIST and not isinstance(value, (list, deque))
+        collection = value.queue if is_queue else value
+        size = len(collection)
+        if kind == SET:
+            # Of a larger set, no selection would be the same in every run.
+            members = list(collection) if size <= limit else []
+            return size, (), members
+        if kind == DICT:
+            keys = _take_last(collection.keys(), size, limit)
+            return size, keys, _take_last(collection.values(), size, limit)
+        indices = range(max(0, size - limit), size)
+        return size, indices, _take_last(collection, size, limit)
 
     def _read_entries(
         self,
@@ -269,51 +296,32 @@ class DeviceStateReader:
         named_values = zip(_name_entries(kind, keys), values, strict=True)
         return self._read_parts(named_values, depth, share, previous)
 
-    def _list_entries(
-        self, kind: str, value: Any, limit: int
-    ) -> tuple[int, Sequence[Any], list[Any]]:
-        """Return a value's number of entries, and the keys and the values of those that are read.
 
-        Of a collection with more than `limit` entries, only the last ones are read.
-        """
-        if kind == RECORD:
-            return len(value), value._fields, list(value)
-        if kind not in COLLECTION_KINDS:
-            attributes = self._read_attributes(value)
-            if kind == MESSAGE:
-                attributes = _read_route(value) | attributes
-            names = list(islice(attributes, _MAX_ENTRIES))
-            return len(attributes), names, list(islice(attributes.values(), _MAX_ENTRIES))
+def _list_running_calls(frames: Sequence[FrameType]) -> list[_RunningCall]:
+    """Return the functions on a stack, the outermost first. A deep stack loses its middle.
 
-        is_queue = kind == LIST and not isinstance(value, (list, deque))
-        collection = value.queue if is_queue else value
-        size = len(collection)
-        if kind == SET:
-            # Of a larger set, no selection would be the same in every run.
-            members = list(collection) if size <= limit else []
-            return size, (), members
-        if kind == DICT:
-            keys = _take_last(collection.keys(), size, limit)
-            return size, keys, _take_last(collection.values(), size, limit)
-        indices = range(max(0, size - limit), size)
-        return size, indices, _take_last(collection, size, limit)
+    The variables of a comprehension count as those of the function around it.
+    """
+    calls: list[_RunningCall] = []
+    for frame in reversed(frames):
+        name = frame.f_code.co_name
+        variables = local_variables(frame)
+        iterable = variables.pop(".0", None)  # Python passes a comprehension its iterable in this.
+        is_comprehension = iterable is not None and name.startswith("<")
+        if is_comprehension and calls:
+            calls[-1].variables.update(variables)
+        else:
+            calls.append(_RunningCall(len(calls), name, variables))
+    if len(calls) <= _MAX_FRAMES:
+        return calls
+    innermost_calls = calls[-(_MAX_FRAMES - 1) :]
+    return [calls[0], *innermost_calls]
 
-    def _read_attributes(self, instance: object) -> dict[str, Any]:
-        """Return the attributes of an object, without those that belong to the framework."""
-        cls = type(instance)
-        if cls not in self._attribute_readers:
-            self._attribute_readers[cls] = OwnAttributes(cls)
-        return self._attribute_readers[cls].of(instance)
 
-    def _get_node_kind(self, cls: type) -> str:
-        """Return the `StateNode.kind` for the instances of a class, and cache it."""
-        if cls not in self._kind_by_class:
-            self._kind_by_class[cls] = _choose_node_kind(cls)
-        return self._kind_by_class[cls]
+# -- the kind of a value
 
 
 def _choose_node_kind(cls: type) -> str:
-    """Return the kind of node for the instances of a class, such as `LIST` or `HIDDEN`."""
     if issubclass(cls, (Enum, BaseException, int, float, str, bytes)):
         return VALUE
     if issubclass(cls, tuple):
@@ -352,31 +360,7 @@ def _inherits_foreign_repr(cls: type) -> bool:
     )
 
 
-def _list_running_calls(frames: Sequence[FrameType]) -> list[_RunningCall]:
-    """Return the functions on a stack, the outermost first. A deep stack loses its middle.
-
-    The variables of a comprehension count as those of the function around it.
-    """
-    calls: list[_RunningCall] = []
-    for frame in reversed(frames):
-        name = frame.f_code.co_name
-        variables = local_variables(frame)
-        iterable = variables.pop(_COMPREHENSION_ARGUMENT, None)
-        is_comprehension = iterable is not None and name.startswith("<")
-        if is_comprehension and calls:
-            calls[-1].variables.update(variables)
-        else:
-            calls.append(_RunningCall(len(calls), name, variables))
-    if len(calls) <= _MAX_FRAMES:
-        return calls
-    innermost_calls = calls[-(_MAX_FRAMES - 1) :]
-    return [calls[0], *innermost_calls]
-
-
-def _read_route(message: MessageStub) -> dict[str, Any]:
-    """Return the sender and the destination of a message, without running any of its code."""
-    fields = vars(message)
-    return {"source": fields.get("_source"), "destination": fields.get("_destination")}
+# -- the entries of a value
 
 
 def _take_last(entries: Reversible[Any], size: int, limit: int) -> list[Any]:

@@ -41,7 +41,6 @@ _ALL_OMITTED = "Annotations, state and code are omitted this late in a run"
 if not IN_BROWSER:
     _ALL_OMITTED += "; the window shows them"
 _STATE_OMITTED = "State and code are omitted this late in a run"
-_FIRST_HEADLINE = (Part("Nothing has happened yet"),)
 
 
 class DetailLevel(Enum):
@@ -209,7 +208,6 @@ class StepBuilder:
         return self._add_devices(step, detail)
 
     def _add_devices(self, step: Step, detail: DetailLevel) -> Step:
-        """Return a step with as much about the devices as `detail` allows."""
         scene = self._scene
         if detail is DetailLevel.NAMES:
             score = self._layout.score(self._run.devices)
@@ -239,7 +237,7 @@ def _compose_sentences(number: int, draft: HeadlineDraft) -> tuple[Sentence, Sen
     # That a run is live from its beginning is not something that has happened.
     events = [event for event in draft.events if event.kind != "live"]
     headline, aside = compose_headline(draft._replace(events=events))
-    return headline or _FIRST_HEADLINE, aside
+    return headline or (Part("Nothing has happened yet"),), aside
 
 
 def _build_broadcast(draft: HeadlineDraft) -> Broadcast | None:

@@ -1,5 +1,8 @@
 """Finds the messages that a device has stored in its collections, such as a hold-back queue.
 
+`receive_batch` needs this twice. Messages that a device collects one by one before it handles them
+form a batch, and a step names the earlier messages that its device takes out of a queue.
+
 The search never runs code of the program. It therefore reads a subclass of `list` or `dict` through
 the methods of the built-in class.
 """
@@ -67,6 +70,34 @@ def find_stored_messages(
     return stored
 
 
+@lru_cache(maxsize=256)
+def _find_searchable_base(cls: type) -> type | None:
+    """Return the base class that says how to search an instance, or None if it holds no data."""
+    for base in (MessageStub, list, tuple, deque, set, dict):
+        if issubclass(cls, base):
+            return base
+    if cls.__module__ == "builtins" or issubclass(cls, type) or author_of(cls) == ENGINE_AUTHOR:
+        return None
+    return object
+
+
+def _list_parts(value: Any, base: Any) -> list[Any]:
+    """Return the attributes of an object, or the entries of a collection up to a limit.
+
+    Lists, deques and dicts are read from the end. The methods come from the built-in class `base`,
+    because the value's own may be code of the program.
+    """
+    if base is object:
+        return list(variables_of(value).values())
+    if base is dict:
+        entries = reversed(dict.values(value))
+    elif base in (list, deque):
+        entries = base.__reversed__(value)
+    else:
+        entries = base.__iter__(value)
+    return list(islice(entries, _MAX_ENTRIES))
+
+
 def _make_part_candidates(parent: _Candidate, base: type, parts: Iterable[Any]) -> list[_Candidate]:
     """Return candidates for the parts of a value, except those that cannot hold a message.
 
@@ -100,31 +131,3 @@ def _is_fully_searched(queue: Any) -> bool:
     # Not `len(queue)`, which would run the program's code if that overrides `__len__`.
     length: int = base.__len__(queue)
     return length <= _MAX_ENTRIES
-
-
-def _list_parts(value: Any, base: Any) -> list[Any]:
-    """Return the attributes of an object, or the entries of a collection up to a limit.
-
-    Lists, deques and dicts are read from the end. The methods come from the built-in class `base`,
-    because the value's own may be code of the program.
-    """
-    if base is object:
-        return list(variables_of(value).values())
-    if base is dict:
-        entries = reversed(dict.values(value))
-    elif base in (list, deque):
-        entries = base.__reversed__(value)
-    else:
-        entries = base.__iter__(value)
-    return list(islice(entries, _MAX_ENTRIES))
-
-
-@lru_cache(maxsize=256)
-def _find_searchable_base(cls: type) -> type | None:
-    """Return the base class that says how to search an instance, or None if it holds no data."""
-    for base in (MessageStub, list, tuple, deque, set, dict):
-        if issubclass(cls, base):
-            return base
-    if cls.__module__ == "builtins" or issubclass(cls, type) or author_of(cls) == ENGINE_AUTHOR:
-        return None
-    return object

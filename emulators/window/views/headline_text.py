@@ -7,7 +7,7 @@ from itertools import groupby
 
 from emulators.visualization.description import KeyMoment, Part, Sentence, Step
 from emulators.visualization.failure.wording import is_failure_step, label_printed_lines
-from emulators.visualization.narration.aside import NOTE_SEPARATOR
+from emulators.visualization.narration.headline import NOTE_SEPARATOR
 from emulators.visualization.story import Caption
 from emulators.window.widgets.text_block import Span, style_parts
 from emulators.window.widgets.theme import Theme

@@ -10,7 +10,7 @@ from PyQt6.QtCore import QUrl
 
 from emulators.base.device_names import NO_NAMES, Names, explain_indices
 from emulators.visualization.description import DeviceView, StateLine
-from emulators.visualization.narration.state_lines import name_devices_in_route
+from emulators.visualization.narration.state import name_devices_in_route
 from emulators.visualization.why_questions.question_parser import format_question, make_line_subject
 from emulators.window.views.paragraph_view import HEADING_SEPARATOR, ParagraphView
 from emulators.window.views.rich_text import format_breakable, format_link, format_paragraph

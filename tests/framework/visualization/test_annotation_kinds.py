@@ -23,7 +23,7 @@ from emulators.visualization.annotations import (
     parse_annotations,
 )
 from emulators.visualization.description import DeviceView, Mark
-from emulators.visualization.narration.aside import _list_changed_annotations
+from emulators.visualization.narration.headline import _list_changed_annotations
 from emulators.visualization.network.annotation_tiles import (
     MAX_DOTS,
     AnnotationContext,
