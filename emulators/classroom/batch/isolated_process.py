@@ -3,6 +3,9 @@
 For each submission, we write its files to a temporary folder, start a `worker` in a sandbox, and
 supervise it until it ends or has to be killed. Only the outcome of each case is taken from the
 worker. The points are those of the suite.
+
+The worker's folder has the student's files in ``submission``, the lecture's data in ``work``, which
+is its current folder, and what the worker saves in ``recordings``.
 """
 
 from __future__ import annotations
@@ -28,10 +31,7 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.dependencies import CHILD_PREAMBLE, child_main_code
 from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.classroom.batch import suite_time_file, worker
-from emulators.classroom.batch.os_isolation import (
-    find_strongest_isolation,
-    wrap_in_sandbox,
-)
+from emulators.classroom.batch.os_isolation import find_strongest_isolation, wrap_in_sandbox
 from emulators.classroom.batch.record import GradingRecord
 from emulators.classroom.batch.sandbox import (
     MEGABYTE,
@@ -45,6 +45,7 @@ from emulators.classroom.batch.supervision import (
     ProgressCallback,
     WorkerExit,
     kill_all_workers,
+    read_error_tail,
     supervise,
 )
 from emulators.classroom.batch.versions import choose_version
@@ -62,9 +63,6 @@ _INHERITED_VARIABLES = ("PATH", "SYSTEMROOT", "LANG")
 """The only environment variables that a worker inherits. Others may be private."""
 _SECRET_BYTES = 16
 _BYTECODE_TIMEOUT = 60.0
-_CLUSTER_ERROR_TEXT = ClusterErrorText(
-    "grade", recovery_hint="the results so far are kept, and the same command resumes from there"
-)
 
 
 def _get_user_course_folder() -> str:
@@ -115,7 +113,8 @@ def grade_in_parallel(
 
     pool: Pool
     if cluster:
-        pool = ClusterPool(cluster, _CLUSTER_ERROR_TEXT)
+        hint = "the results so far are kept, and the same command resumes from there"
+        pool = ClusterPool(cluster, ClusterErrorText("grade", recovery_hint=hint))
     else:
         jobs = iter(jobs)
         first_jobs = list(islice(jobs, 2))
@@ -146,6 +145,9 @@ def _write_worker_bytecode(job: GradingJob) -> None:
             [sys.executable, "-s", "-c", code, *_list_import_folders()],
             environment,
         )
+
+
+# -- one submission, with its versions and retries
 
 
 def grade_in_isolation(job: GradingJob) -> GradingRecord:
@@ -192,7 +194,6 @@ def _find_sound_cases(job: GradingJob, crashed_cases: list[str]) -> tuple[str, .
 
 @lru_cache(maxsize=4)
 def _find_passing_cases(job: GradingJob) -> tuple[str, ...]:
-    """Grade a job, and return the names of the cases that pass."""
     record = _grade_once(job)
     return tuple(
         verdict["name"] for verdict in record.verdicts if verdict["outcome"] == str(Outcome.PASSED)
@@ -210,7 +211,8 @@ def _grade_once(job: GradingJob) -> GradingRecord:
         with create_scratch_folder() as folder:
             oversized_case = _grade_in_folder(job, record, folder)
             record.recordings = read_recordings(folder / "recordings", record)
-            _check_free_space(folder)
+            # This raises if the disk is nearly full, which may be why the submission has failed.
+            (folder / "room").write_bytes(bytes(MEGABYTE))
     except OSError as error:
         record.trouble = f"{error.strerror or error}, in {tempfile.gettempdir()}"
     except UsageError as error:
@@ -253,17 +255,13 @@ def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> st
         return None
 
     if not record.problem:
-        record.trouble = worker_exit.describe_grader_failure(folder, job.limits)
-        record.problem = record.trouble or worker_exit.describe_cause(folder, job.limits)
-        record.timed_out |= worker_exit.has_timed_out(folder)
-    if worker_exit.has_run_out_of_memory(job.limits) and last_case not in job.too_large:
+        error_lines = read_error_tail(folder)
+        record.trouble = worker_exit.describe_grader_failure(error_lines)
+        record.problem = record.trouble or worker_exit.describe_cause(error_lines)
+        record.timed_out |= worker_exit.has_timed_out(error_lines)
+    if worker_exit.has_run_out_of_memory() and last_case not in job.too_large:
         return last_case
     return None
-
-
-def _check_free_space(folder: Path) -> None:
-    """Raise `OSError` if the disk is nearly full, since a submission may have failed for that."""
-    (folder / "room").write_bytes(bytes(MEGABYTE))
 
 
 def _get_course(job: GradingJob) -> Course:
@@ -273,6 +271,9 @@ def _get_course(job: GradingJob) -> Course:
     if job.course == _get_user_course_folder():
         return current_course()
     return Course(job.course, PROVIDED_COURSE_DIR) if job.course else BUILTIN_COURSE
+
+
+# -- starting a worker
 
 
 def _prepare_folder(folder: Path, job: GradingJob, course: Course) -> None:
@@ -303,7 +304,10 @@ def _run_worker(
     job: GradingJob, course: Course, folder: Path, isolation: str, secret: str
 ) -> WorkerExit:
     """Start a worker in its prepared folder, and wait until it has ended or has been killed."""
-    command = _build_command(job, course, folder, isolation)
+    # -s ignores the user's site-packages, and -B writes no bytecode.
+    python = [sys.executable, "-s", "-B", "-c", _WORKER_CODE, *_list_import_folders()]
+    hidden_paths = [Path(path) for path in job.hidden] + list_spoiler_paths(course)
+    command = wrap_in_sandbox(isolation, python, folder, hidden_paths, Path(course.folder))
     request = _build_request(job, course, folder, secret)
     with (
         (folder / ERROR_LOG).open("wb") as error_log,
@@ -319,14 +323,6 @@ def _run_worker(
             start_new_session=True,
         )
         return supervise(process, request, job.limits, job.watch, suite_time)
-
-
-def _build_command(job: GradingJob, course: Course, folder: Path, isolation: str) -> list[str]:
-    """Return the command line that starts a worker in a sandbox."""
-    # -s ignores the user's site-packages, and -B writes no bytecode.
-    command = [sys.executable, "-s", "-B", "-c", _WORKER_CODE, *_list_import_folders()]
-    hidden_paths = [Path(path) for path in job.hidden] + list_spoiler_paths(course)
-    return wrap_in_sandbox(isolation, command, folder, hidden_paths, Path(course.folder))
 
 
 def _list_import_folders() -> list[str]:
@@ -357,7 +353,6 @@ def _build_request(job: GradingJob, course: Course, folder: Path, secret: str) -
 
 
 def _build_environment(course: Course, folder: Path) -> dict[str, str]:
-    """Return the environment variables of a worker that runs in `folder`."""
     inherited = {name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ}
     work_folder = str(folder / "work")
     return {

@@ -64,17 +64,10 @@ def preload_checkers() -> None:
     for lecture in course.valid_lectures():
         _preload_lecture(course, lecture)
     complete_message_classes()
-    _forget_listings_of_tests()
 
-
-def _forget_listings_of_tests() -> None:
-    """Make Python forget what it saw in the package `tests` when it imported the suite's helpers.
-
-    A submission may not list that folder, so an import of `tests.solutions` then finds no module,
-    as it does in a handout.
-    """
-    package = sys.modules.get("tests")
-    for folder in list(getattr(package, "__path__", ())):
+    # Python must forget what it saw in the package `tests` when it imported the suite's helpers. A
+    # submission may not list that folder, so it then finds no `tests.solutions`, as in a handout.
+    for folder in list(getattr(sys.modules.get("tests"), "__path__", ())):
         sys.path_importer_cache.pop(folder, None)
 
 

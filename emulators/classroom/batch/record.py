@@ -1,4 +1,8 @@
-"""The result of grading one submission, which can be stored in a file or turned into a report."""
+"""The result of grading one submission, which can be stored in a file or turned into a report.
+
+A record keeps the verdicts as the JSON data that a worker has sent. Student code has run in that
+worker, so the data is untrusted, and is checked when it is turned into objects.
+"""
 
 from __future__ import annotations
 
@@ -8,10 +12,12 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+import msgspec
+
 from emulators.base.files import write_atomically
+from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.file_locations import command
-from emulators.classroom.batch.received_explanation import parse_untrusted_why
 from emulators.explanation.answer import Why
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence, FailureKind, Outcome
@@ -26,6 +32,10 @@ SUBMISSION_FOLDER = "submission"
 _FAILURE_KINDS = {kind.name.lower(): kind for kind in FailureKind}
 _CHECK_OPTION = re.compile(r""" (--check) ['"]?([^\s'"]+)""")
 """The only option in the replay command of a failed run that is the same on every computer."""
+_MAX_TEXT_LENGTH = 500
+_MAX_ITEMS = 200
+"""The length of each list in an explanation. It allows three steps through long functions."""
+_MAX_NAMES = 1000
 
 
 @dataclass
@@ -129,11 +139,11 @@ def join_remarks(*remarks: str) -> str:
     return "; ".join(remark for remark in remarks if remark)
 
 
-def _parse_verdict(data: dict[str, Any], case: Case, recordings: Path | None) -> Verdict:
-    """Convert the JSON data of a verdict, which is untrusted, to a verdict on `case`.
+# -- untrusted data
 
-    `recordings` is the folder that has the recording of a failed run.
-    """
+
+def _parse_verdict(data: dict[str, Any], case: Case, recordings: Path | None) -> Verdict:
+    """Convert JSON data to a verdict on `case`. `recordings` is the folder of the failed runs."""
     outcome = Outcome(data["outcome"])
     why = parse_untrusted_why(data.get("why"))
     evidence = _parse_evidence(data, recordings, why)
@@ -181,7 +191,9 @@ def _parse_evidence(
     if recordings is not None and file_name:
         recording = recordings / file_name
 
-    options = _extract_check_options(data.get("replay", ""))
+    options: tuple[str, ...] = ()
+    for option, value in _CHECK_OPTION.findall(data.get("replay", "")):
+        options += (option, value)
     replay_command = _build_replay_command(recording, options)
     return Evidence(
         run=str(data["run"]),
@@ -196,17 +208,33 @@ def _parse_evidence(
     )
 
 
-def _extract_check_options(command_line: str) -> tuple[str, ...]:
-    """Return the ``--check NAME`` options in a command line, as a flat tuple of arguments."""
-    arguments = []
-    for option, value in _CHECK_OPTION.findall(command_line):
-        arguments += [option, value]
-    return tuple(arguments)
-
-
 def _build_replay_command(recording: Path | None, options: tuple[str, ...]) -> str:
     """Return the command that replays a recording with the submitted files, or "" if it is gone."""
     if recording is None or not recording.is_file():
         return ""
     folder = recording.parent / SUBMISSION_FOLDER
     return command("--replay", recording.as_posix(), "--exercises", folder.as_posix(), *options)
+
+
+def parse_untrusted_why(data: Any) -> Why | None:
+    """Convert untrusted JSON data to an explanation of bounded size, or None if it is invalid."""
+    try:
+        why = Why.from_dict(data)
+        fields = _truncate(why.as_dict())
+        # The list of names has a higher limit than the other lists.
+        fields["names"] = [_truncate(name) for name in why.names[:_MAX_NAMES]]
+        return Why.from_dict(fields)
+    except (msgspec.MsgspecError, ValueError):
+        return None
+
+
+def _truncate(value: Any) -> Any:
+    """Return a copy of JSON data with short lists, and with strings of one short printable line."""
+    if isinstance(value, dict):
+        return {key: _truncate(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [_truncate(item) for item in value[:_MAX_ITEMS]]
+    if isinstance(value, str):
+        line = value[:_MAX_TEXT_LENGTH].replace("\n", " ")
+        return replace_unprintable(line)
+    return value

@@ -97,20 +97,10 @@ class ProcessLimits:
             limits["data"] = (resource.RLIMIT_DATA, available_memory * MEGABYTE)
         unsupported = []
         for name, (kind, limit) in limits.items():
-            if not _try_set_limit(kind, limit):
+            _, hard_limit = resource.getrlimit(kind)
+            new_limit = limit if hard_limit == resource.RLIM_INFINITY else min(limit, hard_limit)
+            try:
+                resource.setrlimit(kind, (new_limit, new_limit))  # The soft and the hard limit.
+            except (ValueError, OSError):
                 unsupported.append(name)
         return unsupported
-
-
-def _try_set_limit(kind: int, limit: int) -> bool:
-    """Lower the soft and the hard limit of a `resource.RLIMIT_…`. Return whether that worked."""
-    import resource
-
-    _, hard_limit = resource.getrlimit(kind)
-    if hard_limit != resource.RLIM_INFINITY:
-        limit = min(limit, hard_limit)
-    try:
-        resource.setrlimit(kind, (limit, limit))
-    except (ValueError, OSError):
-        return False
-    return True

@@ -1,4 +1,8 @@
-"""Supervises a worker process: enforces its limits, collects its output, and explains its exit."""
+"""Supervises a worker process: enforces its limits, collects its output, and explains its exit.
+
+`supervise` reads the output while a `_LimitMonitor` watches from another thread. If the worker ends
+early, the resulting `WorkerExit` says whether the submission or the grader is to blame.
+"""
 
 from __future__ import annotations
 
@@ -83,6 +87,7 @@ def supervise(
     return WorkerExit(
         output,
         status,
+        limits,
         cpu_seconds=cpu_seconds - monitor.suite_cpu_seconds,
         exceeded_limit=monitor.exceeded_limit,
         peak_memory=monitor.peak_memory,
@@ -222,12 +227,16 @@ class _LimitMonitor:
         return ""
 
 
+# -- why a worker has ended
+
+
 @dataclass(frozen=True)
 class WorkerExit:
-    """How a worker process has ended."""
+    """How a worker process has ended. Its methods take the `error_lines` of `read_error_tail`."""
 
     output: bytes
     status: int
+    limits: ProcessLimits
     cpu_seconds: float
     """The CPU time that it has used, without that of the suite."""
     exceeded_limit: str = ""
@@ -235,12 +244,12 @@ class WorkerExit:
     peak_memory: int = 0
     """The most bytes that it was seen to occupy during its last case."""
 
-    def has_timed_out(self, folder: Path) -> bool:
-        """Return whether a limit on real time has ended the worker in `folder`."""
+    def has_timed_out(self, error_lines: list[str]) -> bool:
+        """Return whether a limit on real time has ended the worker."""
         # `faulthandler` prints "Timeout" where the alarm of a stuck call counts real time.
-        return self.exceeded_limit == "wall" or _read_error_tail(folder)[0].startswith("Timeout")
+        return self.exceeded_limit == "wall" or error_lines[0].startswith("Timeout")
 
-    def has_run_out_of_memory(self, limits: ProcessLimits) -> bool:
+    def has_run_out_of_memory(self) -> bool:
         """Return whether the worker has ended early because of the memory that it had taken.
 
         A container that runs out of memory kills a process without saying why, and an interpreter
@@ -249,18 +258,17 @@ class WorkerExit:
         """
         if self.exceeded_limit:
             return self.exceeded_limit == "memory"
-        return self._is_within_cpu_limit(limits) and self.peak_memory > MAX_MEMORY_GROWTH
+        return self._is_within_cpu_limit() and self.peak_memory > MAX_MEMORY_GROWTH
 
-    def _is_within_cpu_limit(self, limits: ProcessLimits) -> bool:
+    def _is_within_cpu_limit(self) -> bool:
         # The CPU time is not exact, so the last second before the limit counts as exceeding it.
-        return self.cpu_seconds < limits.cpu - 1
+        return self.cpu_seconds < self.limits.cpu - 1
 
-    def describe_grader_failure(self, folder: Path, limits: ProcessLimits) -> str:
-        """Say why the worker in `folder` ended early, if the machine or the suite is to blame.
+    def describe_grader_failure(self, error_lines: list[str]) -> str:
+        """Say why the worker ended early, if the machine or the suite is to blame.
 
         Return an empty string if neither is known to be.
         """
-        error_lines = _read_error_tail(folder)
         last_line = error_lines[-1]
         if not self.output:  # The worker writes its first line before any student code runs.
             return f"its process could not start: {last_line[:_MAX_ERROR_LENGTH]}".rstrip(": ")
@@ -268,33 +276,32 @@ class WorkerExit:
             return f"your suite takes more than {MAX_SUITE_SECONDS} s for one submission"
         if location := _find_stuck_suite(error_lines):
             return f"your suite does not return and cannot be interrupted: {location}"
-        if self.exceeded_limit or self.has_run_out_of_memory(limits):
+        if self.exceeded_limit or self.has_run_out_of_memory():
             return ""
         was_killed = self.status in _KILLED_STATUSES or last_line.startswith(_UNSHARE_KILLED_PREFIX)
-        if was_killed and self._is_within_cpu_limit(limits):
+        if was_killed and self._is_within_cpu_limit():
             seconds = self.cpu_seconds
             return f"the system killed its process after {seconds:.0f} s (too little memory?)"
         return ""
 
-    def describe_cause(self, folder: Path, limits: ProcessLimits) -> str:
-        """Say why the worker in `folder` ended early, if not for a failure of the grader."""
+    def describe_cause(self, error_lines: list[str]) -> str:
+        """Say why the worker ended early, if not for a failure of the grader."""
         if self.exceeded_limit == "wall":
-            return f"it did not finish within {limits.wall} s"
+            return f"it did not finish within {self.limits.wall} s"
         if self.exceeded_limit == "memory":
-            return f"it needs more than {limits.memory} MB of memory"
-        if self.has_run_out_of_memory(limits):
+            return f"it needs more than {self.limits.memory} MB of memory"
+        if self.has_run_out_of_memory():
             return "it needs more memory than is available"
         if self.status == 0:
             return "it ended the process in which it was graded (os._exit?)"
 
-        error_lines = _read_error_tail(folder)
         last_line = error_lines[-1]
         if (
             self.exceeded_limit
             or self.status in _CPU_LIMIT_STATUSES
             or last_line.startswith(_UNSHARE_KILLED_PREFIX)
         ):
-            return f"it was killed by the system: more than {limits.cpu} s of CPU time?"
+            return f"it was killed by the system: more than {self.limits.cpu} s of CPU time?"
         if self.status in _CRASH_STATUSES:
             return "the interpreter crashed (recursion too deep, or too little memory?)"
         if error_lines[0].startswith(_FAULTHANDLER_PREFIXES):
@@ -329,7 +336,7 @@ def _find_stuck_suite(error_lines: list[str]) -> str:
     return ""
 
 
-def _read_error_tail(folder: Path) -> list[str]:
+def read_error_tail(folder: Path) -> list[str]:
     """Return the last lines that the worker in a folder wrote to standard error.
 
     The result has at least one line, which may be empty.

@@ -87,8 +87,7 @@ def take_snapshot() -> Snapshot:
     """Record the functions and data of all watched modules, for `find_changes`.
 
     The result has the probes for names and data, the probes for the code of functions, these
-    functions, and a history of the objects to which they refer. It is a plain tuple, because
-    student code could find and change a class.
+    functions, and a history of the objects to which they refer.
     """
     probes = list(_probe_modules())
 
@@ -146,6 +145,9 @@ def _run_probes(probes: list[Probe]) -> set[str]:
     return names
 
 
+# -- undoing patches of the standard library
+
+
 def make_restorer() -> Callable[[], bool]:
     """Record the standard library's functions and classes. Return a function that puts them back.
 
@@ -192,6 +194,9 @@ def _is_imported_class(value: Any, module_name: str) -> bool:
     return isinstance(value, type) and value.__module__ != module_name
 
 
+# -- the probes of a snapshot
+
+
 def _probe_modules() -> Iterator[Probe]:
     """Yield the probes for all watched modules that have been imported."""
     visited_ids: set[int] = set()
@@ -228,11 +233,7 @@ def _probe_module(
 
 
 def _probe_contents(name: str, value: Any, *, with_data: bool) -> Iterator[Probe]:
-    """Yield the probes for the code directly inside a value, and if `with_data` for its data.
-
-    A probe `(name, read, key, value)` passes as long as `read(key) is value`. The caller goes on to
-    inspect the value of each probe.
-    """
+    """Yield the probes for the code directly inside a value, and if `with_data` for its data."""
     if isinstance(value, FunctionType):
         yield from _probe_function(name, value)
     elif isinstance(value, _CACHED_FUNCTION_TYPE):
@@ -250,17 +251,13 @@ def _probe_contents(name: str, value: Any, *, with_data: bool) -> Iterator[Probe
 
 
 def _probe_data(name: str, value: Any) -> Iterator[Probe]:
-    """Yield the probes for the items of a collection, or the attributes of a checker's object.
-
-    A probe `(name, read, key, value)` passes as long as `read(key) is value`. The probe for a set
-    compares the whole set with a frozen copy, and expects True.
-    """
+    """Yield the probes for the items of a collection, or the attributes of a checker's object."""
     if isinstance(value, (list, tuple)):
         for index, item in enumerate(value):
             yield name, value.__getitem__, index, item
     # The `__repr__` of a dataclass keeps its running calls in a set, which changes all the time.
     elif isinstance(value, set) and not name.endswith("__repr__"):
-        yield name, value.__eq__, frozenset(value), True
+        yield name, value.__eq__, frozenset(value), True  # It must equal a frozen copy.
     elif isinstance(value, dict):
         yield from _probe_namespace(name, value, with_data=True)
     elif type(value).__module__.startswith(_CHECKER_PREFIXES):
@@ -270,7 +267,6 @@ def _probe_data(name: str, value: Any) -> Iterator[Probe]:
 
 
 def _probe_function(name: str, function: FunctionType) -> Iterator[Probe]:
-    """Yield the probes for the closure and the attributes of a function."""
     for cell in function.__closure__ or ():
         try:
             contents = cell.cell_contents
@@ -295,9 +291,7 @@ def _probe_namespace(
 def _probe_added_names(name: str, namespace: Mapping[str, Any]) -> Probe:
     """Return a probe that fails once a namespace has a new name, which may shadow another name.
 
-    A probe `(name, read, key, value)` passes as long as `read(key) is value`. Here `read` is a
-    predicate, so the expected value is True. A new module does not count as a change, because
-    importing a submodule adds it to its package.
+    A new module does not count as a change, because importing a submodule adds it to its package.
     """
 
     def has_no_new_name(known_keys: frozenset[str]) -> bool:

@@ -4,6 +4,8 @@ Each of these versions has been graded. An untouched template never counts, whic
 is. Of the others, the one with the best claim counts, unless that would cost the student a case or
 the choice would be arbitrary. Then a person has to decide. That is also so if a version does not
 load after we have extracted or renamed it, because the grader may be at fault.
+
+In the JSON data of a verdict, "most" is the maximum number of points of its case.
 """
 
 from __future__ import annotations
@@ -30,9 +32,8 @@ def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) 
     """Choose which of a student's candidate files counts, and return the record of that file.
 
     `versions` are the candidates, with the strongest claim first, and `records` are their results.
-    The first candidate that the student has worked on counts, and its record gets a remark on the
-    choice. If the choice is unclear, the result is an undecided record. If the machine or the
-    grader has failed on any candidate, that candidate's record is returned as it is.
+    The record gets a remark on the choice. If the choice is unclear, it is undecided and has no
+    verdicts. If the machine or the grader has failed on a candidate, its record is returned as is.
     """
     for record in records:
         if record.trouble:
@@ -42,14 +43,21 @@ def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) 
     started_versions = [version for version in all_versions if _is_started(version.record)]
     best = started_versions[0] if started_versions else all_versions[0]
     if doubt := _find_doubt(best, started_versions):
-        timed_out = any(record.timed_out for record in records)
-        return replace(_create_undecided_record(best.record, doubt), timed_out=timed_out)
+        return GradingRecord(
+            name=best.record.name,
+            digest="",
+            lecture=best.record.lecture,
+            wall=best.record.wall,
+            problem=doubt,
+            undecided=True,
+            timed_out=any(record.timed_out for record in records),
+        )
 
-    rejections = [
-        _describe_rejected_version(version)
-        for version in all_versions
-        if version.entry is not best.entry
-    ]
+    rejections = []
+    for entry, record in all_versions:
+        if entry is not best.entry:
+            score = _format_points(record) if _is_started(record) else "not started"
+            rejections.append(f"{entry.file} ({score})")
     rejections += versions[0].passed_over
     choice = _describe_choice(best.entry, rejections)
     return replace(best.record, remark=join_remarks(choice, best.record.remark))
@@ -96,12 +104,24 @@ def _is_safe_to_prefer(best: _GradedVersion, rival: _GradedVersion) -> bool:
     return has_stronger_claim and rival_cases.issubset(best_cases)
 
 
+def _describe_choice(best: Entry, rejections: list[str]) -> str:
+    """Say which file has counted. Return "" if it has the expected name and was the only one."""
+    if rejections:
+        return f"{best.file} counted, not {', '.join(rejections)}"
+    is_already_mentioned = best.remark.startswith(f"{best.file} ")
+    if best.taken_for and not is_already_mentioned:
+        return f"{best.file} was treated as {best.taken_for}"
+    return ""
+
+
+# -- what a record says about its file
+
+
 def _is_started(record: GradingRecord) -> bool:
     """Return whether the student has worked on a file, to judge by the cases that carry points.
 
     The file is untouched if some of these cases are not implemented yet, and none passes or fails.
     """
-    # "most" is the maximum number of points of a case.
     outcomes = {Outcome(verdict["outcome"]) for verdict in record.verdicts if verdict["most"]}
     if record.problem or Outcome.NOT_YET_IMPLEMENTED not in outcomes:
         return True
@@ -134,13 +154,12 @@ def _has_full_points(record: GradingRecord) -> bool:
     required_cases = {
         verdict["name"]
         for verdict in record.verdicts
-        if verdict["most"] and not verdict.get("bonus")  # "most" is the maximum number of points.
+        if verdict["most"] and not verdict.get("bonus")
     }
     return bool(scoring_cases) and scoring_cases.issuperset(required_cases)
 
 
 def _find_scoring_cases(record: GradingRecord) -> set[str]:
-    """Return the names of the cases in which a file has earned points."""
     return {verdict["name"] for verdict in record.verdicts if verdict["points"]}
 
 
@@ -148,30 +167,3 @@ def _format_points(record: GradingRecord) -> str:
     points = sum(verdict["points"] for verdict in record.verdicts)
     unit = "point" if points == 1 else "points"
     return f"{points:g} {unit}"
-
-
-def _create_undecided_record(record: GradingRecord, problem: str) -> GradingRecord:
-    """Return a record for the same student that has no verdicts, and asks a person to decide."""
-    return GradingRecord(
-        name=record.name,
-        digest="",
-        lecture=record.lecture,
-        wall=record.wall,
-        problem=problem,
-        undecided=True,
-    )
-
-
-def _describe_rejected_version(version: _GradedVersion) -> str:
-    score = _format_points(version.record) if _is_started(version.record) else "not started"
-    return f"{version.entry.file} ({score})"
-
-
-def _describe_choice(best: Entry, rejections: list[str]) -> str:
-    """Say which file has counted. Return "" if it has the expected name and was the only one."""
-    if rejections:
-        return f"{best.file} counted, not {', '.join(rejections)}"
-    is_already_mentioned = best.remark.startswith(f"{best.file} ")
-    if best.taken_for and not is_already_mentioned:
-        return f"{best.file} was treated as {best.taken_for}"
-    return ""

@@ -165,6 +165,9 @@ def _grade_and_exit(
     os._exit(0)  # This skips any exit handlers that the submission has registered.
 
 
+# -- setting up
+
+
 def _detach_standard_streams() -> BinaryIO:
     """Return a private stream to the supervisor, and leave student code with dummy streams.
 
@@ -207,6 +210,9 @@ def _report_stuck_code(location: SourceLocation) -> None:
     print(f"{STUCK_PREFIX}{location}", file=sys.__stderr__)
 
 
+# -- the contents of messages
+
+
 def _list_used_files(file_tracker: FileUseTracker) -> dict[str, str]:
     """Return the fingerprints of the files that grading has used so far, by path.
 
@@ -239,6 +245,9 @@ def _build_verdict_message(verdict: Verdict) -> dict[str, Any]:
     if evidence:
         data["played"] = evidence.played
     return data
+
+
+# -- running student code
 
 
 def _grade_in_thread(case: Case, submission: Submission, confinement: Confinement) -> Verdict:

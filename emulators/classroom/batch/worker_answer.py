@@ -13,8 +13,7 @@ from pathlib import Path, PurePath
 from typing import Any, NamedTuple
 
 from emulators.base.phrases import replace_unprintable
-from emulators.classroom.batch.received_explanation import parse_untrusted_why
-from emulators.classroom.batch.record import GradingRecord, join_remarks
+from emulators.classroom.batch.record import GradingRecord, join_remarks, parse_untrusted_why
 from emulators.explanation.answer import Why
 from emulators.grading.outcome import Outcome
 
@@ -58,13 +57,6 @@ def read_answer(answer: bytes, secret: str, record: GradingRecord, folder: Path)
     return last_case
 
 
-def has_suite_load_error(record: GradingRecord) -> bool:
-    """Return whether the worker has reported that the test suite does not load in the sandbox."""
-    # A record has no field for this, because its fields are the keys of stored results. The only
-    # other error that gets this hint comes with a verdict (see `_add_verdict`).
-    return record.trouble.endswith(ISOLATION_HINT) and not record.verdicts
-
-
 def _parse_message(line: bytes, secret: str) -> _WorkerMessage | None:
     """Parse a line of a worker's output. Return None if it is malformed or lacks the secret."""
     try:
@@ -75,7 +67,6 @@ def _parse_message(line: bytes, secret: str) -> _WorkerMessage | None:
 
 
 def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noqa: C901
-    """Update a record with one message from its worker."""
     match kind:
         case "begun":
             pass  # This only marks the point from which the submission is responsible for errors.
@@ -151,6 +142,34 @@ def _add_explanation(record: GradingRecord, value: Any, folder: Path) -> None:
             verdict["why"] = fields
 
 
+def has_suite_load_error(record: GradingRecord) -> bool:
+    """Return whether the worker has reported that the test suite does not load in the sandbox."""
+    # A record has no field for this, because its fields are the keys of stored results. The only
+    # other error that gets this hint comes with a verdict (see `_add_verdict`).
+    return record.trouble.endswith(ISOLATION_HINT) and not record.verdicts
+
+
+def read_recordings(folder: Path, record: GradingRecord) -> dict[str, str]:
+    """Return the contents of the recordings in a folder that a record's verdicts name, by name.
+
+    Student code has run with access to the folder, so links and huge files are skipped.
+    """
+    recordings = {}
+    for verdict in record.verdicts:
+        evidence = verdict.get("evidence")
+        if not evidence or not evidence.get("recording"):
+            continue
+        name = Path(evidence["recording"]).name
+        path = folder / name
+        is_regular_file = path.is_file() and not path.is_symlink()
+        if is_regular_file and path.stat().st_size <= _MAX_RECORDING_BYTES:
+            recordings[name] = path.read_text(encoding="utf-8", errors="replace")
+    return recordings
+
+
+# -- paths in the worker's folder
+
+
 def strip_folder(folder: PurePath, value: Any) -> Any:
     """Return a copy of JSON data in which all paths inside `folder` are relative, with slashes.
 
@@ -165,11 +184,6 @@ def strip_folder(folder: PurePath, value: Any) -> Any:
             strip_folder(folder, key): strip_folder(folder, item) for key, item in value.items()
         }
     return value
-
-
-def _format_subfolders(match: re.Match[str]) -> str:
-    """Return the subfolders that `_compile_folder_pattern` has captured, with forward slashes."""
-    return re.sub(_SEPARATORS, "/", match[1])
 
 
 @lru_cache(maxsize=64)
@@ -198,19 +212,6 @@ def _build_name_pattern(name: str) -> str:
     return f"(?:{alternatives})"
 
 
-def read_recordings(folder: Path, record: GradingRecord) -> dict[str, str]:
-    """Return the contents of the recordings in a folder that a record's verdicts name, by name.
-
-    Student code has run with access to the folder, so links and huge files are skipped.
-    """
-    recordings = {}
-    for verdict in record.verdicts:
-        evidence = verdict.get("evidence")
-        if not evidence or not evidence.get("recording"):
-            continue
-        name = Path(evidence["recording"]).name
-        path = folder / name
-        is_regular_file = path.is_file() and not path.is_symlink()
-        if is_regular_file and path.stat().st_size <= _MAX_RECORDING_BYTES:
-            recordings[name] = path.read_text(encoding="utf-8", errors="replace")
-    return recordings
+def _format_subfolders(match: re.Match[str]) -> str:
+    """Return the subfolders that `_compile_folder_pattern` has captured, with forward slashes."""
+    return re.sub(_SEPARATORS, "/", match[1])

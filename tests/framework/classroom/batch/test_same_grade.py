@@ -9,7 +9,7 @@ from emulators.classroom.batch import isolated_process, sandbox
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.classroom.batch.submitted_files import Entry
-from emulators.classroom.batch.supervision import WorkerExit
+from emulators.classroom.batch.supervision import WorkerExit, read_error_tail
 from emulators.classroom.batch.worker_answer import strip_folder
 from tests.framework.classroom.batch.cheating_submissions import (
     RIGHT,
@@ -105,14 +105,14 @@ def test_a_submission_is_refused_more_memory_than_its_container_has(monkeypatch)
 def test_a_process_that_the_system_kills_is_to_blame_only_if_it_was_large(
     megabytes, is_to_blame, tmp_path
 ):
-    ended = WorkerExit(b"begun", -9, 1.0, peak_memory=megabytes * 2**20)
-    assert ended.has_run_out_of_memory(ProcessLimits()) == is_to_blame
-    assert bool(ended.describe_grader_failure(tmp_path, ProcessLimits())) != is_to_blame
+    ended = WorkerExit(b"begun", -9, ProcessLimits(), 1.0, peak_memory=megabytes * 2**20)
+    assert ended.has_run_out_of_memory() == is_to_blame
+    assert bool(ended.describe_grader_failure(read_error_tail(tmp_path))) != is_to_blame
 
 
 def test_a_large_process_that_crashes_has_run_out_of_memory():
-    ended = WorkerExit(b"begun", -11, 1.0, peak_memory=700 * 2**20)
-    assert ended.has_run_out_of_memory(ProcessLimits())
+    ended = WorkerExit(b"begun", -11, ProcessLimits(), 1.0, peak_memory=700 * 2**20)
+    assert ended.has_run_out_of_memory()
 
 
 def passed(record):

@@ -18,7 +18,7 @@ from emulators.classroom.batch.os_isolation import (
 )
 from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.classroom.batch.submitted_files import Entry
-from emulators.classroom.batch.supervision import WorkerExit
+from emulators.classroom.batch.supervision import WorkerExit, read_error_tail
 from emulators.classroom.batch.worker import STUCK_PREFIX
 from emulators.grading.cases.suite_files import SUITES
 from emulators.grading.cases.suites import load_cases
@@ -346,9 +346,9 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
     errors, is_the_suites, tmp_path
 ):
     (tmp_path / "errors.txt").write_text(errors)
-    ended = WorkerExit(b"begun", 1, cpu_seconds=5.0)
+    ended = WorkerExit(b"begun", 1, ProcessLimits(), cpu_seconds=5.0)
     assert (
-        ended.describe_grader_failure(tmp_path, ProcessLimits()).startswith("your suite")
+        ended.describe_grader_failure(read_error_tail(tmp_path)).startswith("your suite")
         is is_the_suites
     )
 
