@@ -11,7 +11,6 @@ contents           lists the files of one attempt
 extraction         takes the programs out of these files, with `sources` and `notebooks`
 statement_effects  finds the variables that each statement of a notebook may change
 programs           rates how well a program fits the lecture
-companions         finds the helper modules and data files that a program needs
-packaging          assembles the files to grade, with `renaming` and `file_names`
+packaging          gives a program its helper modules and data, with `renaming` and `file_names`
 paths              reads a single submission from a path
 """

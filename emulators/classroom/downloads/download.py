@@ -86,12 +86,10 @@ def read_download(path: Path, opened: contextlib.ExitStack, own: Collection[Path
 
     system = system_uploads[0].student.system if system_uploads else System.FOLDERS
     unclaimed_names = [item.name for item in items if item.name not in claimed_names]
-    left_out = [name for name in unclaimed_names if not _is_hidden_or_system_file(name)]
+    left_out = [
+        name for name in unclaimed_names if not name.startswith(".") and name not in _SYSTEM_FILES
+    ]
     return Download(system, list(_make_names_unique(hand_ins)), left_out)
-
-
-def _is_hidden_or_system_file(name: str) -> bool:
-    return name.startswith(".") or name in _SYSTEM_FILES
 
 
 def _list_student_level(
@@ -125,6 +123,21 @@ def _open_download(path: Path, exit_stack: contextlib.ExitStack) -> list[Downloa
         raise UsageError(f"{path} {error}{advice}") from None
 
 
+def _make_names_unique(hand_ins: Iterable[HandIn]) -> Iterator[HandIn]:
+    """Give each submission a name that is safe as a file name, and unique even if case is lost."""
+    used_names: set[str] = set()
+    for hand_in in hand_ins:
+        safe_name = _UNSAFE_IN_NAME.sub("_", hand_in.student.submission)
+        base_name = safe_name.encode()[:_MAX_NAME_BYTES].decode(errors="ignore")
+        name = base_name
+        number = 1
+        while name.casefold() in used_names:
+            number += 1
+            name = f"{base_name} ({number})"
+        used_names.add(name.casefold())
+        yield replace(hand_in, student=replace(hand_in.student, submission=name))
+
+
 # -- downloads from a course system
 
 
@@ -153,10 +166,12 @@ def _unwrap_system_download(
     system is recognized.
     """
     uploads = _find_system_uploads(items)
-    wrappers = [item for item in items if folders.is_handed_in(item)]
     has_team = any(upload.student.group for upload in uploads)
-    # If several students or a team are recognized at this level, there is no need to go deeper.
-    if max_depth > 0 and _count_students(uploads) <= 1 and not has_team:
+    if _count_students(uploads) > 1 or has_team:  # There is no need to go deeper.
+        return items
+
+    if max_depth > 0:
+        wrappers = [item for item in items if folders.is_handed_in(item)]
         items_by_wrapper = _search_wrappers(wrappers, exit_stack, max_depth)
         class_sizes = [
             _count_students(_find_system_uploads(inner_items))
@@ -192,6 +207,16 @@ def _search_wrappers(
     }
 
 
+def _list_folder_or_archive(
+    item: DownloadItem, exit_stack: contextlib.ExitStack
+) -> list[DownloadItem]:
+    """Return the items inside a folder or an archive, or none if it cannot be read."""
+    if isinstance(item, DownloadFile) and is_archive(item.name):
+        with contextlib.suppress(Unreadable):  # The student's row in the results will say why.
+            return open_archive(item, exit_stack)
+    return list_folder_items(item)
+
+
 def _replace_wrappers(
     items: list[DownloadItem], items_by_wrapper: dict[str, list[DownloadItem]]
 ) -> list[DownloadItem]:
@@ -203,16 +228,6 @@ def _replace_wrappers(
         else:
             unwrapped_items.append(item)
     return unwrapped_items
-
-
-def _list_folder_or_archive(
-    item: DownloadItem, exit_stack: contextlib.ExitStack
-) -> list[DownloadItem]:
-    """Return the items inside a folder or an archive, or none if it cannot be read."""
-    if isinstance(item, DownloadFile) and is_archive(item.name):
-        with contextlib.suppress(Unreadable):  # The student's row in the results will say why.
-            return open_archive(item, exit_stack)
-    return list_folder_items(item)
 
 
 def _count_students(uploads: list[Upload]) -> int:
@@ -276,18 +291,3 @@ def _may_hold_program(item: DownloadItem) -> bool:
 
 def _is_folder_or_archive(item: DownloadItem) -> bool:
     return isinstance(item, DownloadFolder) or is_archive(item.name)
-
-
-def _make_names_unique(hand_ins: Iterable[HandIn]) -> Iterator[HandIn]:
-    """Give each submission a name that is safe as a file name, and unique even if case is lost."""
-    used_names: set[str] = set()
-    for hand_in in hand_ins:
-        safe_name = _UNSAFE_IN_NAME.sub("_", hand_in.student.submission)
-        base_name = safe_name.encode()[:_MAX_NAME_BYTES].decode(errors="ignore")
-        name = base_name
-        number = 1
-        while name.casefold() in used_names:
-            number += 1
-            name = f"{base_name} ({number})"
-        used_names.add(name.casefold())
-        yield replace(hand_in, student=replace(hand_in.student, submission=name))

@@ -82,6 +82,18 @@ def extract_programs(
             yield program
 
 
+def _add_written_files(contents: SubmissionContents, notebook: PurePosixPath) -> None:
+    """Add the files that a notebook writes with ``%%writefile``. Raises `Unreadable`."""
+
+    def read_existing_file(name: PurePosixPath) -> bytes:
+        path = notebook.parent / name
+        return _read_text(contents, path) if path in contents.files else b""
+
+    cells = notebooks.read_code_cells(_read_text(contents, notebook))
+    for name, content in notebooks.find_written_files(cells, read_existing_file).items():
+        contents.add_written_file(notebook, name, content)
+
+
 def _select_candidate_files(contents: SubmissionContents) -> list[PurePosixPath]:
     """Return the files that may be a program. Note an obstacle if there are too many."""
     python_files = [path for path in contents.files if is_python(path)]
@@ -105,25 +117,6 @@ def _list_small_files(contents: SubmissionContents) -> list[PurePosixPath]:
     return paths[:_MAX_FILES_PER_KIND]
 
 
-def _add_written_files(contents: SubmissionContents, notebook: PurePosixPath) -> None:
-    """Add the files that a notebook writes with ``%%writefile``. Raises `Unreadable`."""
-
-    def read_existing_file(name: PurePosixPath) -> bytes:
-        path = notebook.parent / name
-        return _read_text(contents, path) if path in contents.files else b""
-
-    cells = notebooks.read_code_cells(_read_text(contents, notebook))
-    for name, content in notebooks.find_written_files(cells, read_existing_file).items():
-        contents.add_written_file(notebook, name, content)
-
-
-def _is_device_program(program: SubmittedProgram, template: ExerciseTemplate) -> bool:
-    """Return whether a text defines a device class, and is valid Python."""
-    if not template.find_device_classes(program.text):
-        return False
-    return sources.try_parse(program.source) is not None
-
-
 def _load_program(
     contents: SubmissionContents, path: PurePosixPath, template: ExerciseTemplate
 ) -> SubmittedProgram:
@@ -134,6 +127,13 @@ def _load_program(
         return SubmittedProgram(path, text, is_old)
     source, omitted_lines = notebooks.convert_to_program(notebooks.read_code_cells(text), template)
     return SubmittedProgram(path, source, is_old, tuple(omitted_lines))
+
+
+def _is_device_program(program: SubmittedProgram, template: ExerciseTemplate) -> bool:
+    """Return whether a text defines a device class, and is valid Python."""
+    if not template.find_device_classes(program.text):
+        return False
+    return sources.try_parse(program.source) is not None
 
 
 def _read_text(contents: SubmissionContents, path: PurePosixPath) -> bytes:
@@ -182,11 +182,6 @@ def find_files_quoting_code(
             yield path
 
 
-def _is_project(contents: SubmissionContents) -> bool:
-    """Return whether a student has handed in the whole folder of the course."""
-    return any(path.parent.name == "exercises" for path in contents.files)
-
-
 def find_link(contents: SubmissionContents) -> str:
     """Return a web address that a student has handed in instead of a program, or ``""``."""
     if _is_project(contents):  # Its own texts are full of links.
@@ -199,3 +194,8 @@ def find_link(contents: SubmissionContents) -> str:
                 if link := _LINK.search(contents.read(path)):
                     return link.group().decode()[:_MAX_LINK_LENGTH]
     return ""
+
+
+def _is_project(contents: SubmissionContents) -> bool:
+    """Return whether a student has handed in the whole folder of the course."""
+    return any(path.parent.name == "exercises" for path in contents.files)

@@ -62,7 +62,7 @@ class _NotebookSlice(NamedTuple):
     essential: set[ast.stmt]
     """Those that assign a variable that the program reads."""
     optional: set[ast.stmt]
-    """The others that may change such a variable."""
+    """The others that may change its value, for example by calling a method."""
 
 
 def read_code_cells(content: bytes) -> list[str]:
@@ -72,13 +72,9 @@ def read_code_cells(content: bytes) -> list[str]:
         texts = ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
     except (ValueError, LookupError, TypeError, RecursionError):
         raise Unreadable("is a damaged notebook") from None
-    return [_normalize_cell(text) for text in texts]
-
-
-def _normalize_cell(text: str) -> str:
-    """End each line of a cell with a line feed, and replace characters that UTF-8 cannot encode."""
-    text = re.sub(r"\r\n?", "\n", text).removesuffix("\n") + "\n"
-    return text.encode(errors="replace").decode()
+    # End each line with a line feed, and replace the characters that UTF-8 cannot encode.
+    texts = [re.sub(r"\r\n?", "\n", text).removesuffix("\n") + "\n" for text in texts]
+    return [text.encode(errors="replace").decode() for text in texts]
 
 
 def _parse_cell(text: str) -> _Cell:
@@ -124,19 +120,6 @@ def find_written_files(
     return files
 
 
-def _append_once(content: bytes, addition: bytes) -> bytes:
-    """Return a file's content with the text of an appending cell at its end, exactly once.
-
-    If the student has already run the cell, the file contains `addition`. The file is then cut off
-    at the first occurrence before the text is appended.
-    """
-    content = content.replace(b"\r\n", b"\n")
-    if not addition:
-        return content
-    original_content, _, _ = content.partition(addition)
-    return original_content + addition
-
-
 def _split_arguments(line: str) -> list[str]:
     """Split the arguments of a magic as IPython does, keeping quotes. Return [] on failure."""
     try:
@@ -151,6 +134,19 @@ def _parse_file_argument(argument: str) -> PurePosixPath:
     name = argument[1:-1] if is_quoted else argument
     parts = [part for part in re.split(r"[/\\]", name) if not _ESCAPING_PATH_PART.fullmatch(part)]
     return PurePosixPath(*parts)
+
+
+def _append_once(content: bytes, addition: bytes) -> bytes:
+    """Return a file's content with the text of an appending cell at its end, exactly once.
+
+    If the student has already run the cell, the file contains `addition`. The file is then cut off
+    at the first occurrence before the text is appended.
+    """
+    content = content.replace(b"\r\n", b"\n")
+    if not addition:
+        return content
+    original_content, _, _ = content.partition(addition)
+    return original_content + addition
 
 
 # -- the program
@@ -224,11 +220,7 @@ def _unwrap_main_guards(statements: list[ast.stmt]) -> Iterator[ast.stmt]:
 def _slice_notebook(
     statements: Sequence[ast.stmt], device_classes: Collection[str], template_names: Collection[str]
 ) -> _NotebookSlice:
-    """Return the statements needed by the device classes and by the names in the template.
-
-    Statements that assign a needed variable are essential. Statements that might only change the
-    value of such a variable, for example by calling a method, are optional.
-    """
+    """Return the statements needed by the device classes and by the names in the template."""
     effects = StatementEffects(statements, device_classes)
     assignments = Slice(build_writer_lookup(effects.assigned_names))
     assignments.add_names([ANY_NAME, *device_classes, *template_names])
@@ -252,20 +244,14 @@ def _format_slice(
     # Python requires future imports to come first.
     for statement in sorted(statements, key=lambda statement: not _is_future_import(statement)):
         if statement in notebook_slice.optional:
-            yield _format_ignoring_errors(statement)
+            # Its errors are ignored, because a failing cell does not stop a notebook.
+            handler = ast.ExceptHandler(ast.Name("Exception", ast.Load()), None, [ast.Pass()])
+            yield ast.unparse(ast.Try([statement], [handler], orelse=[], finalbody=[]))
         elif statement in notebook_slice.essential:
             if irregular_lines & {statement.lineno, statement.end_lineno}:
                 yield ast.unparse(statement)
             else:
                 yield "\n".join(lines[first_line(statement) - 1 : statement.end_lineno])
-
-
-def _format_ignoring_errors(statement: ast.stmt) -> str:
-    """Return a statement inside a ``try``, because a failing cell does not stop a notebook."""
-    handler = ast.ExceptHandler(
-        type=ast.Name("Exception", ast.Load()), name=None, body=[ast.Pass()]
-    )
-    return ast.unparse(ast.Try(body=[statement], handlers=[handler], orelse=[], finalbody=[]))
 
 
 def _is_future_import(statement: ast.stmt) -> bool:

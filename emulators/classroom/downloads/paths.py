@@ -20,18 +20,13 @@ def list_submissions(folder: Path) -> Iterator[Path]:
     """Return the students' folders and files in a folder, sorted by name. Raises `UsageError`."""
     if not folder.is_dir():
         raise UsageError(f"there is no folder {folder}")
-    submissions = [path for path in find_paths(folder, "*") if _is_submission(path)]
+    paths = [path for path in find_paths(folder, "*") if path.exists()]  # A link may dangle.
+    submissions = [path for path in paths if is_handed_in(wrap_path(path))]
     if not submissions:
         raise UsageError(
             f"{folder} has no submissions: expected a folder or a zip archive for each student"
         )
     return iter(sorted(submissions, key=get_submission_name))
-
-
-def _is_submission(path: Path) -> bool:
-    if not path.exists() or path.name.startswith("."):  # It may be a dangling link.
-        return False
-    return is_handed_in(wrap_path(path))
 
 
 def get_submission_name(path: Path) -> str:

@@ -83,7 +83,14 @@ class StatementEffects:
                 self._trial_results |= find_bound_names(statement) - self._dependencies.keys()
             else:
                 self._add_statement(statement)
-        self._add_trials(trials)
+
+        # A trial counts as writing only those variables that no ordinary statement assigns. So it
+        # is left out of the program, unless it is the only source of a needed variable.
+        provided_names = set[str]().union(*self.assigned_names.values())
+        for trial in trials:
+            names = find_bound_names(trial) - provided_names
+            self.assigned_names[trial] = names
+            self.changed_names[trial] = names
 
     def _add_statement(self, statement: ast.stmt) -> None:
         """Record the effects of a statement that is not a trial, given the statements above it."""
@@ -95,24 +102,15 @@ class StatementEffects:
 
         mutated_names = self._find_direct_mutations(nodes)
         for callee in callees:
-            mutated_names |= self._find_mutations_by_callee(callee, statement)
+            # Calling a class may run any of its methods.
+            functions = [node for node in ast.walk(callee) if isinstance(node, FunctionOrLambda)]
+            for function in functions:
+                mutated_names |= self._find_mutations_by_function(function, statement)
         self.changed_names[statement] = bound_names | _follow_links(mutated_names, self._aliases)
         if isinstance(statement, ast.ClassDef):
             self.assigned_names[statement] = bound_names
         else:
             self.assigned_names[statement] = bound_names | _find_store_targets(nodes)
-
-    def _add_trials(self, trials: list[ast.stmt]) -> None:
-        """Record the effects of the `trials`, the statements that seem only to try devices out.
-
-        A trial counts as writing only those variables that no ordinary statement assigns. So a
-        trial is left out of the program, unless it is the only source of a needed variable.
-        """
-        provided_names = set[str]().union(*self.assigned_names.values())
-        for trial in trials:
-            names = find_bound_names(trial) - provided_names
-            self.assigned_names[trial] = names
-            self.changed_names[trial] = names
 
     # -- what variables stand for
 
@@ -150,8 +148,12 @@ class StatementEffects:
         Device classes are left out, because their methods are called only by a run.
         """
         calls: list[ast.AST] = [node for node in nodes if isinstance(node, ast.Call)]
+        # A definition calls its decorators, bases and metaclass without parentheses.
         for node in nodes:
-            calls += _list_implicit_calls(node)
+            if isinstance(node, DefinitionNode):
+                calls += node.decorator_list
+            if isinstance(node, ast.ClassDef):
+                calls += node.bases + [keyword.value for keyword in node.keywords]
         names = _follow_links(collect_read_names(calls), self._dependencies, self._device_classes)
         callees = []
         for name in names - self._device_classes:
@@ -240,14 +242,6 @@ class StatementEffects:
         """Return the top-level package from which a variable was imported, or ``""``."""
         return self._imports.get(variable, "").partition(".")[0]
 
-    def _find_mutations_by_callee(self, callee: ast.AST, caller: ast.stmt) -> set[str]:
-        """Return the variables that a function, or the methods of a class, may change if called."""
-        names: set[str] = set()
-        for node in ast.walk(callee):
-            if isinstance(node, FunctionOrLambda):
-                names |= self._find_mutations_by_function(node, caller)
-        return names
-
     def _find_mutations_by_function(self, function: FunctionOrLambda, caller: ast.stmt) -> set[str]:
         """Return the global variables that a function may change when `caller` calls it."""
         nodes = list(ast.walk(function))
@@ -281,13 +275,7 @@ def _follow_links(
     return reached_names
 
 
-def _list_implicit_calls(node: ast.AST) -> list[ast.expr]:
-    """Return what a definition calls without parentheses: its decorators, bases and metaclass."""
-    if isinstance(node, ast.ClassDef):
-        return node.decorator_list + node.bases + [keyword.value for keyword in node.keywords]
-    if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
-        return node.decorator_list
-    return []
+# -- reading syntax
 
 
 def _find_imports(nodes: Iterable[ast.AST]) -> dict[str, str]:

@@ -16,7 +16,6 @@ from pathlib import PurePosixPath
 from emulators.base.phrases import listed
 from emulators.classroom.batch.submitted_files import Entry, Unreadable
 from emulators.classroom.downloads.archives import DownloadItem
-from emulators.classroom.downloads.companions import find_helpers
 from emulators.classroom.downloads.contents import SubmissionContents
 from emulators.classroom.downloads.extraction import (
     HTML_SUFFIXES,
@@ -29,7 +28,7 @@ from emulators.classroom.downloads.extraction import (
 )
 from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.downloads.hand_in import HandIn
-from emulators.classroom.downloads.packaging import ProgramPackage
+from emulators.classroom.downloads.packaging import ProgramPackage, find_helpers
 from emulators.classroom.downloads.programs import (
     ExerciseTemplate,
     LectureFit,
@@ -93,7 +92,11 @@ def _search_attempt(
 
 
 class _WorkSearch:
-    """Searches the files of one attempt for the work."""
+    """Searches the files of one attempt for the work.
+
+    Programs are the files that hold Python. Candidates are the programs that fit the lecture.
+    Versions are the distinct programs that the student has worked on, each of which gets graded.
+    """
 
     def __init__(
         self, submission_name: str, contents: SubmissionContents, template: ExerciseTemplate
@@ -163,15 +166,12 @@ class _WorkSearch:
 
         If the template is untouched, any of them may be what the student has written.
         """
-        nearby_programs = [
+        return [
             program
             for program in self._programs
             if program.path.parent in template_copy.path.parents
-        ]
-        return [
-            program
-            for program in nearby_programs
-            if self._fits[program.path] is LectureFit.ANY_PYTHON and program.classes
+            and self._fits[program.path] is LectureFit.ANY_PYTHON
+            and program.classes
         ]
 
     def _select_versions(self, programs: list[SubmittedProgram]) -> list[SubmittedProgram]:
@@ -190,6 +190,13 @@ class _WorkSearch:
             programs = main_programs
         return self._remove_duplicates(programs)
 
+    def _is_helper(self, module: SubmittedProgram, programs: list[SubmittedProgram]) -> bool:
+        """Return whether one of `programs` imports `module`, and fits the lecture no worse."""
+        for importer in self._select_by_fit(programs, self._fits[module.path]):
+            if any(helper is module for _, helper in find_helpers(importer, self._programs)):
+                return True
+        return False
+
     def _remove_duplicates(self, programs: list[SubmittedProgram]) -> list[SubmittedProgram]:
         """Keep only the first of any programs that have the same code and the same helpers."""
         programs_by_code: dict[object, SubmittedProgram] = {}
@@ -198,25 +205,6 @@ class _WorkSearch:
             helper_fingerprints = tuple(helper.fingerprint for _, helper in helpers)
             programs_by_code.setdefault((program.fingerprint, helper_fingerprints), program)
         return list(programs_by_code.values())
-
-    def _is_helper(self, module: SubmittedProgram, programs: list[SubmittedProgram]) -> bool:
-        """Return whether one of `programs` imports `module`, and fits the lecture no worse."""
-        for importer in self._select_by_fit(programs, self._fits[module.path]):
-            if any(helper is module for _, helper in find_helpers(importer, self._programs)):
-                return True
-        return False
-
-    def _explain_rejection(
-        self, program: SubmittedProgram, versions: list[SubmittedProgram]
-    ) -> str:
-        """Return why a candidate is not among the `versions` that are graded."""
-        if self._is_untouched(program):
-            return "the untouched template"
-        if program.is_old:
-            return "an earlier upload"
-        if any(program.fingerprint == version.fingerprint for version in versions):
-            return "a copy"
-        return "no class of this lecture"
 
     # -- entries
 
@@ -232,6 +220,18 @@ class _WorkSearch:
         entry, *rivals = [self._build_entry(program) for program in versions]
         passed_over = tuple(rejections[:_MAX_LISTED_REJECTIONS])
         return replace(entry, rivals=tuple(rivals), passed_over=passed_over)
+
+    def _explain_rejection(
+        self, program: SubmittedProgram, versions: list[SubmittedProgram]
+    ) -> str:
+        """Return why a candidate is not among the `versions` that are graded."""
+        if self._is_untouched(program):
+            return "the untouched template"
+        if program.is_old:
+            return "an earlier upload"
+        if any(program.fingerprint == version.fingerprint for version in versions):
+            return "a copy"
+        return "no class of this lecture"
 
     def _build_entry(self, program: SubmittedProgram, remark: str = "") -> Entry:
         """Return the entry that grades a program, packaged with its helpers and data.
@@ -306,8 +306,8 @@ class _WorkSearch:
 
     # -- explanations
 
-    def _describe_ungradable_work(self, has_template: bool) -> str:
-        """Return why the attempt may contain work that we cannot grade, or ``""`` if it does not.
+    def _describe_ungradable_work(self, has_template: bool) -> str | None:
+        """Return why the attempt may contain work that we cannot grade, or None if it does not.
 
         `has_template` tells whether the attempt contains the untouched template.
         """
@@ -317,10 +317,12 @@ class _WorkSearch:
         if quoting_file is not None:
             exercise_file = self._template.path.name
             finding = "the untouched template" if has_template else f"no file {exercise_file}"
-            return f"it has {finding}, but {_format_path_with_kind(quoting_file)} has Python in it"
+            kind = _DESCRIPTION_BY_SUFFIX.get(quoting_file.suffix.lower())
+            subject = f"{quoting_file}, {kind}," if kind else str(quoting_file)
+            return f"it has {finding}, but {subject} has Python in it"
         if link := find_link(self._contents):
             return f"it has no program, only a link: {link}"
-        return ""
+        return None
 
     def _describe_non_program(self, path: PurePosixPath) -> str:
         """Return a sentence that says what a file is, if it is not a program."""
@@ -340,9 +342,3 @@ class _WorkSearch:
 
 def _format_paths(programs: list[SubmittedProgram]) -> str:
     return listed(program.path for program in programs)
-
-
-def _format_path_with_kind(path: PurePosixPath) -> str:
-    """Return a path as the subject of a sentence, as in "report.docx, a Word document,"."""
-    description = _DESCRIPTION_BY_SUFFIX.get(path.suffix.lower())
-    return f"{path}, {description}," if description else str(path)

@@ -42,7 +42,7 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
     for item in items:
         if match := _ITEM_NAME.fullmatch(item.name):
             matches.append((item, match))
-            if not _parse_timestamp(match["date"]):
+            if _parse_timestamp(match["date"]) is None:
                 undated_students.add(match["number"])
 
     for item, match in matches:
@@ -71,15 +71,15 @@ def _split_login_and_name(text: str) -> tuple[str, str]:
     return first_part, second_part
 
 
-def _parse_timestamp(text: str) -> str:
-    """Convert a date and time to the form ``2026-12-01 12:05``. Return ``""`` if that fails."""
+def _parse_timestamp(text: str) -> str | None:
+    """Convert a date and time to the form ``2026-12-01 12:05``. Return None if that fails."""
     text = text.lower()
     match = _TIME_OF_DAY.search(text)
     if not match:
-        return ""
+        return None
     day = _parse_day(text[: match.start()])
-    if not day:
-        return ""
+    if day is None:
+        return None
 
     hour_digits, minutes, seconds, half_of_day = match.groups(default="")
     hour = int(hour_digits)
@@ -91,8 +91,8 @@ def _parse_timestamp(text: str) -> str:
     return f"{timestamp}:{seconds}" if seconds else timestamp
 
 
-def _parse_day(text: str) -> str:
-    """Convert a date in lower case to the form ``2026-12-01``. Return ``""`` if that fails."""
+def _parse_day(text: str) -> str | None:
+    """Convert a date in lower case to the form ``2026-12-01``. Return None if that fails."""
     if re.fullmatch(r"\d{4}-\d\d-\d\d", text):
         return text
     months = [
@@ -102,7 +102,7 @@ def _parse_day(text: str) -> str:
     ]
     numbers = [int(digits) for digits in re.findall(r"\d+", text)]
     if len(months) != 1 or len(numbers) != 2:
-        return ""
+        return None
     [month] = months
     day, year = sorted(numbers)
     return f"{year}-{month:02}-{day:02}"

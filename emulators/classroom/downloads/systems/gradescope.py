@@ -22,14 +22,38 @@ _TIMESTAMP_LENGTH = len("2026-12-01 12:05:00")
 
 def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
     """Yield an upload for each submitter of each submission. Raises `UsageError`."""
+    metadata_files = [
+        item for item in items if isinstance(item, DownloadFile) and item.name == METADATA_FILE
+    ]
+    if not metadata_files:
+        return
     items_by_name = {item.name: item for item in items}
-    for folder_name, details in _read_metadata(items).items():
+    for folder_name, details in _read_metadata(metadata_files[0]).items():
         if not isinstance(details, dict):
             continue
         files = [restore_name(items_by_name[folder_name])] if folder_name in items_by_name else []
         attempt_key = str(details.get(":created_at", "")) or folder_name
         for student in _list_submitters(folder_name, details):
             yield Upload(folder_name, student, files, attempt_key)
+
+
+def _read_metadata(file: DownloadFile) -> dict[str, Any]:
+    """Return the details of each submission, by the name of its folder. Raises `UsageError`."""
+    import yaml
+
+    # These loaders are safe: they create only strings, lists and dictionaries, whatever the tags.
+    loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
+    try:
+        if file.size > _MAX_METADATA_BYTES:
+            raise Unreadable(f"is larger than {_MAX_METADATA_BYTES // MB} MB")
+        metadata = yaml.load(file.read(), loader)
+    except Unreadable as error:
+        raise UsageError(f"{METADATA_FILE} {error}: export the submissions again") from None
+    except (yaml.YAMLError, RecursionError):
+        metadata = None
+    if not isinstance(metadata, dict):
+        raise UsageError(f"{METADATA_FILE} is damaged: export the submissions again")
+    return metadata
 
 
 def _list_submitters(folder_name: str, details: dict[str, Any]) -> Iterator[Student]:
@@ -64,30 +88,3 @@ def _get_text(fields: dict[str, Any], key: str) -> str:
     """Return a field of the metadata as text, or ``""`` if it is missing or is YAML's null."""
     value = fields.get(key, "")
     return "" if value in ("null", "~") else str(value)
-
-
-def _read_metadata(items: Sequence[DownloadItem]) -> dict[str, Any]:
-    """Return the details of each submission by folder, if the items include Gradescope's file."""
-    for item in items:
-        if isinstance(item, DownloadFile) and item.name == METADATA_FILE:
-            return _parse_metadata(item)
-    return {}
-
-
-def _parse_metadata(file: DownloadFile) -> dict[str, Any]:
-    """Return the contents of Gradescope's metadata file. Raises `UsageError`."""
-    import yaml
-
-    # These loaders are safe: they create only strings, lists and dictionaries, whatever the tags.
-    loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
-    try:
-        if file.size > _MAX_METADATA_BYTES:
-            raise Unreadable(f"is larger than {_MAX_METADATA_BYTES // MB} MB")
-        metadata = yaml.load(file.read(), loader)
-    except Unreadable as error:
-        raise UsageError(f"{METADATA_FILE} {error}: export the submissions again") from None
-    except (yaml.YAMLError, RecursionError):
-        metadata = None
-    if not isinstance(metadata, dict):
-        raise UsageError(f"{METADATA_FILE} is damaged: export the submissions again")
-    return metadata
