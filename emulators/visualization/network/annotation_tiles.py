@@ -65,10 +65,6 @@ class AnnotationContext(NamedTuple):
     labels: tuple[str, ...]
     focus_indices: tuple[tuple[str, int], ...] = ()
 
-    def get_focus_index(self, log_name: str) -> int:
-        """Return the index around which a log is shown, or 0 if none has been chosen."""
-        return dict(self.focus_indices).get(log_name, 0)
-
 
 @lru_cache(maxsize=4096)
 def draw_annotation(mark: Mark, width: float, company: AnnotationContext) -> Rows:
@@ -110,7 +106,8 @@ def draw_annotation_value(
     `company` describes the other devices. Texts and cells take at most `lines` lines.
     """
     if mark.kind == "cells":
-        return draw_cells(mark, width, company.get_focus_index(mark.name), lines)
+        focus_index = dict(company.focus_indices).get(mark.name, 0)
+        return draw_cells(mark, width, focus_index, lines)
     if mark.kind == "dots":
         return _draw_dots(mark, width, len(company.labels))
     if mark.kind == "pips":

@@ -93,6 +93,12 @@ class Board(Struct, frozen=True):
     summaries: tuple[Rows, ...] = ()
     """What the devices of a crowd have in common. The first variant that fits is shown."""
 
+    def get_disc(self, device: int) -> tuple[Shape, ...]:
+        """Return the shapes of a device's disc, which is highlighted while the device acts."""
+        if self.acting and device == self.front[0]:
+            return self.acting
+        return self.cards[device].disc
+
 
 class BoardBuilder:
     """Builds the boards for the steps of one run, and reuses whatever has not changed.
@@ -169,6 +175,10 @@ class BoardBuilder:
         faces, cards = self._card_cache.draw(views, context, stage, offending_devices, has_table)
         arrows = _Arrows() if has_table else _choose_arrows(detailed_views, offending_devices)
 
+        # A row of devices that does not fit becomes a column.
+        row_tables = build_row_tables(faces, context) if direction is LineDirection.ROW else ()
+        column_tables = self._column_tables.build(step) if has_table else ()
+
         summaries: tuple[Rows, ...] = ()
         if stage.is_crowd:
             annotations = [view.marks for view in views]
@@ -182,25 +192,11 @@ class BoardBuilder:
             legend=() if stage.is_crowd else _draw_legend(logs),
             links=build_wait_links(step) + arrows.permanent_links,
             routes=arrows.routes,
-            tables=self._build_tables(step, direction, faces, context),
+            tables=row_tables + column_tables,
             trees=draw_trees(step.blocks),
             hints=_draw_hints(faces),
             partition=_draw_partition_name(step, labels),
         )
-
-    def _build_tables(
-        self,
-        step: Step,
-        direction: LineDirection | None,
-        faces: tuple[CardFace, ...],
-        context: AnnotationContext,
-    ) -> tuple[Table, ...]:
-        """Return the tables for devices in a line. A row that does not fit becomes a column."""
-        if direction is None:
-            return ()
-        if direction is LineDirection.ROW:
-            return build_row_tables(faces, context) + self._column_tables.build(step)
-        return self._column_tables.build(step)
 
 
 def _list_offending_devices(step: Step) -> tuple[int, ...]:
@@ -224,21 +220,6 @@ def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
     )
 
 
-def _relabel_if_beside_ring(
-    view: DeviceView, views: Sequence[DeviceView], stage: Stage
-) -> DeviceView:
-    """Label a device beside a crowded ring with its initial, if no other device is of its kind.
-
-    A crowd has no cards that name the kind, so a number would read as an address.
-    """
-    if not stage.is_crowd or not stage.ring or view.index in stage.ring:
-        return view
-    kind = get_device_kind(view)
-    if not kind or any(get_device_kind(other) == kind for other in views if other is not view):
-        return view
-    return replace(view, label=kind[0].upper())
-
-
 def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
     """Group the logs, queues and sets of all devices by their names."""
     annotations_by_name: dict[str, list[Mark]] = {}
@@ -247,6 +228,9 @@ def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
             if annotation.kind == "cells":
                 annotations_by_name.setdefault(annotation.name, []).append(annotation)
     return {name: tuple(annotations) for name, annotations in annotations_by_name.items()}
+
+
+# -- The line of notes
 
 
 def _draw_legend(annotations_by_name: Mapping[str, Iterable[Mark]]) -> tuple[Tile, ...]:
@@ -284,6 +268,9 @@ def _draw_transit_notes(message_count: int) -> tuple[Tile, ...]:
     return (join_horizontally([_TRANSIT_SIGN, text]),)
 
 
+# -- Arrows
+
+
 class _Arrows(NamedTuple):
     """The links that show how devices are related."""
 
@@ -299,7 +286,7 @@ def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[in
     a device that is blamed for a violation are always drawn. The others appear while their device
     acts or is selected. Without any pointers, lines to a device's partners take their place.
     """
-    pointers = tuple(_get_pointers(view) for view in views)
+    pointers = tuple(tuple(mark for mark in view.marks if mark.kind == "points") for view in views)
     if not any(pointers):
         return _Arrows(routes=build_partner_links(tuple(view.related for view in views)))
     arrows = build_pointer_arrows(pointers)
@@ -317,8 +304,7 @@ def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[in
     return _Arrows(links_of_offenders, build_routes(pointers))
 
 
-def _get_pointers(view: DeviceView) -> tuple[Mark, ...]:
-    return tuple(annotation for annotation in view.marks if annotation.kind == "points")
+# -- Cards
 
 
 class _CachedCard(NamedTuple):
@@ -356,29 +342,26 @@ class _CardCache:
             entry = self._entries.get(index)
             if entry is None or entry.view is not view or entry.is_offending != is_offending:
                 face = _build_face(view, majority_kind, stage, has_table)
-                card = build_card(
-                    _relabel_if_beside_ring(view, views, stage),
-                    face,
-                    context,
-                    stage.radius,
-                    is_offending,
-                )
+                labeled_view = _relabel_if_beside_ring(view, views, stage)
+                card = build_card(labeled_view, face, context, stage.radius, is_offending)
                 self._entries[index] = _CachedCard(view, is_offending, face, card)
         faces = tuple(entry.face for entry in self._entries.values())
         cards = tuple(entry.card for entry in self._entries.values())
         return faces, cards
 
 
-def _find_majority_kind(views: Sequence[DeviceView]) -> str:
-    """Return the kind, such as ``server``, that more than half of the devices have, or ""."""
+def _find_majority_kind(views: Sequence[DeviceView]) -> str | None:
+    """Return the kind, such as ``server``, that more than half of the devices have, if any."""
     counts = Counter(get_device_kind(view) for view in views)
     for kind, count in counts.items():
         if count > len(views) / 2:
             return kind
-    return ""
+    return None
 
 
-def _build_face(view: DeviceView, majority_kind: str, stage: Stage, has_table: bool) -> CardFace:
+def _build_face(
+    view: DeviceView, majority_kind: str | None, stage: Stage, has_table: bool
+) -> CardFace:
     """Choose what is written beside a device, leaving out what the picture shows anyway."""
     kind = get_device_kind(view)
     has_role = any(annotation.kind == "role" for annotation in view.marks)
@@ -390,11 +373,7 @@ def _build_face(view: DeviceView, majority_kind: str, stage: Stage, has_table: b
     )
     annotations = view.marks
     if not has_table and not stage.is_crowd:  # The panel of a crowd has room for pointers.
-        annotations = tuple(
-            annotation
-            for annotation in annotations
-            if not _is_drawn_as_arrow(annotation, view.index)
-        )
+        annotations = tuple(mark for mark in view.marks if not _is_drawn_as_arrow(mark, view.index))
     return CardFace(
         kind="" if hides_kind else kind,
         flags=view.flags,
@@ -408,3 +387,18 @@ def _build_face(view: DeviceView, majority_kind: str, stage: Stage, has_table: b
 def _is_drawn_as_arrow(annotation: Mark, owner: int) -> bool:
     """Return whether an annotation is a pointer, unless it points only at its own device."""
     return annotation.kind == "points" and annotation.numbers != (owner,)
+
+
+def _relabel_if_beside_ring(
+    view: DeviceView, views: Sequence[DeviceView], stage: Stage
+) -> DeviceView:
+    """Label a device beside a crowded ring with its initial, if no other device is of its kind.
+
+    A crowd has no cards that name the kind, so a number would read as an address.
+    """
+    if not stage.is_crowd or not stage.ring or view.index in stage.ring:
+        return view
+    kind = get_device_kind(view)
+    if not kind or any(get_device_kind(other) == kind for other in views if other is not view):
+        return view
+    return replace(view, label=kind[0].upper())

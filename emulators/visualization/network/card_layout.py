@@ -1,4 +1,7 @@
-"""Places the card of each device beside its disc, in the most complete variant that fits."""
+"""Places the card of each device beside its disc, in the most complete variant that fits.
+
+`placement` ranks the sides of each disc. player/src/network_cards.ts does the same for a page.
+"""
 
 from __future__ import annotations
 

@@ -107,6 +107,9 @@ def list_alarms(flags: Sequence[str]) -> list[str]:
     return [flag for flag in flags if flag in ALARM_COLORS]
 
 
+# -- A card and its variants
+
+
 def build_card(
     view: DeviceView, face: CardFace, company: AnnotationContext, radius: float, is_guilty: bool
 ) -> Card:
@@ -118,87 +121,6 @@ def build_card(
     disc = draw_disc(view, radius, is_acting=False, is_guilty=is_guilty)
     front, back = draw_variants(face, company)
     return Card(disc, ink, front, back)
-
-
-def draw_entries(face: CardFace, width: float, company: AnnotationContext) -> list[CardEntry]:
-    """Draw everything on a card, the most important first. `company` describes the devices."""
-    entries = [_draw_alarm(flag, face.condition, width) for flag in list_alarms(face.flags)]
-    if face.kind:
-        entries.append(CardEntry(_STATUS, draw_wrapped_text(face.kind, width, "muted", most=2)))
-
-    roles = [annotation for annotation in face.marks if annotation.kind == "role"]
-    held_items = [annotation for annotation in face.marks if annotation.kind == "holds"]
-    other_annotations = [
-        annotation for annotation in face.marks if annotation.kind not in ("role", "holds")
-    ]
-    entries += _draw_annotation_entries(roles + held_items, width, company)
-    if _needs_condition(face):
-        entries.append(_draw_condition(face, width))
-    entries += _draw_annotation_entries(other_annotations, width, company)
-
-    if face.text:
-        entries.append(CardEntry(_TEXT, draw_wrapped_text(face.text, width, most=4)))
-    for change in face.changes:
-        lines = draw_wrapped_text(change, width, most=2)
-        entries.append(CardEntry(_TEXT, tuple(highlight(line) for line in lines)))
-    return entries
-
-
-def _draw_annotation_entries(
-    annotations: Sequence[Mark], width: float, context: AnnotationContext
-) -> list[CardEntry]:
-    return [
-        CardEntry(annotation.kind, draw_annotation(annotation, width, context))
-        for annotation in annotations
-    ]
-
-
-def _draw_alarm(flag: str, condition: str, width: float) -> CardEntry:
-    """Draw the badge of a flag, with the condition if that says more: ``failed at line 9``."""
-    text = condition if condition.startswith(flag) else flag
-    return CardEntry(_ALARM, draw_badge(text, width, ALARM_COLORS[flag], bold=True))
-
-
-def _needs_condition(face: CardFace) -> bool:
-    """Return whether a device has a condition that neither its role nor an alarm already states."""
-    if not face.condition:
-        return False
-    is_role = any(
-        annotation.kind == "role" and annotation.text == face.condition for annotation in face.marks
-    )
-    is_alarm = any(face.condition.startswith(flag) for flag in list_alarms(face.flags))
-    return not is_role and not is_alarm
-
-
-def _draw_condition(face: CardFace, width: float) -> CardEntry:
-    """Draw a condition such as ``waits for a message``, or its first word if it is too wide."""
-    text = face.condition
-    if measure_rounded(text) > width:
-        text = text.split()[0]
-    if "inside" in face.flags:
-        return CardEntry(_STATUS, draw_wrapped_text(text, width, "inside", bold=True))
-    kind = _WAITING if "waiting" in face.flags else _STATUS
-    return CardEntry(kind, draw_wrapped_text(text, width, "muted"))
-
-
-def stack_entries(entries: list[CardEntry], folded: int, width: float) -> Rows:
-    """Return the rows of some entries, followed by a count of the omitted ones: ``+3 more``.
-
-    `folded` is the number of omitted entries.
-    """
-    rows: list[Tile] = []
-    for entry in entries:
-        rows.extend(entry.rows)
-    first_kinds = [entry.kind for entry in entries[:2]]
-    if first_kinds == [_STATUS, "role"]:  # "server" and "leader" share a line if they fit
-        rows[:2] = flow_tiles(rows[:2], width)
-    if folded:
-        counter = draw_text(f"+{folded} more", "muted")
-        last_line = [counter]
-        if rows:  # The counter joins the last row if there is space.
-            last_line.insert(0, rows.pop())
-        rows.extend(flow_tiles(last_line, width, gap=0.6))
-    return tuple(rows)
 
 
 @lru_cache(maxsize=4096)
@@ -266,7 +188,8 @@ class _VariantDrawer:
     def draw_variants(self, indices: Sequence[int], counts_folded: bool) -> tuple[Rows, ...]:
         """Draw the entries at `indices` in each width, and then fewer and fewer of them.
 
-        With `counts_folded`, each variant says how many of the card's entries it leaves out.
+        With `counts_folded`, each variant says how many entries it leaves out, as in ``+3 more``.
+        Dispensable entries are not counted.
         """
         if not self.kinds:
             return ()
@@ -286,18 +209,12 @@ class _VariantDrawer:
         return tuple(full_variants + folded_variants)
 
     def _draw_variant(self, indices: Sequence[int], width: float, counts_folded: bool) -> Rows:
-        """Draw a version of the card that has the given width and only the entries at `indices`.
-
-        The other entries are "folded" away. If `counts_folded` is set, a note such as ``+3 more``
-        says how many they are. Dispensable entries are left out without being counted.
-        """
         folded_count = 0
         if counts_folded:
             shown_or_dispensable = self._dispensable_indices.union(indices)
             folded_count = len(self.kinds) - len(shown_or_dispensable)
         entries = [self._entries_by_width[width][index] for index in indices]
         rows = stack_entries(entries, folded_count, width)
-        # A flat card puts its entries side by side. The other widths keep them stacked.
         return flow_tiles(rows, width, gap=0.9) if width == FLAT_CARD else rows
 
     def draw_crowd_variants(self) -> tuple[Rows, ...]:
@@ -307,6 +224,80 @@ class _VariantDrawer:
         if not urgent_entries:
             return ()
         return (stack_entries(urgent_entries, folded=0, width=NARROW_CARD),)
+
+
+# -- The entries on a card
+
+
+def draw_entries(face: CardFace, width: float, company: AnnotationContext) -> list[CardEntry]:
+    """Draw everything on a card, the most important first. `company` describes the devices."""
+
+    def draw(annotation: Mark) -> CardEntry:
+        return CardEntry(annotation.kind, draw_annotation(annotation, width, company))
+
+    entries = []
+    for flag in list_alarms(face.flags):
+        # The condition may say more than the flag: "failed at line 9".
+        text = face.condition if face.condition.startswith(flag) else flag
+        entries.append(CardEntry(_ALARM, draw_badge(text, width, ALARM_COLORS[flag], bold=True)))
+    if face.kind:
+        entries.append(CardEntry(_STATUS, draw_wrapped_text(face.kind, width, "muted", most=2)))
+    entries += [draw(mark) for mark in face.marks if mark.kind == "role"]
+    entries += [draw(mark) for mark in face.marks if mark.kind == "holds"]
+    if _needs_condition(face):
+        entries.append(_draw_condition(face, width))
+    entries += [draw(mark) for mark in face.marks if mark.kind not in ("role", "holds")]
+    if face.text:
+        entries.append(CardEntry(_TEXT, draw_wrapped_text(face.text, width, most=4)))
+    for change in face.changes:
+        lines = draw_wrapped_text(change, width, most=2)
+        entries.append(CardEntry(_TEXT, tuple(highlight(line) for line in lines)))
+    return entries
+
+
+def _needs_condition(face: CardFace) -> bool:
+    """Return whether a device has a condition that neither its role nor an alarm already states."""
+    if not face.condition:
+        return False
+    is_role = any(
+        annotation.kind == "role" and annotation.text == face.condition for annotation in face.marks
+    )
+    is_alarm = any(face.condition.startswith(flag) for flag in list_alarms(face.flags))
+    return not is_role and not is_alarm
+
+
+def _draw_condition(face: CardFace, width: float) -> CardEntry:
+    """Draw a condition such as ``waits for a message``, or its first word if it is too wide."""
+    text = face.condition
+    if measure_rounded(text) > width:
+        text = text.split()[0]
+    if "inside" in face.flags:
+        return CardEntry(_STATUS, draw_wrapped_text(text, width, "inside", bold=True))
+    kind = _WAITING if "waiting" in face.flags else _STATUS
+    return CardEntry(kind, draw_wrapped_text(text, width, "muted"))
+
+
+def stack_entries(entries: list[CardEntry], folded: int, width: float) -> Rows:
+    """Return the rows of some entries, followed by a count of the omitted ones: ``+3 more``.
+
+    `folded` is the number of omitted entries.
+    """
+    rows: list[Tile] = []
+    for entry in entries:
+        rows.extend(entry.rows)
+    first_kinds = [entry.kind for entry in entries[:2]]
+    if first_kinds == [_STATUS, "role"]:  # "server" and "leader" share a line if they fit
+        rows[:2] = flow_tiles(rows[:2], width)
+    if folded:
+        counter = draw_text(f"+{folded} more", "muted")
+        last_line = [counter]
+        if rows:  # The counter joins the last row if there is space.
+            last_line.insert(0, rows.pop())
+        rows.extend(flow_tiles(last_line, width, gap=0.6))
+    return tuple(rows)
+
+
+# -- A card as text
 
 
 def describe_card(view: DeviceView) -> str:

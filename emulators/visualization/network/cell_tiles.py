@@ -46,8 +46,6 @@ _VERTICAL_PADDING = 0.45
 _TEXT_LINE_HEIGHT = 1.15
 _FIRST_LINE_MIDDLE = 0.8
 _INLINE_CAPTION_PADDING = 0.3
-_CORNER_RADIUS = 0.15
-_OUTLINE_WIDTH = 0.08
 
 _LOG_COLOR = "inside"
 """No device has this color, so the cells of a log do not seem to belong to one."""
@@ -59,12 +57,27 @@ _MARKER_HALF_WIDTH = 0.35
 _MARKER_TOP = -0.3
 _MARKER_TIP = 0.2
 
-_LEGEND_CELL_WIDTH = 1.1
-_LEGEND_CELL_HEIGHT = 0.9
+_LEGEND_CELL_SIZE = (1.1, 0.9)
 _MAX_LEGEND_WORD_WIDTH = 7
 
 _WORD_TAIL_BEFORE_NUMBER = re.compile(r"(?<=[^\W\d])[^\W\d]* (?=\d)")
 """Matches ``erm `` in ``term 2``: all but the first letter of a word, if a number follows."""
+
+
+# -- Choosing and measuring cells
+
+
+def find_focus_index(logs: tuple[Mark, ...]) -> int:
+    """Return the index around which to show logs: their first conflict, or else their end.
+
+    A single queue is shown from its head.
+    """
+    if len(logs) == 1 and not is_log(logs[0]):
+        return 0
+    conflict = find_first_conflict(logs)
+    if conflict is not None:
+        return conflict
+    return max(count_cells(log) for log in logs)
 
 
 @lru_cache(maxsize=256)
@@ -81,19 +94,6 @@ def find_first_conflict(logs: tuple[Mark, ...]) -> int | None:
 
 def _get_cell(annotation: Mark, index: int) -> Cell:
     return annotation.cells[index - annotation.skipped]
-
-
-def find_focus_index(logs: tuple[Mark, ...]) -> int:
-    """Return the index around which to show logs: their first conflict, or else their end.
-
-    A single queue is shown from its head.
-    """
-    if len(logs) == 1 and not is_log(logs[0]):
-        return 0
-    conflict = find_first_conflict(logs)
-    if conflict is not None:
-        return conflict
-    return max(count_cells(log) for log in logs)
 
 
 def choose_visible_range(center: int, columns: int, first: int, last: int) -> range:
@@ -127,6 +127,9 @@ def _draw_inline_caption(caption: str) -> Tile:
         return Tile()
     width = measure_rounded(text) + _INLINE_CAPTION_PADDING
     return Tile(width, LINE_HEIGHT, draw_text(text).shapes)
+
+
+# -- Drawing cells
 
 
 def draw_cells(annotation: Mark, width: float, focus_index: int, max_lines: int) -> Rows:
@@ -267,8 +270,8 @@ def _draw_cell_background(
     """Return the fill and the outline of a cell."""
     bounds = (0, 0, width, height)
     opacity = 1.0 if is_final else _PENDING_OPACITY
-    fill = make_box(bounds, corner_radius=_CORNER_RADIUS, fill=color, opacity=opacity)
-    outline = make_box(bounds, corner_radius=_CORNER_RADIUS, ink=color, line_width=_OUTLINE_WIDTH)
+    fill = make_box(bounds, corner_radius=0.15, fill=color, opacity=opacity)
+    outline = make_box(bounds, corner_radius=0.15, ink=color, line_width=0.08)
     return fill, outline
 
 
@@ -298,13 +301,9 @@ def _choose_caption_color(caption: str) -> str:
 @cache
 def draw_log_legend(final: str = "final") -> Tile:
     """Draw the legend for solid and pale cells. `final` is the lecture's word for solid ones."""
-    final_cell = _add_commit_marker(_draw_legend_cell(is_final=True))
-    pending_cell = _draw_legend_cell(is_final=False)
-    cells = join_horizontally([final_cell, pending_cell], CELL_GAP)
+    width, height = _LEGEND_CELL_SIZE
+    solid = Tile(width, height, _draw_cell_background(width, height, _LOG_COLOR, is_final=True))
+    pale = Tile(width, height, _draw_cell_background(width, height, _LOG_COLOR, is_final=False))
+    cells = join_horizontally([_add_commit_marker(solid), pale], CELL_GAP)
     final_label = draw_text(fit_text(final, _MAX_LEGEND_WORD_WIDTH), "muted", anchor="end")
     return join_horizontally([final_label, cells, draw_text("not yet", "muted")])
-
-
-def _draw_legend_cell(is_final: bool) -> Tile:
-    shapes = _draw_cell_background(_LEGEND_CELL_WIDTH, _LEGEND_CELL_HEIGHT, _LOG_COLOR, is_final)
-    return Tile(_LEGEND_CELL_WIDTH, _LEGEND_CELL_HEIGHT, shapes)

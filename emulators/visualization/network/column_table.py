@@ -29,7 +29,6 @@ from emulators.visualization.network.table_cells import (
     draw_aligned_cells,
     draw_cells_heading,
     lay_out_cells,
-    locate_cells,
 )
 from emulators.visualization.network.table_plan import (
     NAME_COLUMN,
@@ -82,22 +81,20 @@ class ColumnTableBuilder:
         self._expects_growth = expects_growth
         has_annotations = any(_has_annotations(step) for step in steps)
         self._attributes = None if has_annotations else ChangedAttributes()
-        self._start_survey()
+        self._survey = TableSurvey(expects_growth)
+        self._plans: tuple[TablePlan, ...] | None = None
         for step in steps:
             rows = self._build_rows(step)
             self._survey.add_step(rows, step.number, _make_context(step))
-
-    def _start_survey(self) -> None:
-        self._survey = TableSurvey(self._expects_growth)
-        self._plans: tuple[TablePlan, ...] = ()
-        self._planned_revision: int | None = None
 
     def build(self, step: Step) -> tuple[Table, ...]:
         """Return the tables of a step in several sizes, the best first."""
         rows = self._build_rows(step)
         context = _make_context(step)
-        self._survey.add_step(rows, step.number, context)
-        self._update_plans(len(rows))
+        has_survey_changed = self._survey.add_step(rows, step.number, context)
+        if has_survey_changed or self._plans is None:
+            plans = plan_tables(self._survey, device_count=len(rows))
+            self._plans = select_plans_for_page(plans) if self._for_page else plans
         future_keys = self._find_future_columns(step.number, rows)
         return tuple(
             _fill_table(plan, rows, context, future_keys, step.is_focused) for plan in self._plans
@@ -107,7 +104,8 @@ class ColumnTableBuilder:
         """Return a step's rows. Until the run has annotations, they show changed attributes."""
         if self._attributes is not None and _has_annotations(step):
             self._attributes = None
-            self._start_survey()
+            self._survey = TableSurvey(self._expects_growth)
+            self._plans = None
         rows = build_device_rows(step)
         if self._attributes is None:
             return rows
@@ -116,14 +114,6 @@ class ColumnTableBuilder:
             row._replace(marks=annotations)
             for row, annotations in zip(rows, annotations_by_device, strict=True)
         )
-
-    def _update_plans(self, device_count: int) -> None:
-        """Plan the tables again if the survey has changed since they were last planned."""
-        if self._survey.revision == self._planned_revision:
-            return
-        plans = plan_tables(self._survey, device_count)
-        self._plans = select_plans_for_page(plans) if self._for_page else plans
-        self._planned_revision = self._survey.revision
 
     def _find_future_columns(
         self, step_number: int, rows: Sequence[DeviceRow]
@@ -143,6 +133,9 @@ def _has_annotations(step: Step) -> bool:
 
 def _make_context(step: Step) -> AnnotationContext:
     return AnnotationContext(labels=tuple(view.label for view in step.devices))
+
+
+# -- Filling a plan
 
 
 class _AlignedLogs(NamedTuple):
@@ -204,9 +197,7 @@ def _align_logs(
     if column.key.kind != "cells":
         return None
     annotations = [find_annotation(row.marks, column.key) for row in rows]
-    logs = tuple(
-        annotation for annotation in annotations if annotation is not None and not annotation.is_set
-    )
+    logs = tuple(mark for mark in annotations if mark is not None and not mark.is_set)
     if not logs:
         return None
     conflict_index = find_first_conflict(logs) if is_focused and is_log(logs[0]) else None
@@ -219,7 +210,7 @@ def _find_conflict_band(columns: dict[PlannedColumn, _AlignedLogs | None]) -> tu
         if logs is None or logs.conflict_index is None:
             continue
         if logs.conflict_index in logs.layout.indices:
-            x, width = locate_cells(logs.layout, logs.conflict_index)
+            x, width = logs.layout.locate(logs.conflict_index)
             return round(column.left + x, 2), width
     return ()
 
@@ -279,9 +270,7 @@ def _draw_strip(
         elif key == STATUS_COLUMN:
             tile = draw_statuses(row, width, plan.lines, with_name=NAME_COLUMN not in keys)
         elif key == NOTE_COLUMN:
-            annotations = [
-                annotation for annotation in row.marks if get_annotation_key(annotation) not in keys
-            ]
+            annotations = [mark for mark in row.marks if get_annotation_key(mark) not in keys]
             tile, omitted_notes = draw_notes(row, annotations, width, plan.lines, context)
         else:
             annotation = find_annotation(row.marks, key)

@@ -2,6 +2,7 @@
 
 Among freely placed devices, a link is straight unless something is in its way. In a table, all
 discs stand in one line, so a link is an arc on the side that faces away from the table.
+player/src/link_routing.ts does the same for a page.
 """
 
 from __future__ import annotations
@@ -154,20 +155,6 @@ class CurveFinder:
             end.move_towards(control, self._end_distance),
         )
 
-    def _make_ray(self, center: Point) -> Curve:
-        """Return a line of length 1 from the center of a disc toward free space.
-
-        Its `at` therefore takes a distance from the center, which may be greater than 1.
-        """
-        frame = self._sheet.frame
-        if self._table is None:
-            target = Point(frame.center.x + _CENTER_NUDGE.x, frame.center.y + _CENTER_NUDGE.y)
-        elif self._table.is_row:
-            target = Point(center.x, frame.y)
-        else:
-            target = Point(frame.x, center.y)
-        return Curve(center, center.move_towards(target, 0.5), center.move_towards(target, 1))
-
     def _make_stub(self, center: Point) -> Curve:
         """Return a short straight line that leaves a disc, for a message that has no receiver."""
         ray = self._make_ray(center)
@@ -183,6 +170,20 @@ class CurveFinder:
         aside = _LOOP_HALF_WIDTH * self._end_distance
         control = ray.at(self._end_distance + _LOOP_LENGTH)
         return Curve(ray.at(ahead, aside), control, ray.at(ahead, -aside))
+
+    def _make_ray(self, center: Point) -> Curve:
+        """Return a line of length 1 from the center of a disc toward free space.
+
+        Its `at` therefore takes a distance from the center, which may be greater than 1.
+        """
+        frame = self._sheet.frame
+        if self._table is None:
+            target = Point(frame.center.x + _CENTER_NUDGE.x, frame.center.y + _CENTER_NUDGE.y)
+        elif self._table.is_row:
+            target = Point(center.x, frame.y)
+        else:
+            target = Point(frame.x, center.y)
+        return Curve(center, center.move_towards(target, 0.5), center.move_towards(target, 1))
 
     def _find_arc_control(
         self, table: Table, start: Point, end: Point, earlier_arrow_count: int

@@ -1,19 +1,20 @@
 """A panel beside or below the network, for annotations that have no space next to their device.
 
 It repeats the discs of the most important devices, with the annotations that a crowd or a table has
-left out.
+left out. `fillPanel` in player/src/network_cards.ts does the same for a page.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from emulators.visualization.drawing import Shape, make_box
+from emulators.visualization.drawing import make_box
 from emulators.visualization.network.annotation_table import Spot
+from emulators.visualization.network.board import Board
 from emulators.visualization.network.layout_canvas import LEADING, Piece, Sheet
 from emulators.visualization.network.placement import DISC_RIM
-from emulators.visualization.shapes import Box, Point
+from emulators.visualization.shapes import Box, Point, Size
 from emulators.visualization.tiles import Rows
 
 PANEL_HEIGHT = 3.9
@@ -37,53 +38,48 @@ class _Contents(NamedTuple):
     height: float
 
 
-class DetailPanel:
-    """Fills a box with devices from top to bottom. `radius` is that of their discs."""
+def fill_panel(
+    sheet: Sheet, board: Board, panel: Box, variants_by_device: Mapping[int, Sequence[Rows]]
+) -> None:
+    """Show devices from top to bottom, each with its first variant that fits, until none does."""
+    left, top, width, free_height = panel
+    disc_size = 2 * (board.stage.radius + DISC_RIM)
+    if width > _MIN_WIDE_PANEL:
+        indent = Point(disc_size + _LEFT_PADDING, _TOP_PADDING)
+    else:
+        indent = Point(_LEFT_PADDING, disc_size)
 
-    def __init__(self, sheet: Sheet, box: Box, radius: float) -> None:
-        self._sheet = sheet
-        self._free_box = box
-        self._disc_size = 2 * (radius + DISC_RIM)
-        if box.width > _MIN_WIDE_PANEL:
-            self._annotations_offset = Point(self._disc_size + _LEFT_PADDING, _TOP_PADDING)
-        else:
-            self._annotations_offset = Point(_LEFT_PADDING, self._disc_size)
-
-    def try_add(self, device: int, disc: Sequence[Shape], variants: Sequence[Rows]) -> bool:
-        """Show a device with the first of its `variants` that fits. Return whether any did."""
-        contents = self._find_fitting_contents(variants)
+    for device, variants in variants_by_device.items():
+        contents = _fit_contents(variants, Size(width, free_height), indent, min_height=disc_size)
         if contents is None:
-            return False
-        left, top, width, free_height = self._free_box
+            return
         box = Box(left, top, width, contents.height)
-        border = make_box(box, corner_radius=0.5, ink="lane", line_width=0.07)
-        self._sheet.back.append(Piece([border]))
-        disc_center = Point(left + _DISC_PADDING + self._disc_size / 2, top + self._disc_size / 2)
-        self._sheet.front.append(Piece(disc, disc_center))
+        sheet.back.append(Piece([make_box(box, corner_radius=0.5, ink="lane", line_width=0.07)]))
+        disc_center = Point(left + _DISC_PADDING + disc_size / 2, top + disc_size / 2)
+        sheet.front.append(Piece(board.get_disc(device), disc_center))
         for spot in contents.spots:
-            x = left + self._annotations_offset.x + spot.x
-            y = top + self._annotations_offset.y + spot.y
-            self._sheet.put(spot.tile, x, y, owner=device)
-        self._sheet.taken.append(box)
-        self._free_box = Box(
-            left, top + box.height + _DEVICE_GAP, width, free_height - box.height - _DEVICE_GAP
-        )
-        return True
+            sheet.put(spot.tile, left + indent.x + spot.x, top + indent.y + spot.y, owner=device)
+        sheet.taken.append(box)
+        top = top + box.height + _DEVICE_GAP
+        free_height = free_height - box.height - _DEVICE_GAP
 
-    def _find_fitting_contents(self, variants: Sequence[Rows]) -> _Contents | None:
-        """Lay out the first variant that fits into the free part of the panel."""
-        width = self._free_box.width - self._annotations_offset.x - _RIGHT_PADDING
-        for rows in variants:
-            if any(row.width > width for row in rows):
-                continue
-            spots = _flow_rows(rows, width)
-            annotations_height = max((spot.y + spot.tile.height for spot in spots), default=0.0)
-            height = max(
-                self._disc_size, self._annotations_offset.y + annotations_height + _BOTTOM_PADDING
-            )
-            if height <= self._free_box.height + _HEIGHT_TOLERANCE:
-                return _Contents(spots, height)
-        return None
+
+def _fit_contents(
+    variants: Sequence[Rows], space: Size, indent: Point, min_height: float
+) -> _Contents | None:
+    """Lay out the first variant that fits into a space, beginning `indent` from its corner."""
+    if not variants:
+        variants = [()]  # A device with an empty card still shows its disc.
+    width = space.width - indent.x - _RIGHT_PADDING
+    for rows in variants:
+        if any(row.width > width for row in rows):
+            continue
+        spots = _flow_rows(rows, width)
+        annotations_height = max((spot.y + spot.tile.height for spot in spots), default=0.0)
+        height = max(min_height, indent.y + annotations_height + _BOTTOM_PADDING)
+        if height <= space.height + _HEIGHT_TOLERANCE:
+            return _Contents(spots, height)
+    return None
 
 
 def _flow_rows(rows: Rows, width: float) -> list[Spot]:

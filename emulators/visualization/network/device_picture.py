@@ -38,34 +38,31 @@ class AnnotationArea(NamedTuple):
 class DevicePicture:
     """A finished layout of devices, which can say what is at a point.
 
-    `pieces` are painted in their order, and `centers` are those of the devices' discs. `heal` is
-    the box of the button that ends a partition, if there is one. `folded` measures how much had to
-    be left out for lack of space, and is 0 if everything is shown.
+    `pieces` are painted in their order. The devices' discs have `centers` and a usual `radius`.
+    `heal` is the box of the button that ends a partition, if there is one. `folded` measures how
+    much had to be left out for lack of space, and is 0 if everything is shown.
     """
 
     def __init__(self, sheet: Sheet, radius: float, timers: Sequence[RunningTimer]) -> None:
         self.pieces: list[Piece] = []
         self.centers: list[Point] = []
+        self.radius = radius
         self.heal: Box | None = None
         self.folded = 0
         self._sheet = sheet
-        self._radius = radius
         self._timers = timers
-        self._radius_overrides: dict[int, float] = {}
+        self._table_radius: float | None = None
 
     @property
-    def radius(self) -> float:
-        """The usual radius of the devices' discs."""
-        return self._radius
-
-    def _get_radius(self, device: int) -> float:
-        return self._radius_overrides.get(device, self._radius)
+    def _drawn_radius(self) -> float:
+        """A table may draw the discs smaller than the `radius` by which all else is placed."""
+        return self.radius if self._table_radius is None else self._table_radius
 
     def draw_at_time(self, time: float) -> list[Piece]:
         """Return all pieces, with the rings of the timers as they are at a time, in ticks."""
         rings = []
         for timer in self._timers:
-            shapes = draw_timer_ring(timer, time, self._get_radius(timer.device))
+            shapes = draw_timer_ring(timer, time, self._drawn_radius)
             if shapes:
                 rings.append(Piece(shapes, self.centers[timer.device]))
         return self._sheet.back + rings + self._sheet.front

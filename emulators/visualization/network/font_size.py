@@ -2,12 +2,28 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
 
-from emulators.visualization.network.layout import NetworkPicture, choose_font_size
+from emulators.visualization.network.layout import NetworkPicture
+
+_REFERENCE_FONT_SIZE = 16
+_REFERENCE_WIDTH = 34
+_REFERENCE_HEIGHT = 30
+"""A view of this size in em has the reference font size, in pixels."""
 
 _SIZE_STEP = 2
 """The difference between two font sizes that are tried, in pixels."""
+
+
+def choose_font_size(width: float, height: float, least: float) -> float:
+    """Return the font size for a view, but no less than `least`. All sizes are in pixels.
+
+    The font grows with the square root of the view's size, so a larger view also shows more.
+    """
+    proportional_size = min(width / _REFERENCE_WIDTH, height / _REFERENCE_HEIGHT)
+    font_size = math.floor(math.sqrt(_REFERENCE_FONT_SIZE * proportional_size))
+    return max(round(least), font_size)
 
 
 class FontSizeChooser:

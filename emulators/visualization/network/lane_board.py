@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
-from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -62,11 +61,11 @@ def needs_network(step: Step) -> bool:
         return True
     if not step.network.edges:
         return False
-    connectivity = _analyze_edges(step.network.edges)
-    if connectivity.is_complete:
+    is_hub = _check_for_hubs(step.network.edges)
+    if all(is_hub):
         return False
     has_pointers = any(annotation.kind == "points" for annotation in _iter_annotations(step))
-    return has_pointers or not connectivity.has_hub
+    return has_pointers or not any(is_hub)
 
 
 def _iter_annotations(step: Step) -> Iterator[Mark]:
@@ -74,20 +73,14 @@ def _iter_annotations(step: Step) -> Iterator[Mark]:
         yield from view.marks
 
 
-class _Connectivity(NamedTuple):
-    is_complete: bool
-    has_hub: bool
-
-
 @lru_cache(maxsize=16)
-def _analyze_edges(edges: tuple[tuple[int, int], ...]) -> _Connectivity:
-    """Find out whether all linked devices, or at least one, have channels to all the others."""
+def _check_for_hubs(edges: tuple[tuple[int, int], ...]) -> tuple[bool, ...]:
+    """Return, for each linked device, whether it has channels to all the others."""
     channels = {frozenset((first, second)) for first, second in edges if first != second}
     degrees: Counter[int] = Counter()
     for channel in channels:
         degrees.update(channel)
-    reaches_all = [degree == len(degrees) - 1 for degree in degrees.values()]
-    return _Connectivity(is_complete=all(reaches_all), has_hub=any(reaches_all))
+    return tuple(degree == len(degrees) - 1 for degree in degrees.values())
 
 
 class LaneBoardBuilder:
@@ -113,11 +106,10 @@ class LaneBoardBuilder:
         if not self._has_table:
             return None
         self._update_footer(step)
-        device_count = len(step.devices)
         tables = self._tables.build(step)
         table_radius = max((table.radius for table in tables), default=0.0)
         radius = max(_MIN_RADIUS, table_radius)
-        partition = combine_splits(step.network.splits, device_count)
+        partition = combine_splits(step.network.splits, len(step.devices))
         return LaneBoard(
             discs=_draw_discs(step, radius),
             radius=radius,

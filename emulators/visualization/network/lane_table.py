@@ -7,7 +7,7 @@ player/src/lane_table.ts does the same for a page.
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import pairwise
 
 from emulators.visualization.description import NOBODY, RunningTimer
@@ -58,32 +58,7 @@ _COST_OF_TIGHT_ROWS = 0.5
 """Less than anything that a table leaves out, but a reason for a smaller font or lower rows."""
 
 
-def _measure_disc_column(board: LaneBoard) -> float:
-    return 2 * (board.radius + _DISC_MARGIN)
-
-
-def _measure_width(board: LaneBoard, table: Table) -> float:
-    """Return the width of a table with its discs, or that of the score if that is wider."""
-    strip_width, _ = table.size
-    table_width = _measure_disc_column(board) + strip_width
-    score_width = board.least_width + _SCORE_PADDING
-    return max(table_width, score_width)
-
-
-def _measure_min_height(board: LaneBoard, table: Table) -> float:
-    """Return the height of a table with its score, but with tight rows and without a legend."""
-    score_height = SCORE_HEIGHT if board.reserves_score else 0
-    return _ROWS_TOP + len(board.order) * (table.pitch + _MIN_ROW_GAP) + score_height + _MARGIN
-
-
-def _measure_comfortable_gaps(board: LaneBoard) -> float:
-    return len(board.order) * _COMFORTABLE_ROW_GAP
-
-
-def measure_comfortable_height(board: LaneBoard) -> float:
-    """Return the height at which the lowest table of a board has some space between its rows."""
-    min_height = min(_measure_min_height(board, table) for table in board.tables)
-    return min_height + _measure_comfortable_gaps(board)
+# -- Choosing a table and a font size
 
 
 def fit_table(
@@ -119,6 +94,37 @@ def _rate_table(board: LaneBoard, table: Table, width: float, height: float) -> 
     if spare_height < desired_spare_height:
         return table.folded + _COST_OF_TIGHT_ROWS
     return table.folded
+
+
+def measure_comfortable_height(board: LaneBoard) -> float:
+    """Return the height at which the lowest table of a board has some space between its rows."""
+    min_height = min(_measure_min_height(board, table) for table in board.tables)
+    return min_height + _measure_comfortable_gaps(board)
+
+
+def _measure_width(board: LaneBoard, table: Table) -> float:
+    """Return the width of a table with its discs, or that of the score if that is wider."""
+    strip_width, _ = table.size
+    table_width = _measure_disc_column(board) + strip_width
+    score_width = board.least_width + _SCORE_PADDING
+    return max(table_width, score_width)
+
+
+def _measure_min_height(board: LaneBoard, table: Table) -> float:
+    """Return the height of a table with its score, but with tight rows and without a legend."""
+    score_height = SCORE_HEIGHT if board.reserves_score else 0
+    return _ROWS_TOP + len(board.order) * (table.pitch + _MIN_ROW_GAP) + score_height + _MARGIN
+
+
+def _measure_disc_column(board: LaneBoard) -> float:
+    return 2 * (board.radius + _DISC_MARGIN)
+
+
+def _measure_comfortable_gaps(board: LaneBoard) -> float:
+    return len(board.order) * _COMFORTABLE_ROW_GAP
+
+
+# -- Laying it out
 
 
 class LaneTable(DevicePicture):
@@ -157,7 +163,7 @@ class LaneTable(DevicePicture):
 
         rows_bottom = self._put_footer(height)
         self._pitch = self._place_rows(rows_bottom)
-        self._radius = min(board.radius, max(table.radius, self._pitch / 2 - _DISC_CLEARANCE))
+        self.radius = min(board.radius, max(table.radius, self._pitch / 2 - _DISC_CLEARANCE))
         self._put_headings()
         self._put_partition(can_heal)
         for device in board.order:
@@ -174,7 +180,7 @@ class LaneTable(DevicePicture):
     def _compute_row_box(self, device: int) -> Box:
         """Return the box around the disc and the annotations of a device."""
         _, strip_height = self._table.size
-        content_height = max(strip_height, 2 * self._radius + _SELECTION_DISC_PADDING)
+        content_height = max(strip_height, 2 * self.radius + _SELECTION_DISC_PADDING)
         height = min(self._pitch, content_height + _SELECTION_PADDING)
         return Box(_MARGIN, self.centers[device].y - height / 2, self.width - 2 * _MARGIN, height)
 
@@ -238,20 +244,19 @@ class LaneTable(DevicePicture):
                 y = self.centers[device].y
                 band = draw_group_band(group_indices[device], _MARGIN, self.width, y, self._pitch)
                 self._sheet.back.append(Piece([band]))
-        border_ys = self._find_group_borders()
+        border_ys = self._find_group_borders(group_indices)
         for y in border_ys:
             self._sheet.back.append(Piece([draw_border(Point(_MARGIN, y), Point(self.width, y))]))
         if can_heal and self._board.is_cut:
-            needed_pitch = 2 * self._radius + HEAL_BUTTON.height + _HEAL_BUTTON_PADDING
+            needed_pitch = 2 * self.radius + HEAL_BUTTON.height + _HEAL_BUTTON_PADDING
             fits_on_border = bool(border_ys) and self._pitch >= needed_pitch
             button_y = border_ys[0] if fits_on_border else _ROWS_TOP / 2
             center = Point(self._table_left / 2, button_y)
             self.heal = Box.around(center, HEAL_BUTTON.width, HEAL_BUTTON.height)
             self._sheet.put(HEAL_BUTTON, self.heal.x, self.heal.y)
 
-    def _find_group_borders(self) -> list[float]:
+    def _find_group_borders(self, group_indices: Mapping[int, int]) -> list[float]:
         """Return the y of each boundary between rows that belong to different groups."""
-        group_indices = Partition(self._board.groups).group_indices
         grouped_devices = [device for device in self._board.order if device in group_indices]
         return [
             self.centers[upper].y + self._pitch / 2
@@ -273,8 +278,8 @@ class LaneTable(DevicePicture):
             border = make_box(row_box, corner_radius=0.6, ink="text", line_width=0.11)
             sheet.back.append(Piece([border]))
 
-        disc = scale_disc(self._board.discs[device], self._radius / self._board.radius)
-        disc_box = Box.around(center, 2 * self._radius, 2 * self._radius)
+        disc = scale_disc(self._board.discs[device], self.radius / self._board.radius)
+        disc_box = Box.around(center, 2 * self.radius, 2 * self.radius)
         sheet.front.append(Piece(disc, center, disc_box, device))
         _, strip_height = self._table.size
         top = center.y - strip_height / 2

@@ -7,7 +7,6 @@ player/src/network_layout.ts does the same for a page, and a test compares the t
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Mapping, Sequence
 
 from msgspec.structs import replace
@@ -20,7 +19,7 @@ from emulators.visualization.network.board import Board
 from emulators.visualization.network.card_layout import LARGE_FRAME_WIDTH, CardLayout
 from emulators.visualization.network.cards import MAX_SMALL_NETWORK
 from emulators.visualization.network.crowd_summary import SUMMARY_WIDTH
-from emulators.visualization.network.detail_panel import PANEL_HEIGHT, DetailPanel
+from emulators.visualization.network.detail_panel import PANEL_HEIGHT, fill_panel
 from emulators.visualization.network.device_picture import HEAL_BUTTON, DevicePicture
 from emulators.visualization.network.discs import scale_disc
 from emulators.visualization.network.layout_canvas import Piece, Sheet
@@ -31,20 +30,17 @@ from emulators.visualization.network.placement import DISC_RIM, MAX_DISCS, arran
 from emulators.visualization.network.regions import draw_regions
 from emulators.visualization.network.score_tile import put_score
 from emulators.visualization.network.table_layout import (
-    TableLayout,
     choose_table,
     has_comfortable_gutter,
+    measure_spare_height,
+    place_table,
+    put_strips,
 )
 from emulators.visualization.shapes import Box, Circle, Point, distance_to_line
-from emulators.visualization.tiles import LINE_HEIGHT, Rows, Tile
+from emulators.visualization.tiles import LINE_HEIGHT, Tile
 
 LAYOUTS = ("circle", "line", "star", "grid")
 """The arrangements of devices that the user can choose from. The first is the default."""
-
-_REFERENCE_FONT_SIZE = 16
-_REFERENCE_WIDTH = 34
-_REFERENCE_HEIGHT = 30
-"""A view of this size in em has the reference font size, in pixels."""
 
 _MARGIN = 0.3
 _NOTES_INDENT = 0.2
@@ -83,16 +79,6 @@ def compute_positions(count: int, layout: str = "circle") -> tuple[tuple[float, 
     return positions
 
 
-def choose_font_size(width: float, height: float, least: float) -> float:
-    """Return the font size for a view, but no less than `least`. All sizes are in pixels.
-
-    The font grows with the square root of the view's size, so a larger view also shows more.
-    """
-    proportional_size = min(width / _REFERENCE_WIDTH, height / _REFERENCE_HEIGHT)
-    font_size = math.floor(math.sqrt(_REFERENCE_FONT_SIZE * proportional_size))
-    return max(round(least), font_size)
-
-
 class NetworkPicture(DevicePicture):
     """The network of one step, laid out in a frame whose `size` is given in em.
 
@@ -121,16 +107,19 @@ class NetworkPicture(DevicePicture):
         can_heal: bool = False,
     ) -> None:
         sheet = Sheet(Box(0, 0, *size).inflate(-_MARGIN))
-        super().__init__(sheet, board.stage.radius, timers)
+        stage = board.stage
+        super().__init__(sheet, stage.radius, timers)
         self.is_cramped = len(board.cards) > MAX_SMALL_NETWORK
         self._board = board
-        self._stage = board.stage
+        self._stage = stage
         self._width, self._height = size
         self._selected = selected
         self._moved = moved or {}
         self._can_heal = can_heal
-        self._front = _list_front_devices(board, selected)
-        self._clickable_links: list[Link] = []
+        # These devices are shown in full: the selected one, the acting one, and the blamed ones.
+        front = dict.fromkeys([selected, *board.front])
+        self._front = [device for device in front if 0 <= device < len(board.cards)]
+        self._clickable_links: Sequence[Link] = ()
 
         if board.score:
             put_score(sheet, board.score)
@@ -142,13 +131,7 @@ class NetworkPicture(DevicePicture):
             self._lay_out_with_table(self._table)
 
         self.links = LinkLayout(
-            sheet,
-            self.centers,
-            self._radius,
-            self._table,
-            pills,
-            board.stage.token,
-            groups=board.stage.groups,
+            sheet, self.centers, self.radius, self._table, pills, stage.token, groups=stage.groups
         )
         self._draw_links(flights, rows, together)
         self.pieces = self.draw_at_time(time)
@@ -178,26 +161,25 @@ class NetworkPicture(DevicePicture):
     def _lay_out_with_table(self, table: Table) -> None:
         """Place the notes, the table with its devices, and a panel for what the table omits."""
         sheet = self._sheet
-        table_layout = TableLayout(sheet, self._board, table)
+        board = self._board
         self.folded = table.folded
         if not has_comfortable_gutter(table, sheet.frame):
             self.is_cramped = True
-        if table_layout.displaces_notes():
-            sheet.frame = sheet.frame._replace(height=sheet.frame.height + LINE_HEIGHT)
-            if self._board.legend:
-                self.folded += 1
-        else:
+        if measure_spare_height(board, table, sheet.frame) >= 0:
             self._put_notes(has_hints=any(table.rests))
+        else:  # The table takes over the line of notes.
+            sheet.frame = sheet.frame._replace(height=sheet.frame.height + LINE_HEIGHT)
+            if board.legend:
+                self.folded += 1
 
-        placement = table_layout.place_devices()
-        self._radius_overrides = placement.radii
-        self._put_devices(placement.centers)
-        table_layout.put_strips(self.centers)
-        if placement.panel:
+        centers, self._table_radius, panel = place_table(sheet, board, table)
+        self._put_devices(centers)
+        put_strips(sheet, table, self.centers, self.radius)
+        if panel:
             omissions = {
                 device: table.rests[device] for device in self._front if table.rests[device]
             }
-            self._fill_panel(placement.panel, omissions)
+            fill_panel(sheet, board, panel, omissions)
 
     def _lay_out_with_cards(self) -> None:
         """Place the notes, the devices with their cards, and for a crowd a panel with details."""
@@ -207,21 +189,14 @@ class NetworkPicture(DevicePicture):
         self._put_notes(has_hints=True)
         panel = self._reserve_panel() if self._stage.is_crowd else None
 
-        centers, self._radius, ring = arrange_devices(self._stage, self._sheet.frame)
+        centers, self.radius, ring = arrange_devices(self._stage, self._sheet.frame)
         self._put_devices(centers)
         self._put_cards(ring)
         if panel:
-            variants = {device: self._get_front_variants(device) for device in self._front}
-            self._fill_panel(self._put_summary(panel), variants)
+            variants = {device: self._board.cards[device].front for device in self._front}
+            fill_panel(self._sheet, self._board, self._put_summary(panel), variants)
         if ring:
             self._put_ring(ring)
-
-    def _get_front_variants(self, device: int) -> Sequence[Rows]:
-        """Return the variants of a device's card. An empty card has one variant, without rows."""
-        variants = self._board.cards[device].front
-        if not variants:
-            return [()]
-        return variants
 
     # -- Around the devices
 
@@ -300,13 +275,6 @@ class NetworkPicture(DevicePicture):
             return Box(left, y, width, top + height - y)
         return panel
 
-    def _fill_panel(self, box: Box, variants_by_device: Mapping[int, Sequence[Rows]]) -> None:
-        """Show devices with their annotations in a panel, until one of them does not fit."""
-        panel = DetailPanel(self._sheet, box, self._stage.radius)
-        for device, variants in variants_by_device.items():
-            if not panel.try_add(device, self._get_disc(device), variants):
-                break
-
     def _put_ring(self, ring: Circle) -> None:
         """Draw the circle of a ring with a tick at address 0, and a label if there is space."""
         top = ring.y - ring.radius
@@ -319,7 +287,7 @@ class NetworkPicture(DevicePicture):
                 self._sheet.put(_ZERO_LABEL, box.x, box.y)
                 break
 
-    # -- The devices
+    # -- The devices and their links
 
     def _put_devices(self, centers: Sequence[Point]) -> None:
         """Put the discs at their centers or where the user has dragged them, over the channels."""
@@ -336,44 +304,32 @@ class NetworkPicture(DevicePicture):
 
     def _put_channels(self) -> None:
         """Draw the channels, and remember them and the cut links for `find_channel_at`."""
-        channels = self._select_visible_channels()
+        channels = self._stage.channels
+        if self._table is None:
+            self._clickable_links = channels + self._stage.cuts
+        elif self._table.is_row:  # A row shows only the channels between neighbors.
+            channels = tuple(link for link in channels if abs(link.source - link.destination) == 1)
+            self._clickable_links = channels
+        else:  # A column shows none.
+            return
         for link in channels:
             ends = (*self.centers[link.source], *self.centers[link.destination])
             self._sheet.back.append(Piece([replace(link.pen, kind="line", at=ends)]))
-        self._clickable_links += channels
-        if self._table is None:
-            self._clickable_links += self._stage.cuts
-
-    def _select_visible_channels(self) -> Sequence[Link]:
-        """Return the channels to draw. A row has only those of neighbors, and a column has none."""
-        if self._table is None:
-            return self._stage.channels
-        if not self._table.is_row:
-            return []
-        return [link for link in self._stage.channels if abs(link.source - link.destination) == 1]
 
     @property
     def _shows_dots(self) -> bool:
         """Whether the devices are too close together for discs, and are mere dots."""
-        return self._radius != self._stage.radius
-
-    def _get_disc(self, device: int) -> Sequence[Shape]:
-        """Return the shapes of a device's disc, which is highlighted while the device acts."""
-        board = self._board
-        # If a device acts, it is the first of those in front.
-        if board.acting and device == board.front[0]:
-            return board.acting
-        return board.cards[device].disc
+        return self.radius != self._stage.radius
 
     def _put_disc(self, device: int) -> None:
         """Put the disc or dot of a device, with a ring around it if it has to stand out."""
         center = self.centers[device]
-        radius = self._get_radius(device)
+        radius = self._drawn_radius
         shapes: Sequence[Shape]
         if self._shows_dots:
             shapes = [Shape("disc", (0, 0, radius), fill=self._board.cards[device].ink)]
         else:
-            shapes = scale_disc(self._get_disc(device), radius / self._stage.radius)
+            shapes = scale_disc(self._board.get_disc(device), radius / self._stage.radius)
         box = Box.around(center, 2 * radius, 2 * radius)
         self._sheet.front.append(Piece(shapes, center, box, device))
         if len(self.centers) <= MAX_DISCS:
@@ -397,11 +353,7 @@ class NetworkPicture(DevicePicture):
             self.is_cramped = True
 
     def _draw_links(self, flights: Sequence[Flight], event_count: int, together: bool) -> None:
-        """Draw the arrows, the messages of this step, and those in transit.
-
-        `event_count` is the number of events up to this step. With `together`, a broadcast is drawn
-        as a whole.
-        """
+        """Draw the arrows, the messages of this step, and those in transit."""
         board = self._board
         main_device = self._front[0] if self._front else NOBODY
         links = board.stage.cuts + board.links
@@ -413,9 +365,3 @@ class NetworkPicture(DevicePicture):
         # On a board, the rows of messages count back from the end of the step.
         absolute_messages = [replace(link, row=event_count + link.row) for link in messages]
         self.links.draw(distinct_links, absolute_messages, flights, main_device)
-
-
-def _list_front_devices(board: Board, selected: int) -> list[int]:
-    """Return the devices to show in full: those selected, acting, or blamed for a violation."""
-    distinct_devices = dict.fromkeys([selected, *board.front])
-    return [device for device in distinct_devices if 0 <= device < len(board.cards)]

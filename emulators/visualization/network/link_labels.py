@@ -1,7 +1,8 @@
 """Finds free places for the texts that belong to links: their labels, and the pills of messages.
 
 A text stands on or beside its curve if it can. A pill that has no space there moves further away,
-and a thin *leader line* connects it to its message.
+and a thin *leader line* connects it to its message. player/src/link_labels.ts does the same for a
+page.
 """
 
 from __future__ import annotations
@@ -57,18 +58,10 @@ _ANIMATED_SHARE = 0.7
 """The share of the way from its sender that the pill of a new message is seen to travel."""
 
 
-def _list_alternating_shifts(count: int) -> list[float]:
-    """Return vertical distances that grow in `count` steps, each upward and then downward."""
-    shifts = []
-    for step in range(count):
-        shifts += [-_SHIFT_STEP * step, _SHIFT_STEP * step]
-    return shifts
-
-
-# How far a pill may move up or down from its message.
-_CLOSE_SHIFTS = _list_alternating_shifts(_CLOSE_SHIFT_COUNT)
-_FAR_SHIFTS = _list_alternating_shifts(_FAR_SHIFT_COUNT)
+# How far a pill may move up or down from its message, in the order in which that is tried.
 _UPWARD_SHIFTS = [-_SHIFT_STEP * step for step in range(_FAR_SHIFT_COUNT)]
+_FAR_SHIFTS = [sign * shift for shift in _UPWARD_SHIFTS for sign in (1, -1)]
+_CLOSE_SHIFTS = _FAR_SHIFTS[: 2 * _CLOSE_SHIFT_COUNT]
 
 
 class MessageSpot(NamedTuple):
@@ -134,25 +127,17 @@ class LinkLabeler:
 
     def put_current_pill(self, pill: Pill, spot: MessageSpot) -> None:
         """Put the pill of one of this step's messages: close to it, far from it, or in a corner."""
-        for variants in self._group_variants(pill):
-            for search, variant in itertools.product(self._list_searches(), variants):
+        variants = list(pill.sayings)
+        if not self._has_table:
+            variants = [variant for variant in variants if variant.width <= MAX_PILL_WIDTH]
+        complete = [variant for variant in variants if not variant.text.endswith(ELLIPSIS)]
+        shortened = [variant for variant in variants if variant not in complete]
+        # A complete text far away beats an abbreviation nearby.
+        for group in (complete, shortened):
+            for search, variant in itertools.product(self._list_searches(), group):
                 if self._try_pill(variant, spot, search):
                     return
         self._put_pill_in_corner(pill, spot)
-
-    def _group_variants(self, pill: Pill) -> list[Sequence[Saying]]:
-        """Return the usable variants of a pill in groups, the preferred group first.
-
-        The caller tries a group at every distance before it goes on to the next group. So a
-        complete text far away beats an abbreviation nearby.
-        """
-        variants = [
-            variant
-            for variant in pill.sayings
-            if self._has_table or variant.width <= MAX_PILL_WIDTH
-        ]
-        complete = [variant for variant in variants if not variant.text.endswith(ELLIPSIS)]
-        return [complete, [variant for variant in variants if variant not in complete]]
 
     def _list_searches(self) -> list[_Search]:
         """Return the attempts to place a pill. Only the last one may cover arrows."""
@@ -297,7 +282,6 @@ def _compute_leader(anchor: Point, box: Box) -> Segment:
 
 
 def _measure_pill(variant: Saying) -> Size:
-    """Return the size of the box around the text and the annotations of a pill."""
     annotations = variant.marks
     height = _TEXT_HEIGHT if variant.text else _ANNOTATIONS_PADDING
     if annotations.shapes:

@@ -132,7 +132,6 @@ class LinkLayout:
         return MessagePath(self._curves.find_curve(source, destination), loss_share)
 
     def _keep_clear_of_texts(self, curves: Sequence[Curve]) -> None:
-        """Tell the labeler to keep labels and pills off some curves."""
         for curve in curves:
             self._labeler.arrow_lines.extend(curve.segments)
 
@@ -226,8 +225,7 @@ class LinkLayout:
     ) -> list[Flight]:
         """Return the messages in transit that are not among the current `messages`.
 
-        Flights from or to the `main_device` come first, so that they survive the limit on the
-        number.
+        Flights from or to the `main_device` come first, so that they survive `MAX_FLIGHTS`.
         """
         if len(flights) > MAX_FLIGHTS:
             flights = [flight for flight in flights if self._get_pill(flight.row).holds]
@@ -254,9 +252,11 @@ class LinkLayout:
             channel = (source, destination)
             stands_out = are_few or main_device in channel
             if channel not in curves:
-                curves[channel] = self._curves.find_curve(source, destination, avoids_discs=are_few)
-                if stands_out:
-                    self._draw_guide_line(curves[channel])
+                curve = self._curves.find_curve(source, destination, avoids_discs=are_few)
+                curves[channel] = curve
+                if stands_out and curve.is_bent:  # A thin line shows where it leaves the channel.
+                    line = Shape("curve", flatten_points(curve), ink="lane", width=0.07)
+                    self._sheet.back.append(Piece([line]))
             share = _compute_queue_share(queue_lengths[channel])
             queue_lengths[channel] += 1
             spot = MessageSpot(row, curves[channel], share, get_device_color(source))
@@ -265,12 +265,6 @@ class LinkLayout:
                 self._sheet.taken.append(box)
             spots.append(spot)
         return spots
-
-    def _draw_guide_line(self, curve: Curve) -> None:
-        """Draw a thin line along the path of a flight, if it leaves the straight channel."""
-        if curve.is_bent:
-            line = Shape("curve", flatten_points(curve), ink="lane", width=0.07)
-            self._sheet.back.append(Piece([line]))
 
     def _put_flight_sign(self, spot: MessageSpot, opacity: float) -> Box:
         """Draw a token, or a triangle that points along the curve, and return its clickable box."""
@@ -303,7 +297,6 @@ def _choose_head_size(link: Link, shaft: Curve) -> float:
 
 
 def _draw_shaft(link: Link, shaft: Curve) -> list[Shape]:
-    """Draw the line of a link from its start to its head."""
     end = shaft.end
     if link.head == "solid":
         end = end.move_towards(shaft.control, _SHAFT_SHORTENING * _choose_head_size(link, shaft))

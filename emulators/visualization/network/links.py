@@ -70,6 +70,9 @@ def _draw_red_label(text: str) -> Tile:
     return draw_text(text, "bad", bold=True, anchor="middle")
 
 
+# -- Channels
+
+
 @lru_cache(maxsize=16)
 def build_channel_links(network: Network) -> tuple[Link, ...]:
     """Return a line for each channel that is not cut. A ring shows no channels.
@@ -113,6 +116,9 @@ def build_cut_links(partition: Partition) -> tuple[Link, ...]:
     pen = _make_pen("bad", width=0.13, dash="dashed")
     cuts = partition.cuts[:_MAX_CUT_LINKS]
     return tuple(Link(first, second, pen, head="cross", reach=0.5) for first, second in cuts)
+
+
+# -- Pointers, partners and waits
 
 
 @lru_cache(maxsize=256)
@@ -203,6 +209,9 @@ def build_wait_links(step: Step) -> tuple[Link, ...]:
     )
 
 
+# -- Messages
+
+
 def build_message_links(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[Link, ...]:
     """Return arrows for a step's messages, for one that decides its failure, and for lost ones.
 
@@ -251,13 +260,6 @@ def _find_losses(step: Step, rows: Sequence[EventRow]) -> list[int]:
     return indices[:_MAX_LOST_MESSAGES]
 
 
-def get_endpoints(row: EventRow) -> tuple[int, int]:
-    """Return the sender and the receiver of an event's message, with `NOBODY` for a missing one."""
-    source = NOBODY if row.source is None else row.source
-    destination = NOBODY if row.destination is None else row.destination
-    return source, destination
-
-
 def _build_message_link(event: EventRow, relative_row: int, is_decisive: bool) -> Link:
     """Return the arrow of a message. It stops short of the receiver unless it has arrived."""
     source, destination = get_endpoints(event)
@@ -273,3 +275,10 @@ def _build_message_link(event: EventRow, relative_row: int, is_decisive: bool) -
         pen = _make_pen(get_device_color(source), width=0.26)
     reach = _SEND_REACH if event.kind == "send" else 1.0
     return Link(source, destination, pen, head="solid", reach=reach, row=relative_row)
+
+
+def get_endpoints(row: EventRow) -> tuple[int, int]:
+    """Return the sender and the receiver of an event's message, with `NOBODY` for a missing one."""
+    source = NOBODY if row.source is None else row.source
+    destination = NOBODY if row.destination is None else row.destination
+    return source, destination

@@ -76,16 +76,7 @@ def build_pill(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
         variants.insert(1 if is_first_complete else 0, two_lines)
 
     if annotation_rows := _draw_annotations(marks, devices):
-        # A set that the dots show, or a text without letters, would only repeat the annotations.
-        heading_text = text
-        for annotation in marks[:_MAX_ANNOTATIONS]:
-            if annotation.kind == "dots":
-                heading_text = heading_text.removesuffix(
-                    f" {describe_annotation_value(annotation)}"
-                )
-        heading = Saying("", 0)
-        if any(character.isalpha() for character in heading_text):
-            heading = _make_one_line_variant(_abbreviate(heading_text, MAX_PILL_WIDTH)[0])
+        heading = _make_heading(text, marks)
         variants.insert(0, replace(heading, marks=stack_vertically(annotation_rows, ALIGN_CENTER)))
     return Pill(tuple(variants), holds=has_held_item(marks))
 
@@ -117,6 +108,16 @@ def _break_text(text: str, index: int) -> Saying:
     second_line = text[index:].lstrip()
     width = max(measure_rounded(first_line, bold=True), measure_rounded(second_line, bold=True))
     return Saying(first_line, width, second=second_line)
+
+
+def _make_heading(text: str, annotations: Sequence[Mark]) -> Saying:
+    """Return the text above annotations. A set of dots, or no letters, would only repeat them."""
+    for annotation in annotations[:_MAX_ANNOTATIONS]:
+        if annotation.kind == "dots":
+            text = text.removesuffix(f" {describe_annotation_value(annotation)}")
+    if not any(character.isalpha() for character in text):
+        return Saying("", 0)
+    return _make_one_line_variant(_abbreviate(text, MAX_PILL_WIDTH)[0])
 
 
 def _draw_annotations(annotations: Sequence[Mark], device_count: int) -> list[Tile]:

@@ -1,6 +1,8 @@
 """Positions the devices in a frame when there is no table, and ranks the sides for their cards.
 
-Both depend only on the stage and the frame, so nothing jumps from step to step.
+Both depend only on the stage and the frame, so nothing jumps from step to step. Several spreads of
+the devices are tried, and each scores its area times the quality of the sides that it leaves for
+the cards. With one fixed spread, a small window would fold values and hide arrows behind cards.
 player/src/placement.ts does the same for a page.
 """
 
@@ -48,9 +50,6 @@ _MIN_DISC_GAP = 0.2
 _MAX_PUSH_ROUNDS = 60
 _PUSH_SHARE = 0.53
 """Slightly more than half, so that two discs that were pushed apart no longer touch."""
-_NUDGE_X = 0.01
-_NUDGE_Y_STEP = 0.003
-_NUDGE_DIRECTION_COUNT = 5
 
 _CROWD_CARD_SIZE = (5, LINE_HEIGHT)
 _MAX_CARD_HEIGHT_SHARE = 0.24
@@ -127,11 +126,14 @@ class SideRanking(NamedTuple):
     quality: float
 
 
+# -- Spreading the devices
+
+
 @lru_cache(maxsize=8)
 def arrange_devices(stage: Stage, frame: Box) -> Arrangement:
     """Spread the devices over as much of a frame as still leaves space for their cards."""
-    inner_frame = frame.inflate(-_get_frame_margin(stage))
     if stage.is_crowd:
+        inner_frame = frame.inflate(-_get_frame_margin(stage))
         return _spread_devices(stage, frame, Size(inner_frame.width, inner_frame.height))
     best_arrangement = Arrangement(centers=(), radius=0)
     best_score = -1.0
@@ -140,7 +142,10 @@ def arrange_devices(stage: Stage, frame: Box) -> Arrangement:
         if area <= best_score + _MIN_AREA_GAIN:
             continue  # The score is at most the area.
         arrangement = _spread_devices(stage, frame, size)
-        score = area * _rate_arrangement(arrangement, stage, frame)
+        score = 0.0  # Devices that have become dots have no cards.
+        if arrangement.radius == stage.radius:
+            ranking = rank_sides(stage, tuple(arrangement.centers), frame, arrangement.ring)
+            score = area * ranking.quality
         if score > best_score * _MIN_SCORE_RATIO:
             best_arrangement = arrangement
             best_score = score
@@ -163,13 +168,6 @@ def _list_spread_sizes(stage: Stage, frame: Box) -> list[Size]:
         height = max_height - 2 * top_share * card_height - _VERTICAL_PADDING
         sizes.append(_limit_aspect_ratio(Size(width, height), stage))
     return sizes
-
-
-def _rate_arrangement(arrangement: Arrangement, stage: Stage, frame: Box) -> float:
-    """Return how well the cards fit, from 0 to 1. Devices that have become dots have no cards."""
-    if arrangement.radius != stage.radius:
-        return 0
-    return rank_sides(stage, tuple(arrangement.centers), frame, arrangement.ring).quality
 
 
 def _limit_aspect_ratio(size: Size, stage: Stage) -> Size:
@@ -238,7 +236,9 @@ def _push_apart(centers: Sequence[Point], radius: float, bounds: Box) -> list[Po
         for first, second in itertools.combinations(range(len(points)), 2):
             if math.dist(points[first], points[second]) < min_distance:
                 has_moved = True
-                second_point = _nudge(points[second], second)
+                # A tiny nudge makes devices at the same point part in various directions.
+                x, y = points[second]
+                second_point = Point(x + 0.01, y + 0.003 * (second % 5))
                 middle = points[first].interpolate(second_point, 0.5)
                 points[first] = middle.move_towards(points[first], push_distance).clamp_to(bounds)
                 points[second] = middle.move_towards(second_point, push_distance).clamp_to(bounds)
@@ -247,75 +247,7 @@ def _push_apart(centers: Sequence[Point], radius: float, bounds: Box) -> list[Po
     return None
 
 
-def _nudge(point: Point, device: int) -> Point:
-    """Move a point very slightly, so that devices at the same point part in various directions."""
-    direction = device % _NUDGE_DIRECTION_COUNT
-    return Point(point.x + _NUDGE_X, point.y + _NUDGE_Y_STEP * direction)
-
-
-def place_beside(
-    center: Point, radius: float, side: CardSide, size: Sequence[float], frame: Box
-) -> Box:
-    """Return the box of a card on one side of a disc. It is moved if it would leave the frame."""
-    horizontal, vertical = side
-    width, height = size
-    x = center.x + _compute_offset(horizontal, width, radius)
-    y = center.y + _compute_offset(vertical, height, radius)
-    return Box.around(Point(x, y), width, height).clamp_to(frame)
-
-
-def _compute_offset(position: int, card_length: float, radius: float) -> float:
-    """Return how far the center of a card is from that of its disc, along one axis of a side."""
-    half_length = card_length / 2
-    if abs(position) == _BEYOND:
-        distance = radius + DISC_RIM + _CARD_DISTANCE + half_length
-    elif abs(position) == _FLUSH:
-        distance = max(0, half_length - _FLUSH_SHARE * radius)
-    elif abs(position) == _OFF_CENTER:
-        distance = _OFF_CENTER_DISTANCE + half_length
-    else:
-        distance = 0
-    return math.copysign(distance, position)
-
-
-def _estimate_card_size(stage: Stage, frame: Box) -> Size:
-    """Return the size of a typical card. In a low frame, it has to be lower."""
-    width, height = _CROWD_CARD_SIZE if stage.is_crowd else stage.room
-    max_height = _MAX_CARD_HEIGHT_SHARE * frame.height - stage.radius - DISC_RIM - _CARD_PADDING
-    return Size(width, max(LINE_HEIGHT, min(height, max_height)))
-
-
-def list_message_paths(
-    stage: Stage, centers: Sequence[Point], ring: Circle | None
-) -> list[Segment]:
-    """Return the lines along which messages are likely to travel, so that cards can avoid them."""
-    if ring:
-        return _list_ring_spokes(stage, centers, ring)
-    if stage.is_crowd:
-        return []
-    pairs = [(link.source, link.destination) for link in stage.channels]
-    # A device without channels, such as an observer, may send to any other. But in a partition,
-    # channels are missing because they carry no messages.
-    if not stage.groups:
-        linked_devices = sorted(set(itertools.chain.from_iterable(pairs)))
-        unlinked_devices = [
-            device for device in range(len(centers)) if device not in linked_devices
-        ]
-        pairs += itertools.product(unlinked_devices, linked_devices)
-    return [(centers[source], centers[destination]) for source, destination in pairs]
-
-
-def _list_ring_spokes(stage: Stage, centers: Sequence[Point], ring: Circle) -> list[Segment]:
-    """Return lines from the middle of a ring to all around its edge, and to each device outside."""
-    ends = []
-    for index in range(_RING_SPOKE_COUNT):
-        angle = index / _SPOKES_PER_RADIAN
-        x = ring.x + ring.radius * math.sin(angle)
-        y = ring.y + ring.radius * math.cos(angle)
-        ends.append(Point(x, y))
-    ends += [center for device, center in enumerate(centers) if device not in stage.ring]
-    hub = Point(ring.x, ring.y)
-    return [(hub, end) for end in ends]
+# -- The sides for their cards
 
 
 @lru_cache(maxsize=32)
@@ -353,6 +285,13 @@ def rank_sides(
     return SideRanking(sides_by_device, quality)
 
 
+def _estimate_card_size(stage: Stage, frame: Box) -> Size:
+    """Return the size of a typical card. In a low frame, it has to be lower."""
+    width, height = _CROWD_CARD_SIZE if stage.is_crowd else stage.room
+    max_height = _MAX_CARD_HEIGHT_SHARE * frame.height - stage.radius - DISC_RIM - _CARD_PADDING
+    return Size(width, max(LINE_HEIGHT, min(height, max_height)))
+
+
 def _rate_side(side: CardSide, card_box: Box, paths: Sequence[Segment]) -> float:
     """Return how good a side is for a card, from 0 to 1."""
     if any(crosses(path, card_box) for path in paths):
@@ -379,8 +318,65 @@ def _measure_crowding(side: CardSide, center: Point, centers: Sequence[Point]) -
 def _find_free_side(
     sides: Sequence[CardSide], boxes: dict[CardSide, Box], taken_boxes: Sequence[Box]
 ) -> CardSide | None:
-    """Return the first side whose box overlaps none of those that are taken."""
     for side in sides:
         if not any(boxes[side].overlaps(taken_box) for taken_box in taken_boxes):
             return side
     return None
+
+
+def place_beside(
+    center: Point, radius: float, side: CardSide, size: Sequence[float], frame: Box
+) -> Box:
+    """Return the box of a card on one side of a disc. It is moved if it would leave the frame."""
+    horizontal, vertical = side
+    width, height = size
+    x = center.x + _compute_offset(horizontal, width, radius)
+    y = center.y + _compute_offset(vertical, height, radius)
+    return Box.around(Point(x, y), width, height).clamp_to(frame)
+
+
+def _compute_offset(position: int, card_length: float, radius: float) -> float:
+    """Return how far the center of a card is from that of its disc, along one axis of a side."""
+    half_length = card_length / 2
+    if abs(position) == _BEYOND:
+        distance = radius + DISC_RIM + _CARD_DISTANCE + half_length
+    elif abs(position) == _FLUSH:
+        distance = max(0, half_length - _FLUSH_SHARE * radius)
+    elif abs(position) == _OFF_CENTER:
+        distance = _OFF_CENTER_DISTANCE + half_length
+    else:
+        distance = 0
+    return math.copysign(distance, position)
+
+
+def list_message_paths(
+    stage: Stage, centers: Sequence[Point], ring: Circle | None
+) -> list[Segment]:
+    """Return the lines along which messages are likely to travel, so that cards can avoid them."""
+    if ring:
+        return _list_ring_spokes(stage, centers, ring)
+    if stage.is_crowd:
+        return []
+    pairs = [(link.source, link.destination) for link in stage.channels]
+    # A device without channels, such as an observer, may send to any other. But in a partition,
+    # channels are missing because they carry no messages.
+    if not stage.groups:
+        linked_devices = sorted(set(itertools.chain.from_iterable(pairs)))
+        unlinked_devices = [
+            device for device in range(len(centers)) if device not in linked_devices
+        ]
+        pairs += itertools.product(unlinked_devices, linked_devices)
+    return [(centers[source], centers[destination]) for source, destination in pairs]
+
+
+def _list_ring_spokes(stage: Stage, centers: Sequence[Point], ring: Circle) -> list[Segment]:
+    """Return lines from the middle of a ring to all around its edge, and to each device outside."""
+    ends = []
+    for index in range(_RING_SPOKE_COUNT):
+        angle = index / _SPOKES_PER_RADIAN
+        x = ring.x + ring.radius * math.sin(angle)
+        y = ring.y + ring.radius * math.cos(angle)
+        ends.append(Point(x, y))
+    ends += [center for device, center in enumerate(centers) if device not in stage.ring]
+    hub = Point(ring.x, ring.y)
+    return [(hub, end) for end in ends]

@@ -85,18 +85,6 @@ _WIDTHS = (_Widths(40.0, 7.0), _Widths(34.5, 5.6), _Widths(31.0, 5.6), _Widths(2
 _HEIGHTS = (_Heights(20.0, 1.2), _Heights(14.0, 0.6))
 
 
-class _Footer(NamedTuple):
-    """The end of a strip, and variants of what it leaves out, each one entry shorter."""
-
-    tile: Tile
-    omissions: tuple[Rows, ...] = ()
-
-    @property
-    def omitted_count(self) -> int:
-        """The number of entries that are left out. The shortest variant shows none of them."""
-        return max(0, len(self.omissions) - 1)
-
-
 @lru_cache(maxsize=256)
 def build_row_tables(faces: tuple[CardFace, ...], context: AnnotationContext) -> tuple[Table, ...]:
     """Return tables in several sizes, the largest first. There are none for too many devices."""
@@ -152,17 +140,12 @@ class _RowTableBuilder:
             folded=sum(footer.omitted_count for footer in footers),
         )
 
-    def _add_centered(self, device: int, tile: Tile, y: float) -> None:
-        x = (self._strip_width - tile.width) / 2
-        self._strips[device].append(Spot(tile, round(x, 2), round(y, 2)))
-
     def _add_badges(self) -> None:
         """Begin each strip with the badge of its device, and remove that from the device's face."""
+        width = self._strip_width - _BADGE_PADDING
         height = LINE_HEIGHT
         for device, face in enumerate(self._faces):
-            badge, remaining_face = _take_badge(
-                face, self._strip_width - _BADGE_PADDING, self._context
-            )
+            badge, remaining_face = _take_badge(face, width, self._context)
             self._faces[device] = remaining_face
             self._add_centered(device, badge, y=0)
             height = max(height, badge.height)
@@ -205,6 +188,10 @@ class _RowTableBuilder:
             footers.append(footer)
         return footers
 
+    def _add_centered(self, device: int, tile: Tile, y: float) -> None:
+        x = (self._strip_width - tile.width) / 2
+        self._strips[device].append(Spot(tile, round(x, 2), round(y, 2)))
+
 
 def _find_shared_keys(faces: Sequence[CardFace]) -> list[AnnotationKey]:
     """Return the annotations that deserve a line in the table, in order of first appearance.
@@ -226,18 +213,14 @@ def _choose_table_height(keys: Sequence[AnnotationKey], heights: _Heights) -> fl
     """Return a height in which annotations of these kinds usually fit, whatever their values."""
     line_heights = []
     for key in keys:
-        annotation_height = (
-            LINE_HEIGHT if key.kind in ("values", "points") else _TALL_ANNOTATION_HEIGHT
-        )
-        line_heights.append(heights.line_padding + annotation_height)
+        height = LINE_HEIGHT if key.kind in ("values", "points") else _TALL_ANNOTATION_HEIGHT
+        line_heights.append(heights.line_padding + height)
     estimate = round(_BADGE_AND_FOOTER_HEIGHT + sum(line_heights), 1)
     return min(heights.table, max(_MIN_TABLE_HEIGHT, estimate))
 
 
 def _remove_annotation(face: CardFace, key: AnnotationKey) -> CardFace:
-    annotations = tuple(
-        annotation for annotation in face.marks if (annotation.kind, annotation.name) != key
-    )
+    annotations = tuple(mark for mark in face.marks if get_annotation_key(mark) != key)
     return face._replace(marks=annotations)
 
 
@@ -263,6 +246,21 @@ def _take_badge(face: CardFace, width: float, context: AnnotationContext) -> tup
     other_flags = tuple(flag for flag in face.flags if flag != alarm)
     condition = "" if face.condition == alarm else face.condition
     return badge, face._replace(flags=other_flags, condition=condition)
+
+
+# -- The footer of a strip
+
+
+class _Footer(NamedTuple):
+    """The end of a strip, and variants of what it leaves out, each one entry shorter."""
+
+    tile: Tile
+    omissions: tuple[Rows, ...] = ()
+
+    @property
+    def omitted_count(self) -> int:
+        """The number of entries that are left out. The shortest variant shows none of them."""
+        return max(0, len(self.omissions) - 1)
 
 
 @lru_cache(maxsize=4096)

@@ -60,6 +60,11 @@ class CellLayout(NamedTuple):
         pitches = (width + CELL_GAP for width in self.widths)
         return list(itertools.accumulate(pitches, initial=self.start))
 
+    def locate(self, index: int) -> tuple[float, float]:
+        """Return the x and the width of the cells at a visible index, with half a gap around."""
+        position = self.indices.index(index)
+        return self.left_edges[position] - CELL_GAP / 2, self.widths[position] + CELL_GAP
+
 
 class _PlacedTile(NamedTuple):
     x: float
@@ -83,7 +88,7 @@ def lay_out_cells(logs: tuple[Mark, ...], max_width: float, lines: int) -> CellL
     `lines` is the number of lines in a row of the table. Before a cell is given up, the captions
     that only repeat the previous one lose their space.
     """
-    has_caption_line = lines > 1 and any(_has_captions(log) for log in logs)
+    has_caption_line = lines > 1 and any(cell.caption for log in logs for cell in log.cells)
     first_index = max(log.skipped for log in logs)
     length = max(count_cells(log) for log in logs)
     focus_index = find_focus_index(logs)
@@ -100,10 +105,6 @@ def lay_out_cells(logs: tuple[Mark, ...], max_width: float, lines: int) -> CellL
     # Not even the last layout fits, which has a single cell. That cell has to shrink.
     squeezed_widths = tuple(max(_MIN_SQUEEZED_WIDTH, width - excess) for width in layout.widths)
     return layout._replace(widths=squeezed_widths)
-
-
-def _has_captions(log: Mark) -> bool:
-    return any(cell.caption for cell in log.cells)
 
 
 def _measure_aligned_cells(
@@ -173,9 +174,8 @@ def _place_cells(annotation: Mark, layout: CellLayout) -> list[_PlacedTile]:
         parts.append(_PlacedTile(_MARGIN, folded_start))
     for index, x, width in zip(indices, left_edges, layout.widths, strict=False):
         if index < length:
-            parts.append(
-                _PlacedTile(x, draw_cell(annotation, index, width, layout.has_caption_line))
-            )
+            cell = draw_cell(annotation, index, width, layout.has_caption_line)
+            parts.append(_PlacedTile(x, cell))
     if length > indices.stop:
         parts.append(_PlacedTile(left_edges[-1], draw_folded_end(annotation, indices.stop)))
     return parts
@@ -205,9 +205,3 @@ def draw_cells_heading(
         elif is_conflict or not has_skipped_number:
             shapes += shift_shapes(number.shapes, x, 0)
     return Tile(_MARGIN + title.width, LINE_HEIGHT, tuple(shapes))
-
-
-def locate_cells(layout: CellLayout, index: int) -> tuple[float, float]:
-    """Return the x and the width of the cells at a visible index, with half a gap on each side."""
-    position = layout.indices.index(index)
-    return layout.left_edges[position] - CELL_GAP / 2, layout.widths[position] + CELL_GAP

@@ -1,7 +1,8 @@
 """Places a table of annotations in the network view, and the discs of its devices along it.
 
 In a row table the discs stand above the table, and in a column table to its left. The space beyond
-the discs is kept free for the arcs of messages.
+the discs is kept free for the arcs of messages. player/src/network_layout.ts does the same for a
+page.
 """
 
 from __future__ import annotations
@@ -37,35 +38,26 @@ _DISC_TO_COLUMN = _DISC_TO_STRIP + _COLUMN_INDENT
 
 
 class TablePlacement(NamedTuple):
-    """Where the devices of a table stand, and what else the table has left space for."""
+    """The discs of a table, which may be smaller than the stage says, and a panel if one fits."""
 
     centers: list[Point]
-    radii: dict[int, float]
-    """The radii of discs that may have to be smaller than the stage says."""
+    radius: float
     panel: Box | None = None
 
 
 def choose_table(board: Board, frame: Box) -> Table | None:
-    """Return the first table that fits into a frame, if necessary in place of the notes.
+    """Return the first table that fits into a frame, if necessary in place of the line of notes.
 
-    During a partition the line of notes stays, because it shows the partition's name.
+    That line stays if it names a partition, or if a tree of blocks stands between it and the table.
     """
-    extra_height = 0 if board.partition else _get_height_of_notes(board)
+    extra_height = 0 if board.partition or board.trees else LINE_HEIGHT
     for table in board.tables:
-        if _measure_spare_height(board, table, frame) + extra_height >= 0:
+        if measure_spare_height(board, table, frame) + extra_height >= 0:
             return table
     return None
 
 
-def _get_height_of_notes(board: Board) -> float:
-    """Return the height that a table gains by taking over the line of notes.
-
-    It cannot do so if a tree of blocks stands between the two.
-    """
-    return 0 if board.trees else LINE_HEIGHT
-
-
-def _measure_spare_height(board: Board, table: Table, frame: Box) -> float:
+def measure_spare_height(board: Board, table: Table, frame: Box) -> float:
     """Return how much of a frame's height a table leaves, or less than 0 if it does not fit."""
     strip_width, strip_height = table.size
     device_count = len(table.strips)
@@ -85,88 +77,70 @@ def has_comfortable_gutter(table: Table, frame: Box) -> bool:
     return not table.is_row and frame.width - strip_width >= _COMFORTABLE_GUTTER
 
 
-class TableLayout:
-    """Places one of a board's tables in the frame of a sheet."""
+def place_table(sheet: Sheet, board: Board, table: Table) -> TablePlacement:
+    """Put the headings of a table on a sheet, and return where the devices stand.
 
-    def __init__(self, sheet: Sheet, board: Board, table: Table) -> None:
-        self._sheet = sheet
-        self._board = board
-        self._table = table
-        self._radius = board.stage.radius
+    Height that the table does not need goes to a panel below it, and to messages above it.
+    """
+    left, top, width, height = sheet.frame
+    spare_height = measure_spare_height(board, table, sheet.frame)
+    panel = None
+    if spare_height >= PANEL_HEIGHT + 2 * _PILL_HEIGHT:
+        height -= PANEL_HEIGHT
+        panel = Box(left, top + height, width, PANEL_HEIGHT)
+    if not table.is_row and spare_height >= _PILL_HEIGHT:
+        top += _PILL_HEIGHT
+        height -= _PILL_HEIGHT
+    place = _place_row if table.is_row else _place_column
+    placement = place(sheet, table, Box(left, top, width, height), board.stage.radius)
+    return placement._replace(panel=panel)
 
-    def _measure_spare_height(self) -> float:
-        return _measure_spare_height(self._board, self._table, self._sheet.frame)
 
-    def displaces_notes(self) -> bool:
-        """Return whether the table fits only if it takes over the line of notes below the frame."""
-        return self._measure_spare_height() < 0
+def _place_row(sheet: Sheet, table: Table, area: Box, radius: float) -> TablePlacement:
+    strip_width, strip_height = table.size
+    device_count = len(table.strips)
+    left = area.x + (area.width - table.legend.width - device_count * strip_width) / 2
+    max_depth = area.height - strip_height - radius - _DISC_TO_STRIP
+    y = area.y + min(_ROW_POSITION * area.height, max_depth)
+    sheet.put(table.legend, left, y + radius + _DISC_TO_STRIP)
 
-    def place_devices(self) -> TablePlacement:
-        """Put the headings of the table on the sheet, and return where the devices stand.
+    strips_left = left + table.legend.width
+    centers = [
+        Point(strips_left + (device + 0.5) * strip_width, y) for device in range(device_count)
+    ]
+    return TablePlacement(centers, radius)
 
-        Height that the table does not need goes to a panel below it, and to messages above it.
-        """
-        left, top, width, height = self._sheet.frame
-        spare_height = self._measure_spare_height()
-        panel = None
-        if spare_height >= PANEL_HEIGHT + 2 * _PILL_HEIGHT:
-            height -= PANEL_HEIGHT
-            panel = Box(left, top + height, width, PANEL_HEIGHT)
-        if self._table.is_row:
-            centers = self._place_row(Box(left, top, width, height))
-            return TablePlacement(centers, radii={}, panel=panel)
-        if spare_height >= _PILL_HEIGHT:
-            top += _PILL_HEIGHT
-            height -= _PILL_HEIGHT
-        return self._place_column(Box(left, top, width, height))._replace(panel=panel)
 
-    def _place_row(self, area: Box) -> list[Point]:
-        """Put the annotations' names into an area, and return the centers of a row of devices."""
-        legend = self._table.legend
-        strip_width, strip_height = self._table.size
-        device_count = len(self._table.strips)
-        left = area.x + (area.width - legend.width - device_count * strip_width) / 2
-        max_depth = area.height - strip_height - self._radius - _DISC_TO_STRIP
-        y = area.y + min(_ROW_POSITION * area.height, max_depth)
-        self._sheet.put(legend, left, y + self._radius + _DISC_TO_STRIP)
-        return [
-            Point(left + legend.width + (device + 0.5) * strip_width, y)
-            for device in range(device_count)
-        ]
+def _place_column(sheet: Sheet, table: Table, area: Box, radius: float) -> TablePlacement:
+    strip_width, _ = table.size
+    device_count = len(table.strips)
+    max_pitch = (area.height - LINE_HEIGHT) / device_count
+    pitch = min(table.pitch + _MAX_EXTRA_PITCH, max_pitch)
+    table_height = LINE_HEIGHT + device_count * pitch
+    left = area.x + min(area.width - strip_width, _MAX_GUTTER)
+    top = area.y + (area.height - table_height) / 2
+    if table.band:
+        sheet.back.append(Piece([draw_conflict_band(table, left, top, table_height)]))
+    sheet.put(table.legend, left, top)
 
-    def _place_column(self, area: Box) -> TablePlacement:
-        """Put the headings into an area, and return the positions for a column of devices."""
-        table = self._table
-        strip_width, _ = table.size
-        device_count = len(table.strips)
-        max_pitch = (area.height - LINE_HEIGHT) / device_count
-        pitch = min(table.pitch + _MAX_EXTRA_PITCH, max_pitch)
-        table_height = LINE_HEIGHT + device_count * pitch
-        left = area.x + min(area.width - strip_width, _MAX_GUTTER)
-        top = area.y + (area.height - table_height) / 2
-        if table.band:
-            self._sheet.back.append(Piece([draw_conflict_band(table, left, top, table_height)]))
-        self._sheet.put(table.legend, left, top)
+    x = left - radius - _DISC_TO_COLUMN
+    centers = [
+        Point(x, top + LINE_HEIGHT + (device + 0.5) * pitch) for device in range(device_count)
+    ]
+    max_radius = max(table.radius, pitch / 2 - DISC_RIM - _DISC_CLEARANCE)
+    return TablePlacement(centers, min(radius, max_radius))
 
-        x = left - self._radius - _DISC_TO_COLUMN
-        centers = [
-            Point(x, top + LINE_HEIGHT + (device + 0.5) * pitch) for device in range(device_count)
-        ]
-        radius = min(self._radius, max(table.radius, pitch / 2 - DISC_RIM - _DISC_CLEARANCE))
-        return TablePlacement(centers, radii=dict.fromkeys(range(device_count), radius))
 
-    def put_strips(self, centers: Sequence[Point]) -> None:
-        """Put each device's annotations below its disc in a row, or beside it in a column."""
-        width, height = self._table.size
-        distance = self._radius + _DISC_TO_STRIP
-        for device, (center, strip) in enumerate(zip(centers, self._table.strips, strict=True)):
-            if self._table.is_row:
-                box = Box(center.x - width / 2, center.y + distance, width, height)
-            else:
-                box = Box(
-                    center.x + distance + _COLUMN_INDENT, center.y - height / 2, width, height
-                )
-            for spot in strip:
-                corner = Point(box.x + spot.x, box.y + spot.y)
-                self._sheet.front.append(Piece(spot.tile.shapes, corner, owner=device))
-            self._sheet.taken.append(box)
+def put_strips(sheet: Sheet, table: Table, centers: Sequence[Point], radius: float) -> None:
+    """Put each device's annotations below its disc in a row, or beside it in a column."""
+    width, height = table.size
+    distance = radius + _DISC_TO_STRIP
+    for device, (center, strip) in enumerate(zip(centers, table.strips, strict=True)):
+        if table.is_row:
+            box = Box(center.x - width / 2, center.y + distance, width, height)
+        else:
+            box = Box(center.x + distance + _COLUMN_INDENT, center.y - height / 2, width, height)
+        for spot in strip:
+            corner = Point(box.x + spot.x, box.y + spot.y)
+            sheet.front.append(Piece(spot.tile.shapes, corner, owner=device))
+        sheet.taken.append(box)

@@ -91,6 +91,16 @@ def plan_tables(survey: TableSurvey, device_count: int) -> tuple[TablePlan, ...]
     return _drop_useless_plans(plans)
 
 
+def select_plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
+    """Keep only the best plan for each typical space in a page, since each enlarges its file."""
+    selection = set()
+    for space in _PAGE_SPACES:
+        fitting_plans = [plan for plan in plans if _fits(plan, space)]
+        if fitting_plans:
+            selection.add(fitting_plans[0])
+    return tuple(plan for plan in plans if plan in selection)
+
+
 def _drop_useless_plans(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
     """Leave out each plan that would never be chosen, because an earlier one is no larger."""
     useful_plans: list[TablePlan] = []
@@ -105,14 +115,7 @@ def _fits(plan: TablePlan, space: _TableSpace) -> bool:
     return plan.width <= space.width and plan.lines <= space.lines
 
 
-def select_plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
-    """Keep only the best plan for each typical space in a page, since each enlarges its file."""
-    selection = set()
-    for space in _PAGE_SPACES:
-        fitting_plans = [plan for plan in plans if _fits(plan, space)]
-        if fitting_plans:
-            selection.add(fitting_plans[0])
-    return tuple(plan for plan in plans if plan in selection)
+# -- Which annotations get a column
 
 
 def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) -> TablePlan | None:
@@ -138,10 +141,6 @@ def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) 
     return best_plan
 
 
-def _count_devices_with(survey: TableSurvey, key: AnnotationKey) -> int:
-    return len(survey.columns[key].note_widths)
-
-
 def _rank_annotations(survey: TableSurvey) -> list[AnnotationKey]:
     """Sort annotations by their claim to a column: cells first, then by number of devices."""
     return sorted(
@@ -160,6 +159,10 @@ def _limit_column_count(survey: TableSurvey, device_count: int) -> int:
     return min(len(keys), _MAX_ANNOTATION_COLUMNS)
 
 
+def _count_devices_with(survey: TableSurvey, key: AnnotationKey) -> int:
+    return len(survey.columns[key].note_widths)
+
+
 def _get_cost_as_note(key: AnnotationKey) -> int:
     return _COST_OF_CELLS_AS_A_NOTE if key.kind == "cells" else _COST_OF_A_NOTE
 
@@ -169,6 +172,9 @@ def _lacks_line_for_names(survey: TableSurvey, lines: int) -> bool:
     if lines > 1 or survey.name_width == 0:
         return False
     return survey.columns[STATUS_COLUMN].in_one_line.preferred > 0
+
+
+# -- How wide the columns are
 
 
 def _make_plan(
@@ -211,7 +217,7 @@ def _collect_demands(
     name_demand = demand_exactly(survey.name_width)
     demands = {}
     for key, column in survey.columns.items():
-        demand = column.get_demand(lines)
+        demand = column.in_one_line if lines == 1 else column.in_two_lines
         if key == STATUS_COLUMN and has_name_column:
             demands[NAME_COLUMN] = name_demand
             demands[key] = demand

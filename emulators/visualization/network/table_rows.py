@@ -81,6 +81,9 @@ class DeviceRow(NamedTuple):
     text: str = ""
 
 
+# -- What a row shows
+
+
 def build_device_rows(step: Step) -> tuple[DeviceRow, ...]:
     """Return the contents of the row of each device in a step."""
     problems = _describe_link_problems(step)
@@ -122,9 +125,7 @@ def _build_device_row(view: DeviceView, link_problem: str) -> DeviceRow:
         name="" if is_kind_redundant(view) else kind,
         statuses=_list_statuses(view, link_problem),
         end_text=view.condition if _has_ended_normally(view) else "",
-        marks=tuple(
-            annotation for annotation in view.marks if annotation.kind not in ("role", "holds")
-        ),
+        marks=tuple(mark for mark in view.marks if mark.kind not in ("role", "holds")),
         text="" if view.text == kind else view.text,
     )
 
@@ -142,14 +143,9 @@ def _list_statuses(view: DeviceView, link_problem: str) -> tuple[DeviceStatus, .
         statuses.append(DeviceStatus(link_problem, ink="bad", bold=True))
     if "crashed" not in view.flags:  # A crashed leader must not look like a leader.
         statuses += [
-            DeviceStatus(
-                annotation.text,
-                fill=choose_role_fill(annotation),
-                bold=annotation.bold,
-                mark=annotation,
-            )
-            for annotation in view.marks
-            if annotation.kind == "role"
+            DeviceStatus(mark.text, fill=choose_role_fill(mark), bold=mark.bold, mark=mark)
+            for mark in view.marks
+            if mark.kind == "role"
         ]
     is_repetition = any(view.condition.startswith(status.text) for status in statuses)
     if view.condition and not is_repetition and not _has_ended_normally(view):
@@ -157,11 +153,12 @@ def _list_statuses(view: DeviceView, link_problem: str) -> tuple[DeviceStatus, .
         ink = "inside" if is_inside else "muted"
         statuses.append(DeviceStatus(view.condition, ink, bold=is_inside))
     statuses += [
-        DeviceStatus(f"holds {annotation.name}", mark=annotation)
-        for annotation in view.marks
-        if annotation.kind == "holds"
+        DeviceStatus(f"holds {mark.name}", mark=mark) for mark in view.marks if mark.kind == "holds"
     ]
     return tuple(statuses)
+
+
+# -- Drawing its entries
 
 
 def draw_name(name: str, width: float) -> Tile:
@@ -227,12 +224,8 @@ def is_blank(annotation: Mark) -> bool:
 def draw_note(annotation: Mark, width: float, context: AnnotationContext) -> Rows:
     """Draw an annotation that has no column of its own, with its name. Pips become a text."""
     if annotation.kind == "pips":
-        annotation = Mark(
-            "values",
-            annotation.name,
-            describe_annotation_value(annotation),
-            changed=annotation.changed,
-        )
+        text = describe_annotation_value(annotation)
+        annotation = Mark("values", annotation.name, text, changed=annotation.changed)
     return draw_annotation(annotation, width, context)
 
 

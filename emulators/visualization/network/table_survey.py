@@ -97,10 +97,6 @@ class ColumnSurvey:
     in_two_lines: WidthDemand = field(default_factory=WidthDemand)
     note_widths: dict[int, float] = field(default_factory=dict)
 
-    def get_demand(self, lines: int) -> WidthDemand:
-        """Return the demand of the column in a table whose rows have this many lines."""
-        return self.in_one_line if lines == 1 else self.in_two_lines
-
 
 def find_used_columns(rows: Sequence[DeviceRow]) -> set[AnnotationKey]:
     """Return the columns in which at least one of the rows has an entry."""
@@ -116,15 +112,13 @@ class TableSurvey:
     """The columns that a run has needed so far.
 
     `text_widths` has the width of each device's own text, and `name_width` is that of the widest
-    name. `revision` increases whenever any of this changes. If `expects_growth` is true, columns
-    get spare width for values that are yet to come.
+    name. If `expects_growth` is true, columns get spare width for values that are yet to come.
     """
 
     def __init__(self, expects_growth: bool) -> None:
         self.columns: dict[AnnotationKey, ColumnSurvey] = {}
         self.text_widths: dict[int, float] = {}
         self.name_width = 0.0
-        self.revision = 0
         self._expects_growth = expects_growth
         self._latest_rows: Sequence[DeviceRow] = ()
 
@@ -135,15 +129,15 @@ class TableSurvey:
 
     def add_step(
         self, rows: Sequence[DeviceRow], step_number: int, context: AnnotationContext
-    ) -> None:
-        """Widen or add columns as needed for the rows of a step."""
+    ) -> bool:
+        """Widen or add columns as needed for the rows of a step. Return whether any has changed."""
         changed_rows = {
             device: row
             for device, row in enumerate(rows)
             if device >= len(self._latest_rows) or row != self._latest_rows[device]
         }
         if not changed_rows:
-            return
+            return False
         self._latest_rows = rows
         old_widths = self._snapshot_widths()
         # The statuses come first, so that a new column for them stands left of new annotations.
@@ -155,35 +149,9 @@ class TableSurvey:
                 self.text_widths[device] = max(width, self.text_widths.get(device, 0))
             for annotation in row.marks:
                 self._add_annotation(device, annotation, step_number, context)
-        if self._snapshot_widths() != old_widths:
-            self.revision += 1
-
-    def _snapshot_widths(self) -> object:
-        """Return a copy of everything that the plans of a table depend on, for a comparison."""
-        columns = [
-            (key, column.in_one_line, column.in_two_lines, dict(column.note_widths))
-            for key, column in self.columns.items()
-        ]
-        return columns, dict(self.text_widths), self.name_width
-
-    def _ensure_column(self, key: AnnotationKey, step_number: int) -> ColumnSurvey:
-        """Return a column, creating it if necessary, and record that this step uses it."""
-        if key not in self.columns:
-            if len(self.columns) > _MAX_REMEMBERED_COLUMNS:
-                self._forget_unused_columns()
-            self.columns[key] = ColumnSurvey(step_number)
-        column = self.columns[key]
-        column.first_step = min(column.first_step, step_number)
-        return column
-
-    def _forget_unused_columns(self) -> None:
-        used_keys = find_used_columns(self._latest_rows)
-        for key in self.annotation_keys:
-            if key not in used_keys:
-                del self.columns[key]
+        return self._snapshot_widths() != old_widths
 
     def _add_statuses(self, row: DeviceRow, step_number: int) -> None:
-        """Widen the status column as needed for the name and the statuses of one device."""
         if not row.name and not row.statuses:
             return
         name_width = min(_MAX_HEADING_WIDTH, _round_up_to_half(measure_rounded(row.name)))
@@ -201,12 +169,33 @@ class TableSurvey:
     def _add_annotation(
         self, device: int, annotation: Mark, step_number: int, context: AnnotationContext
     ) -> None:
-        """Widen the column of an annotation as needed for its value at one device."""
         column = self._ensure_column(get_annotation_key(annotation), step_number)
         needs = _measure_annotation(annotation, context, self._expects_growth)
         column.in_one_line = column.in_one_line.combine(needs.in_one_line)
         column.in_two_lines = column.in_two_lines.combine(needs.in_two_lines)
         column.note_widths[device] = max(needs.note_width, column.note_widths.get(device, 0))
+
+    def _ensure_column(self, key: AnnotationKey, step_number: int) -> ColumnSurvey:
+        """Return a column, creating it if necessary, and record that this step uses it."""
+        if key not in self.columns:
+            if len(self.columns) > _MAX_REMEMBERED_COLUMNS:
+                for unused_key in set(self.annotation_keys) - find_used_columns(self._latest_rows):
+                    del self.columns[unused_key]
+            self.columns[key] = ColumnSurvey(step_number)
+        column = self.columns[key]
+        column.first_step = min(column.first_step, step_number)
+        return column
+
+    def _snapshot_widths(self) -> object:
+        """Return a copy of everything that the plans of a table depend on, for a comparison."""
+        columns = [
+            (key, column.in_one_line, column.in_two_lines, dict(column.note_widths))
+            for key, column in self.columns.items()
+        ]
+        return columns, dict(self.text_widths), self.name_width
+
+
+# -- The width that an annotation needs
 
 
 class _AnnotationNeeds(NamedTuple):
@@ -240,16 +229,6 @@ def _measure_annotation(
     return _AnnotationNeeds(measure_column(lines=1), measure_column(lines=2), note_width)
 
 
-def _measure_largest_count(count: int, total: int) -> float:
-    """Return the width of ``5 of 5`` for ``2 of 5``, so that a column need not grow with it."""
-    return measure_rounded(f"{max(count, total)} of {total}", bold=True)
-
-
-def _measure_unwrapped(annotation: Mark, context: AnnotationContext) -> float:
-    """Return the width of an annotation's value on a single line."""
-    return draw_column_value(annotation, _MAX_VALUE_WIDTH, lines=1, context=context).width
-
-
 def _measure_pips(annotation: Mark, lines: int) -> WidthDemand:
     """Return the demand of a count such as ``2 of 5``, which has pips above it in a tall row."""
     count, total = annotation.numbers
@@ -280,6 +259,15 @@ def _measure_text_value(annotation: Mark, lines: int, context: AnnotationContext
         wrapped_width = (width + max(word_widths, default=width)) / 2
         width = min(width, max(_WRAP_WIDTH, wrapped_width))
     return WidthDemand(minimum=min(width, _MIN_ELIDED_WIDTH), preferred=width + _TEXT_PADDING)
+
+
+def _measure_largest_count(count: int, total: int) -> float:
+    """Return the width of ``5 of 5`` for ``2 of 5``, so that a column need not grow with it."""
+    return measure_rounded(f"{max(count, total)} of {total}", bold=True)
+
+
+def _measure_unwrapped(annotation: Mark, context: AnnotationContext) -> float:
+    return draw_column_value(annotation, _MAX_VALUE_WIDTH, lines=1, context=context).width
 
 
 def _measure_cells(annotation: Mark, lines: int, expects_growth: bool) -> WidthDemand:

@@ -97,7 +97,8 @@ class Traffic:
                     messages.append(Piece(_LOSS_CROSS, curve.at(loss_share)))
                 continue
             ink = get_device_color(journey.row.source)
-            guide_lines[curve] = _draw_guide_line(curve, ink)
+            line = Shape("curve", flatten_points(curve), ink, width=0.09, opacity=0.3)
+            guide_lines[curve] = Piece([line])
             share = min(_MAX_SHARE, max(_MIN_SHARE, progress))
             messages.append(_draw_message(journey.row, curve, share, ink))
             if share < _MAX_SHARE:
@@ -151,10 +152,6 @@ def _list_label_boxes(position: Point, width: float) -> list[Box]:
         Point(x - width / 2, y + _LABEL_DISTANCE),
     ]
     return [Box(corner.x, corner.y, width, LINE_HEIGHT) for corner in corners]
-
-
-def _draw_guide_line(curve: Curve, ink: str) -> Piece:
-    return Piece([Shape("curve", flatten_points(curve), ink, width=0.09, opacity=0.3)])
 
 
 def _draw_message(event: EventRow, curve: Curve, share: float, ink: str) -> Piece:

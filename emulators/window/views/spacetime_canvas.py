@@ -23,7 +23,7 @@ from emulators.visualization.diagram.axis import MAX_ZOOM, ScrollingAxis
 from emulators.visualization.diagram.grid import Grid, Viewport, build_grid, find_failure_focus
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
-from emulators.visualization.network.layout import choose_font_size
+from emulators.visualization.network.font_size import choose_font_size
 from emulators.visualization.sentences import collect_device_names, format_event_row
 from emulators.window.model.comparison import RunComparison
 from emulators.window.model.session import NO_SELECTION, Session
